@@ -94,7 +94,9 @@ export const leaseRetryMs = 1000;
 /** Time after its last renewal at which the leader stops leading. */
 export const leaseRenewMs = 7500;
 /** Timeout of a request for the Lease, as `Lease` derives it. */
-const leaseTimeoutMs = leaseRenewMs / 4;
+export const leaseTimeoutMs: number = leaseRenewMs / 4;
+/** Interval at which a Raft master without the right to update the Lease tries again. */
+export const forbiddenMarkRetryMs = 30_000;
 /** Time without a renewal after which other masters take the Lease. */
 export const leaseDurationMs = 9000;
 /** The `Retry-After` time that an API server sends while it shuts down. */

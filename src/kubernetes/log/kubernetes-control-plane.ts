@@ -32,7 +32,8 @@ import type {
   Subscription,
 } from "../../cluster/control-plane.js";
 import { encodeBatch, LogRing, RingCleaner } from "./log-ring.js";
-import { LeaderElection, Lease, type LeaseTimes, readLeasePosition } from "./leader-election.js";
+import { LeaderElection, Lease, type LeaseTimes } from "./leader-election.js";
+import { type LeaseRecords, readLeaseRecords } from "./lease-records.js";
 import { batchBytesMax, commandBytesMax, objectTextLengthMax, waitingReadsMax } from "../limits.js";
 import type { Damage } from "./log-damage.js";
 import { LogFollower } from "./log-follower.js";
@@ -125,10 +126,10 @@ export class KubernetesControlPlane implements ControlPlane {
     this.store = { ring, snapshots };
     this.#hub = new WatchHub(machine.state.cluster);
     this.#time = new ClusterTime(serverTime, machine);
-    const leasePosition = (): Promise<number> => readLeasePosition(kube, options);
+    const leaseRecords = (): Promise<LeaseRecords> => readLeaseRecords(kube, options);
     const witnessedAtMs = (): number => outages.witnessedAtMs;
     this.follower = new LogFollower(
-      { machine, ring, snapshots, leasePosition, witnessedAtMs, clock, onFatal },
+      { machine, ring, snapshots, leaseRecords, witnessedAtMs, clock, onFatal },
       this.#sink(),
     );
     this.lease = this.#createLease(kube);
@@ -186,7 +187,7 @@ export class KubernetesControlPlane implements ControlPlane {
         position: () => this.follower.position + (this.follower.damage?.isFork === true ? 1 : 0),
         mayHold: () => this.follower.damage === undefined,
         onChecked: () => {
-          this.follower.onPositionRecorded(this.lease.knownPosition);
+          this.follower.onLeaseRead(this.lease.records);
           this.#election.onLease();
           this.#snapshotKeeper.onTick();
         },

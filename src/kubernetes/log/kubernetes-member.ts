@@ -31,7 +31,7 @@ import {
   ringObjectsCount,
   stopRequestsMs,
 } from "../limits.js";
-import { readLeasePosition } from "./leader-election.js";
+import { readLeaseRecords } from "./lease-records.js";
 import { unusableAtStartText } from "./log-damage.js";
 import { LogRewriter } from "./log-rewrite.js";
 import { MasterList } from "./master-list.js";
@@ -116,7 +116,7 @@ export class KubernetesMember implements ClusterMember {
       store: {
         ...store,
         masters: this.#masters,
-        leasePosition: () => readLeasePosition(kube, place),
+        leaseRecords: () => readLeaseRecords(kube, place),
       },
       machine,
       follower,

@@ -14,6 +14,7 @@ import {
 import { leaseGroup, leasePath } from "../client/paths.js";
 import { retryAfterMsOf } from "../client/retry-after.js";
 import type { KubeApi, KubeResponse } from "../client/types.js";
+import { annotationsOf, type LeaseRecords, recordsOf } from "./lease-records.js";
 import { failure } from "./log-ring.js";
 
 export interface LeaderElectionDeps {
@@ -155,32 +156,6 @@ interface LeaseSpec {
   readonly leaseTransitions?: number;
 }
 
-const positionAnnotation = "quidditch.io/position";
-
-function recordedPosition({ body }: KubeResponse): number {
-  return Number(body.metadata?.annotations?.[positionAnnotation] ?? 0) || 0;
-}
-
-/**
- * Reads the log position that the Lease of a cluster records, or 0 if there is no Lease.
- *
- * @throws MasterError `no_leader`.
- */
-export async function readLeasePosition(
-  kube: KubeApi,
-  place: {
-    readonly namespace: string;
-    readonly cluster: string;
-    readonly requestTimeoutMs: number;
-  },
-): Promise<number> {
-  const path = `${leasePath(place.namespace)}/${place.cluster}`;
-  const answer = await kube.call("GET", path, { timeoutMs: place.requestTimeoutMs });
-  if (answer.status === 404) return 0;
-  if (answer.status !== 200) throw failure(answer);
-  return recordedPosition(answer);
-}
-
 /**
  * A Kubernetes Lease that selects the next leader. No clocks are compared: each candidate measures
  * with its own clock how long the Lease has not changed. Two members may believe for a moment that
@@ -198,7 +173,7 @@ export class Lease {
   #spec: LeaseSpec = {};
   /** `resourceVersion` of the Lease, or empty if the Lease does not exist. */
   #version = "";
-  #knownPosition = 0;
+  #records: LeaseRecords = { position: 0 };
   #changedMs = Number.NEGATIVE_INFINITY;
   #renewedMs = Number.NEGATIVE_INFINITY;
   #timer: TimerHandle | undefined;
@@ -221,8 +196,8 @@ export class Lease {
     return (this.#spec.holderIdentity ?? "") !== "" && !this.#isExpired;
   }
 
-  get knownPosition(): number {
-    return this.#knownPosition;
+  get records(): LeaseRecords {
+    return this.#records;
   }
 
   /** Reason why the last request failed, or undefined after a successful one. */
@@ -311,7 +286,7 @@ export class Lease {
   }
 
   get #isAhead(): boolean {
-    return !this.#isStopped && this.#deps.position() > this.#knownPosition;
+    return !this.#isStopped && this.#deps.position() > this.#records.position;
   }
 
   get #isExpired(): boolean {
@@ -351,14 +326,14 @@ export class Lease {
     const { name, identity } = this.#options;
     const sentMs = clock.monotonicMs();
     const isNew = this.#version === "";
-    const known = Math.max(position(), this.#knownPosition);
+    const known = Math.max(position(), this.#records.position);
     const body = {
       apiVersion: leaseGroup,
       kind: "Lease",
       metadata: {
         name,
         ...(!isNew && { resourceVersion: this.#version }),
-        annotations: { [positionAnnotation]: String(known) },
+        annotations: annotationsOf({ ...this.#records, position: known }),
       },
       spec: { ...spec, renewTime: microTime(clock.wallMs()) },
     };
@@ -380,7 +355,7 @@ export class Lease {
     if (version !== this.#version) this.#changedMs = this.#deps.clock.monotonicMs();
     this.#version = version;
     this.#spec = spec ?? {};
-    this.#knownPosition = recordedPosition(answer);
+    this.#records = recordsOf(answer);
     if (this.#spec.holderIdentity !== this.#options.identity) {
       this.#renewedMs = Number.NEGATIVE_INFINITY;
     }

@@ -22,6 +22,9 @@ const remedy =
   "Writes have stopped, and this master keeps the state in memory: do not restart it. To rewrite " +
   "the log from the master with the newest state, run `quidditch-admin cluster rewrite`";
 
+export const obsoleteText =
+  "the cluster runs on Raft masters, and this log is an old copy from a backup of etcd";
+
 function found(event: string, what: string): Damage {
   return { event, text: `${what}. ${remedy}` };
 }
@@ -52,6 +55,15 @@ export const damage = {
       "master will follow the log when the copy is complete. If no move is running, the snapshot of " +
       "that copy was deleted: run `quidditch-admin cluster rewrite`",
   }),
+  obsolete: (): Damage => ({
+    event: "log-obsolete",
+    text: `${obsoleteText}: stop this master, and use the Raft masters`,
+  }),
+  /** A restore of etcd has removed the fences of a new log, but its writer has still saved this. */
+  noClaim: (position: number): Damage => {
+    const what = `a snapshot starts a new log after position ${String(position)}, which does not exist`;
+    return found("log-deleted", `${what}: its object was deleted, or etcd was restored`);
+  },
   unreadable: (position: number): Damage => {
     const what = `position ${String(position)} of the log cannot be read`;
     return found("log-unreadable", `${what}: its object was changed manually`);

@@ -15,6 +15,7 @@ import {
   type MachineState,
   takeoverLeader,
 } from "../../cluster/machine/machine.js";
+import type { LeaseRecords } from "./lease-records.js";
 import { damage, type Damage, unusableAtStartText } from "./log-damage.js";
 import {
   checksumOf,
@@ -36,6 +37,7 @@ import {
   troubleMs,
 } from "../limits.js";
 import { LogWatch } from "./log-watch.js";
+import { isObsolete, type RaftMark } from "./raft-mark.js";
 import type { Restored, Snapshots } from "./snapshots.js";
 
 /** {@link LogFollower} calls these methods synchronously. */
@@ -53,9 +55,8 @@ export interface FollowerDeps {
   readonly machine: Machine;
   readonly ring: LogRing;
   readonly snapshots: Pick<Snapshots, "load" | "newest">;
-  /** Reads the highest position that a master has recorded in the Lease, or 0. */
-  readonly leasePosition: () => Promise<number>;
-  /** Monotonic time before which that position may be too low (outage-watch.ts). */
+  readonly leaseRecords: () => Promise<LeaseRecords>;
+  /** Monotonic time before which those records may be incomplete (outage-watch.ts). */
   readonly witnessedAtMs?: () => number;
   /** Time to wait for a missing snapshot. Defaults to `rewriteSnapshotWaitMs`. */
   readonly snapshotWaitMs?: number;
@@ -97,6 +98,7 @@ export class LogFollower {
   readonly #deleted = new Map<number, Pick<StoredSlot, "position" | "uid">>();
   /** Position that an intact log reaches, according to the Lease and the newest snapshot. */
   #recordedPosition = 0;
+  #raftMark: RaftMark | undefined;
   #hasSearchedBeyondEnd = false;
   /** Position of the first object after the end at which this master started, or 0. */
   #foundPosition = 0;
@@ -217,10 +219,15 @@ export class LogFollower {
   /** Target of the next write, or undefined if the log must be read first. */
   nextPlace(): NextPlace | undefined {
     if (!this.#isEndChecked || !this.#isNextKnown()) return undefined;
-    if (!this.#isWitnessed()) return undefined;
+    if (!this.#isWitnessed() || this.#isObsolete(this.#raftMark)) return undefined;
     if (!this.#hasSearchedBeyondEnd || this.#damage !== undefined) return undefined;
     if (this.#position < this.#recordedPosition || this.#isNextWritten()) return undefined;
     return { position: this.#position + 1, over: this.#nextVersion(), previous: this.checksum };
+  }
+
+  #isObsolete(mark: RaftMark | undefined): boolean {
+    const { cluster, leader } = this.#deps.machine.state;
+    return isObsolete(cluster, leader, mark);
   }
 
   #isWitnessed(): boolean {
@@ -281,9 +288,10 @@ export class LogFollower {
     if (slot.position > this.#position && this.#damage === undefined) this.#apply(slot, entries);
   }
 
-  /** Checks the log again before the next write, if another master has reached a later position. */
-  onPositionRecorded(position: number): void {
-    if (position <= this.#position || this.#damage !== undefined) return;
+  /** Checks the log again before the next write, if the Lease shows that it must continue. */
+  onLeaseRead({ position, raftMark }: LeaseRecords): void {
+    const isBehind = position > this.#position || this.#isObsolete(raftMark);
+    if (!isBehind || this.#damage !== undefined) return;
     this.#isEndChecked = false;
     this.#syncSoon();
   }
@@ -400,7 +408,17 @@ export class LogFollower {
       if (MasterError.from(thrown).code === "corrupt") this.#unusablePosition = newest.position;
       throw thrown;
     });
-    if (found !== undefined && found.position > this.#position) this.restore(found);
+    if (found !== undefined) await this.#restoreIfAhead(found);
+  }
+
+  /** Keeps the state if the snapshot would start a log whose first position does not exist. */
+  async #restoreIfAhead(found: Restored): Promise<void> {
+    const { position, base } = found;
+    const isUnproven = position === base && this.#position > 0;
+    const first = isUnproven ? await this.#deps.ring.get(base + 1) : undefined;
+    if (position <= this.#position) return;
+    if (isUnproven && (first?.position ?? 0) <= base) this.#fail(damage.noClaim(base));
+    else this.restore(found);
   }
 
   /**
@@ -418,6 +436,7 @@ export class LogFollower {
           this.#readBackoff.reset();
           if (this.#position < this.#recordedPosition) await this.#bridgeGap();
           else if (!this.#hasSearchedBeyondEnd) await this.#searchBeyondEnd();
+          else if (this.#isObsolete(this.#raftMark)) this.#fail(damage.obsolete());
           else if (this.#isWitnessed()) return;
           else await this.#awaitWitnesses();
           readCount = 0;
@@ -434,18 +453,19 @@ export class LogFollower {
    * position alone proves nothing, because its object may have been deleted.
    */
   async #checkEnd(): Promise<void> {
-    const { ring, snapshots, leasePosition } = this.#deps;
+    const { ring, snapshots, leaseRecords } = this.#deps;
     const position = this.#position;
     const startMs = this.#deps.clock.monotonicMs();
     const isInLog = position > this.#base;
     const slot = isInLog ? await ring.get(position) : undefined;
-    const inLease = await leasePosition();
+    const { position: inLease, raftMark } = await leaseRecords();
     const snapshot = await snapshots.newest();
     // A move or a rewrite has started another log. Late writes to this one must not be applied.
     if (snapshot !== undefined && snapshot.base > position) await this.findSnapshot();
     if (this.#base > position) return;
     if (isInLog) this.#checkApplied(position, slot);
     this.#recordedPosition = Math.max(inLease, snapshot?.position ?? 0, this.#foundPosition);
+    this.#raftMark = raftMark;
     this.#isEndChecked = true;
     this.#checkedAtMs = startMs;
   }
@@ -567,7 +587,7 @@ export class LogFollower {
     // A slow watch may have applied more positions in the meantime.
     if (this.#position >= (found?.position ?? position)) return;
     if (found === undefined) await this.#awaitSnapshot(position, data);
-    else this.restore(found);
+    else await this.#restoreIfAhead(found);
   }
 
   /**

@@ -16,6 +16,7 @@ import { planNewLog } from "./log-fences.js";
 import type { LogFollower } from "./log-follower.js";
 import { encodeBatch } from "./log-ring.js";
 import { logBusy, type LogStore, surveyLog, writeFences } from "./log-survey.js";
+import { isObsolete, type RaftMark } from "./raft-mark.js";
 import { rewriteProblem } from "./rewrite-rules.js";
 
 export interface LogRewriterDeps {
@@ -52,6 +53,7 @@ export class LogRewriter implements LogAdmin {
       leader,
       position: after,
       isDamaged,
+      isObsolete: isObsolete(cluster, leader, survey.raftMark),
       checksumAt,
       acceptsDataLoss,
     };
@@ -63,7 +65,7 @@ export class LogRewriter implements LogAdmin {
     if (follower.position !== after) throw logBusy();
     const plan = planNewLog(survey, rewriteGapCount);
     const place = await writeFences(store, plan, { data: encodeBatch([emptyEntry]), cluster });
-    const restored = { ...place, state: withGap(state, place.base - after) };
+    const restored = { ...place, state: withGap(state, place.base - after, survey.raftMark) };
     await store.snapshots.save(restored);
     // The follower may already have found the snapshot.
     if (place.base > follower.position) follower.restore(restored);
@@ -84,9 +86,10 @@ export class LogRewriter implements LogAdmin {
 }
 
 /** The new log is open for changes, even if the old one was closed by a move. */
-function withGap(state: MachineState, gapCount: number): MachineState {
+function withGap(state: MachineState, gapCount: number, mark: RaftMark | undefined): MachineState {
   const { cluster, leader, logIndex } = state;
-  const version = cluster.version + gapCount;
+  const marked = mark?.clusterUuid === cluster.clusterUuid ? mark.version : 0;
+  const version = Math.max(cluster.version, marked) + gapCount;
   const epoch = leader.epoch + rewriteEpochGapCount;
   const isNamed = cluster.clusterUuid !== "";
   return {

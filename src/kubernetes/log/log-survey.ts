@@ -3,6 +3,7 @@ import { MasterError } from "../../base/errors.js";
 import { decodeEnvelope } from "../../cluster/machine/log-entry.js";
 import { takeoverLeader } from "../../cluster/machine/machine.js";
 import { markerTextLengthMax, masterSilentMs } from "../limits.js";
+import type { LeaseRecords } from "./lease-records.js";
 import {
   isFenced,
   type LogSurvey,
@@ -19,16 +20,16 @@ export interface LogStore {
   readonly ring: LogRing;
   readonly snapshots: Pick<Snapshots, "newest" | "save">;
   readonly masters: Pick<MasterList, "list" | "renew">;
-  readonly leasePosition: () => Promise<number>;
+  readonly leaseRecords: () => Promise<LeaseRecords>;
 }
 
 /** @throws MasterError `no_leader`. */
 export async function surveyLog(store: LogStore): Promise<LogSurvey> {
   const { ring } = store;
   // The ring is read last. So a position that is recorded elsewhere but not there is really lost.
-  const [listed, leasePosition, snapshot] = await Promise.all([
+  const [listed, { position: leasePosition, raftMark }, snapshot] = await Promise.all([
     store.masters.list(),
-    store.leasePosition(),
+    store.leaseRecords(),
     store.snapshots.newest(),
   ]);
   const slots = new Map<number, SurveyedSlot>();
@@ -49,7 +50,7 @@ export async function surveyLog(store: LogStore): Promise<LogSurvey> {
     position,
     isRunning: silentMs < masterSilentMs,
   }));
-  return { ringSize: ring.size, slots, snapshot, leasePosition, masters };
+  return { ringSize: ring.size, slots, snapshot, leasePosition, raftMark, masters };
 }
 
 /**

@@ -2,6 +2,7 @@
 import { type ClusterState, homeOf } from "../../state/model.js";
 import { rejection, type Rejection } from "../../state/outcome.js";
 import type { EpochLeader } from "../../cluster/machine/machine.js";
+import { obsoleteText } from "./log-damage.js";
 import { type LogSurvey, masterBeyond, reportedBy, slotFor } from "./log-fences.js";
 
 export interface Rewriter {
@@ -16,6 +17,8 @@ export interface Rewriter {
   readonly end?: { readonly base: number; readonly nextUid: string | undefined };
   /** Highest position that the master has seen recorded. The survey may no longer show it. */
   readonly recordedPosition?: number;
+  /** True if Raft masters have marked this state as obsolete (raft-mark.ts). */
+  readonly isObsolete?: boolean;
   /** True if the master has found the log damaged. */
   readonly isDamaged: boolean;
   /** Checksum of the batch that the master applied at a position, if known. */
@@ -27,8 +30,8 @@ const lossCommand = "`quidditch-admin cluster rewrite --accept-data-loss`";
 
 export function rewriteProblem(self: Rewriter, survey: LogSurvey): Rejection | undefined {
   const { leader, position } = self;
-  if (isLedInRaft(leader)) {
-    if (!self.acceptsDataLoss) return rejection("wrong_state", ledInRaftText(leader.nodeId));
+  if (isLedInRaft(leader) || self.isObsolete === true) {
+    if (!self.acceptsDataLoss) return rejection("wrong_state", ledInRaftText(self));
   } else if (!self.isDamaged && isReadableUpTo(position, survey)) {
     const text =
       "the log is intact: there is nothing to rewrite. Restart masters that report damage";
@@ -50,11 +53,11 @@ export function isLedInRaft(leader: Pick<EpochLeader, "epoch" | "home">): boolea
   return leader.epoch > 0 && homeOf(leader) === "raft";
 }
 
-function ledInRaftText(nodeId: string): string {
+function ledInRaftText({ leader, isObsolete }: Rewriter): string {
+  const ledText = `master ${leader.nodeId} leads the cluster in Raft mode, so this log is not used`;
   return (
-    `master ${nodeId} leads the cluster in Raft mode, so this log is not used. Only if no Raft ` +
-    "master serves the cluster or can serve it again, stop them all and continue from this log " +
-    `with ${lossCommand}`
+    `${isObsolete === true ? obsoleteText : ledText}. Only if no Raft master serves the cluster ` +
+    `or can serve it again, stop them all and continue from this log with ${lossCommand}`
   );
 }
 

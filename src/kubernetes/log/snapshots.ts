@@ -155,9 +155,13 @@ export class Snapshots {
 
   /**
    * Writes a snapshot unless there is a newer one. Returns the position of the newest one and the
-   * number of written bytes.
+   * number of written bytes. `beforePublish` runs directly before the write that makes the snapshot
+   * visible, and may throw to prevent that write.
    */
-  async save(snapshot: Restored): Promise<{ position: number; bytes: number }> {
+  async save(
+    snapshot: Restored,
+    beforePublish?: () => void,
+  ): Promise<{ position: number; bytes: number }> {
     const { position, base, checksum, state } = snapshot;
     const { logIndex, term } = state;
     const { writer, pause, beforeBytes } = this.#deps;
@@ -182,7 +186,7 @@ export class Snapshots {
       bytes += data.length;
     }
     const named = { position, chunks, writer, data: JSON.stringify(head) };
-    const newest = await this.#updatePointer(named);
+    const newest = await this.#updatePointer(named, beforePublish);
     await this.#deleteOldChunks(newest);
     return { position: newest.position, bytes };
   }
@@ -201,7 +205,7 @@ export class Snapshots {
   /**
    * Updates the pointer object to this snapshot, unless a newer one exists. Returns the newest one.
    */
-  async #updatePointer(named: Pointer): Promise<Pointer> {
+  async #updatePointer(named: Pointer, beforePublish?: () => void): Promise<Pointer> {
     for (;;) {
       const before = await this.#readPointer();
       if (before !== undefined && before.named.position > named.position) return before.named;
@@ -211,6 +215,7 @@ export class Snapshots {
         name: this.#cluster,
         ...(before !== undefined && { resourceVersion: before.resourceVersion }),
       };
+      beforePublish?.();
       const answer = await this.#send(before === undefined ? "POST" : "PUT", metadata, named);
       if (answer.status === 200 || answer.status === 201) return named;
       if (answer.status !== 409) throw failure(answer);

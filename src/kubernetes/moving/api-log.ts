@@ -9,7 +9,7 @@ import { FatalError, MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
 import { RetryAfterApi } from "../client/retry-after.js";
 import type { KubeApi } from "../client/types.js";
-import { readLeasePosition } from "../log/leader-election.js";
+import { keepMark, type LeaseRecords, readLeaseRecords } from "../log/lease-records.js";
 import { planNewLog } from "../log/log-fences.js";
 import { encodeBatch, LogRing } from "../log/log-ring.js";
 import { type LogStore, surveyLog, writeFences } from "../log/log-survey.js";
@@ -24,6 +24,7 @@ import {
 import { type FollowerDeps, LogFollower, type FollowerSink } from "../log/log-follower.js";
 import { MasterList, type MasterIdentity } from "../log/master-list.js";
 import { OutageWatch } from "../log/outage-watch.js";
+import type { RaftMark } from "../log/raft-mark.js";
 import { ServerTime } from "../log/server-time.js";
 import { Snapshots } from "../log/snapshots.js";
 import { WriteLimits } from "../log/write-limits.js";
@@ -73,6 +74,8 @@ export class ApiLog {
   readonly ring: LogRing;
   readonly snapshots: Snapshots;
   readonly outages: OutageWatch;
+  /** @throws MasterError `no_leader`. */
+  readonly keepMark: (mark: RaftMark) => ReturnType<typeof keepMark>;
   readonly #deps: ApiLogDeps;
   readonly #masters: MasterList;
   readonly #store: LogStore;
@@ -108,25 +111,30 @@ export class ApiLog {
       { ...self, featureVersionMax },
       options,
     );
-    const leasePosition = (): Promise<number> => readLeasePosition(kube, options);
+    this.keepMark = (mark) => keepMark(kube, options, mark, () => this.#hasLog());
     this.#store = {
       ring: this.ring,
       snapshots: this.snapshots,
       masters: this.#masters,
-      leasePosition,
+      leaseRecords: () => readLeaseRecords(kube, options),
     };
+  }
+
+  async #hasLog(): Promise<boolean> {
+    if ((await this.ring.versionOf(1)) !== undefined) return true;
+    return (await this.snapshots.newest()) !== undefined;
   }
 
   follower(
     machine: Machine,
     sink: Partial<FollowerSink> = {},
-    overrides: Partial<Pick<FollowerDeps, "onFatal" | "snapshotWaitMs" | "witnessedAtMs">> = {},
+    overrides: Partial<Omit<FollowerDeps, "machine" | "ring" | "snapshots" | "clock">> = {},
   ): LogFollower {
     const { ring, snapshots } = this;
     const { clock, onFatal } = this.#deps;
-    const { leasePosition } = this.#store;
+    const { leaseRecords } = this.#store;
     return new LogFollower(
-      { machine, ring, snapshots, leasePosition, clock, onFatal, ...overrides },
+      { machine, ring, snapshots, leaseRecords, clock, onFatal, ...overrides },
       {
         onEntry: ignore,
         onPosition: ignore,
@@ -170,7 +178,7 @@ export class ApiLog {
     let timer: TimerHandle;
     const schedule = (): void => {
       timer = this.#deps.clock.after(leaseRetryMs, () => {
-        this.#store.leasePosition().catch(ignore);
+        this.#store.leaseRecords().catch(ignore);
         schedule();
       });
     };
@@ -201,7 +209,11 @@ export class ApiLog {
       if (error instanceof FatalError) isUnusable = true;
       else this.#deps.onFatal(error);
     };
-    const follower = this.follower(machine, {}, { onFatal, snapshotWaitMs: 0 });
+    // The mark only stops those who would continue the log.
+    const leaseRecords = async (): Promise<LeaseRecords> => ({
+      position: (await this.#store.leaseRecords()).position,
+    });
+    const follower = this.follower(machine, {}, { onFatal, snapshotWaitMs: 0, leaseRecords });
     const budget = new Budget({ deadlineMs: clock.monotonicMs() + logReadTimeoutMs }, clock);
     const isRead = await budget.wait<true>((resolve) => {
       follower.sync().then(() => {
@@ -249,7 +261,7 @@ export class ApiLog {
     for (;;) {
       requireNoOutage();
       try {
-        await this.snapshots.save({ ...place, state: copied });
+        await this.snapshots.save({ ...place, state: copied }, requireNoOutage);
         break;
       } catch (thrown) {
         const { code, message } = MasterError.from(thrown);

@@ -23,6 +23,7 @@ import type {
 } from "../../cluster/member.js";
 import { cancelCheckMs, cancelWaitMs, moveCheckMs } from "../limits.js";
 import { idFieldOf, proposeStep, requireNotCancelled } from "../log/move-requests.js";
+import { LogGuard } from "./log-guard.js";
 import { MoveRunner, type MoveRunnerDeps } from "./move-runner.js";
 
 const onRaftView: MoveView = { home: "raft", isDone: true, text: "the cluster is on Raft masters" };
@@ -30,24 +31,32 @@ const onRaftView: MoveView = { home: "raft", isDone: true, text: "the cluster is
 export class MoveToKubernetes implements MoveAdmin {
   readonly #deps: MoveRunnerDeps;
   readonly #runner: MoveRunner;
+  readonly #guard: LogGuard;
   #timer: TimerHandle | undefined;
   #isClosed = false;
 
   constructor(deps: MoveRunnerDeps) {
     this.#deps = deps;
     this.#runner = new MoveRunner(deps);
+    this.#guard = new LogGuard({ ...deps, openLog: () => this.#runner.openLog() });
   }
 
   start(): void {
+    this.#guard.start();
+    this.#wakeRegularly();
+  }
+
+  #wakeRegularly(): void {
     this.#timer = this.#deps.clock.after(moveCheckMs, () => {
       this.#runner.wake();
-      this.start();
+      this.#wakeRegularly();
     });
   }
 
   close(): void {
     this.#isClosed = true;
     this.#runner.stop();
+    this.#guard.stop();
     this.#timer?.cancel();
   }
 

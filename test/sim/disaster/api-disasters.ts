@@ -19,6 +19,7 @@ import {
 import { type Pod, positionOf } from "../site/pod.js";
 import type { Recovery } from "../site/recovery.js";
 import type { Site } from "../site/site.js";
+import type { Trigger } from "../site/triggers.js";
 import { ApiLosses } from "./api-losses.js";
 import { ApiRemedies } from "./api-remedies.js";
 import { type Plural, type StoredName, StoredObjects } from "./stored-objects.js";
@@ -36,6 +37,7 @@ const destructions = [
   "restoreEtcd",
   "restoreEtcdOffline",
 ] as const;
+type Destruction = (typeof destructions)[number];
 const aimedKinds = [
   ...["rewrite", "rewrite", "rewriteEverywhere", "lateWrite", "lostAnswer", "writeEverywhere"],
   ...["pod.kill", "pod.pause", "pod.cutOff", "moveAnywhere", "deleteLogObject"],
@@ -45,7 +47,9 @@ export const apiDisasters: Part = {
   name: "api disasters",
   required: [
     ...destructions.map((kind) => `disaster: ${kind}`),
-    ...["log-deleted", "log-went-back", "log-lost", "log-rewritten"].map((one) => `log: ${one}`),
+    ...["log-deleted", "log-went-back", "log-lost", "log-obsolete", "log-rewritten"].map(
+      (one) => `log: ${one}`,
+    ),
     "log rolled back",
     "lagging master during a restore",
     "moved to a lost log",
@@ -86,7 +90,27 @@ function draw(random: Random, { stormMs }: SiteConfig): Omit<Step, "no">[] {
     steps.push(...drawRestoreDuringMove(random, between(random, 3000, stormMs)));
   if (chance(random, 0.15))
     steps.push(...drawRestoreBehindCut(random, between(random, 6000, stormMs)));
+  if (chance(random, 0.1))
+    steps.push(...drawRestoreInFence(random, between(random, 3000, stormMs)));
   return steps;
+}
+
+/** The Raft leader stands still between two writes of its fence, until others have led. */
+function drawRestoreInFence(random: Random, atMs: number): Omit<Step, "no">[] {
+  const downMs = between(random, 1.2, 2) * outageMs;
+  const trigger = { event: "fenceWrite", count: wholeBetween(random, 2, 5), delayMs: 0 } as const;
+  const afterClose = (delayMs: number): Trigger => ({ event: "closed", count: 1, delayMs });
+  const afterMs = (delayMs: number): Trigger => ({ ...trigger, delayMs });
+  return [
+    drawStep(random, "prepare", atMs - 2000, 0),
+    drawStep(random, "move", atMs + 1, 2000),
+    { ...drawStep(random, "freezePods", atMs, 4000), trigger: afterClose(0) },
+    { ...drawStep(random, "backUpEtcd", atMs, 0), trigger: afterClose(300) },
+    { ...drawStep(random, "cancel", atMs, 0), trigger: afterClose(400) },
+    { ...drawStep(random, "raft.pause", atMs, downMs + 8000), who: -1, trigger },
+    { ...drawStep(random, "restoreEtcd", atMs, downMs), who: 0, trigger: afterMs(100) },
+    { ...drawStep(random, "writeEverywhere", atMs, 0), trigger: afterMs(downMs + 6000) },
+  ];
 }
 
 /** The backup has a closed log. Masters that still act on that move meet the restored log. */
@@ -145,11 +169,7 @@ class ApiDisasters {
     for (const kind of destructions) {
       effects[kind] = once((step) => {
         // Before the first write, there is no cluster that could lose data.
-        if (site.clients.last === undefined) return;
-        site.isApiDamaged = true;
-        site.coverage.count(`disaster: ${kind}`);
-        this.#destroy(kind, step);
-        this.#losses.onDestroyed(kind.startsWith("restoreEtcd") ? step.lastsMs : undefined);
+        if (site.clients.last !== undefined) this.#inflict(kind, step);
       });
     }
     return {
@@ -159,8 +179,31 @@ class ApiDisasters {
         code === exitCode.dataRefused &&
         (side === "kubernetes" || message.includes("snapshot")),
       remedies: this.#remedies.all(),
-      finish: (recovery) => this.#moveToLostLog(recovery),
+      finish: async (recovery) => {
+        await this.#restoreUnderRaft(recovery);
+        await this.#moveToLostLog(recovery);
+      },
     };
+  }
+
+  /** After a move to Raft, a restore of etcd brings back the open log and its masters. */
+  async #restoreUnderRaft(recovery: Recovery): Promise<void> {
+    const site = this.#site;
+    const random = streamOf(site.seed, "restore under Raft");
+    if (site.clients.side !== "kubernetes" || !chance(random, 0.25)) return;
+    this.#backups.push(site.server.backup());
+    await moveTo("raft", site, recovery);
+    const downMs = between(random, 1.2, 2) * outageMs;
+    site.world.after(0, () => {
+      this.#inflict("restoreEtcdOffline", { ...drawStep(random, "", 0, downMs), who: 0 });
+    });
+    await site.pass(downMs);
+    for (let left = 5; left > 0; left -= 1) {
+      site.world.after(0, () => {
+        for (const master of site.reachable()) site.clients.write(master);
+      });
+      await site.pass(outageMs);
+    }
   }
 
   /** After a restore on Raft, an operator moves back to a namespace that still has its Lease. */
@@ -177,7 +220,14 @@ class ApiDisasters {
     site.coverage.count("moved to a lost log");
   }
 
-  #destroy(kind: (typeof destructions)[number], step: Step): void {
+  #inflict(kind: Destruction, step: Omit<Step, "no">): void {
+    this.#site.isApiDamaged = true;
+    this.#site.coverage.count(`disaster: ${kind}`);
+    this.#destroy(kind, step);
+    this.#losses.onDestroyed(kind.startsWith("restoreEtcd") ? step.lastsMs : undefined);
+  }
+
+  #destroy(kind: Destruction, step: Omit<Step, "no">): void {
     const site = this.#site;
     const stored = new StoredObjects(site.server);
     const all = (...plurals: Plural[]): StoredName[] => plurals.flatMap((one) => stored.of(one));
@@ -222,7 +272,7 @@ class ApiDisasters {
   }
 
   /** The API server is down during a restore. Half of the restores raise the revision of etcd. */
-  #restore({ who, amount, lastsMs }: Step): void {
+  #restore({ who, amount, lastsMs }: Omit<Step, "no">): void {
     const { server, world, pods } = this.#site;
     const at = who < 0 ? Math.floor(amount * this.#backups.length) : -1;
     const startServer = server.holdDown();

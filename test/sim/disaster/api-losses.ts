@@ -4,12 +4,13 @@
  * A command with --accept-data-loss may lose the entries that its master has not applied.
  *
  * A rollback removes the end of the log without a trace, so only a master that has applied the lost
- * entries (a witness) can detect it. Other masters wait for a witness to record its position. If
+ * entries (a witness) can detect it. Other masters wait for a witness to record its position.
+ * Raft masters are witnesses of a move that has ended on Raft, and record their mark instead. If
  * none does so in time, the witnesses alone keep running. If no witness remains before that record,
  * the exception of the guarantees applies: etcd was restored while no master ran.
  */
 import { leaseWitnessMs, outageMs } from "../../../src/kubernetes/limits.js";
-import type { ClusterState, Home } from "../../../src/state/model.js";
+import { type ClusterState, type Home, homeOf } from "../../../src/state/model.js";
 import { isEnabled } from "../../../src/state/versions.js";
 import { isWaiting } from "../move/operator.js";
 import { type Pod, positionOf } from "../site/pod.js";
@@ -73,7 +74,8 @@ export class ApiLosses {
       const master = site.masters.find((one) => one.place === place);
       if (master !== undefined) this.#rollback?.witnesses.delete(master);
     });
-    site.mayStart = (master) => this.#rollback?.isOverdue !== true || !this.#readsLog(master);
+    site.mayStart = (master) =>
+      this.#rollback?.isOverdue !== true || !this.#readsLog(master) || this.#isMarked();
     this.#checkRegularly();
   }
 
@@ -133,7 +135,8 @@ export class ApiLosses {
     site.note(`the log is rolled back from ${String(this.#endPosition)} to ${String(reach)}`);
     site.coverage.count("log rolled back");
     const atMs = site.world.nowMs;
-    const isOverdue = witnesses.size === 0 || this.#rollback?.isOverdue === true;
+    const mayBeMarked = downMs > noticedMs && this.#lastMoveOnRaft() !== undefined;
+    const isOverdue = (witnesses.size === 0 && !mayBeMarked) || this.#rollback?.isOverdue === true;
     const rollback = { lostPosition: this.#endPosition, atMs, witnesses, isOverdue };
     this.#rollback = rollback;
     site.world.after(downMs + witnessMs, () => {
@@ -167,8 +170,25 @@ export class ApiLosses {
     const rollback = this.#rollback;
     if (rollback === undefined) return;
     rollback.isOverdue = true;
+    if (this.#isMarked()) return;
     for (const pod of this.#site.pods) if (!rollback.witnesses.has(pod)) pod.kill();
     this.#stopRaftReaders();
+  }
+
+  /** ID of the last move, if it has ended on Raft masters that still serve. */
+  #lastMoveOnRaft(): number | undefined {
+    const site = this.#site;
+    const leader = site.raftLeader();
+    const state = leader?.member?.running?.machine.state.cluster;
+    if (leader === undefined || state === undefined || site.isObsolete(leader)) return undefined;
+    const { backendMove: move } = state;
+    const hasEnded = move?.to === "raft" || move?.phase === "cancelled";
+    return hasEnded && homeOf(state) === "raft" ? move.id : undefined;
+  }
+
+  #isMarked(): boolean {
+    const moveId = this.#lastMoveOnRaft();
+    return moveId !== undefined && new StoredObjects(this.#site.server).markedVersion() > moveId;
   }
 
   #restart(pod: Pod): void {
@@ -227,7 +247,7 @@ export class ApiLosses {
     });
   }
 
-  /** Pods stay down while Raft may serve, because the old log would be a second cluster. */
+  /** Without the mark, pods stay down while Raft may serve, because the old log would be a second cluster. */
   #applyException(): void {
     const site = this.#site;
     if (this.#rollback?.witnesses.size !== 0) return;

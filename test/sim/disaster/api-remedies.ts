@@ -34,8 +34,8 @@ export class ApiRemedies {
       remedy("cluster rewrite at the named master", /use that one/, (_, message) => {
         this.rewrite(named(message));
       }),
-      remedy("cluster rewrite --accept-data-loss", /rewrite --accept-data-loss/, (master) => {
-        this.#rewriteWithLoss(podOf(master));
+      remedy("cluster rewrite --accept-data-loss", /rewrite --accept-data-loss/, (master, text) => {
+        this.#rewriteWithLoss(podOf(master), text);
       }),
       remedy(
         "cluster move --cancel --accept-data-loss",
@@ -90,7 +90,7 @@ export class ApiRemedies {
   }
 
   /** Conditions: no master has a newer state, and the cluster has not moved to Raft. */
-  #rewriteWithLoss(pod: Pod | undefined): void {
+  #rewriteWithLoss(pod: Pod | undefined, message: string): void {
     const site = this.#site;
     if (pod?.member === undefined) return;
     if (site.pods.some((other) => positionOf(other) > positionOf(pod))) return;
@@ -102,10 +102,7 @@ export class ApiRemedies {
       return state === undefined || homeOf(state) === "raft" || state.version > own.version;
     });
     if (hasRaftCluster) return;
-    // A cancellation could reopen closed masters, so the operator stops them, as the message says.
-    const stopsAll =
-      this.#losses.mayHaveReopenedRaft ||
-      site.machines.some((one) => !isWaiting(one) && site.mayServe(one));
+    const stopsAll = this.#losses.mayHaveReopenedRaft || message.includes("stop them all");
     for (const machine of site.machines) if (stopsAll || isWaiting(machine)) machine.vacate();
     this.rewrite(pod, true);
   }

@@ -64,6 +64,13 @@ export class StoredObjects {
     return Math.max(0, ...[...pointers, ...this.of("leases")].map(({ position }) => position));
   }
 
+  /** Version in the mark of the Raft masters, or 0. */
+  markedVersion(): number {
+    const [, leases] = [...this.#objects].find(([key]) => key.endsWith("leases")) ?? [];
+    const [lease] = leases?.values() ?? [];
+    return Number.parseInt(lease?.metadata.annotations?.["quidditch.io/on-raft"] ?? "0", 10);
+  }
+
   /** Highest position that the log, the Lease or the snapshot has. */
   highestPosition(): number {
     return Math.max(this.recordedPosition(), this.of("quidditchlogs").at(-1)?.position ?? 0);

@@ -84,8 +84,8 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
     name: "new-leader-ignores-a-requested-move",
     mode: "move",
     file: "kubernetes/moving/move-to-kubernetes.ts",
-    find: "      this.#runner.wake();\n      this.start();\n",
-    replace: "      if (this.wasRequested) this.#runner.wake();\n      this.start();\n",
+    find: "      this.#runner.wake();\n      this.#wakeRegularly();\n",
+    replace: "      if (this.wasRequested) this.#runner.wake();\n      this.#wakeRegularly();\n",
     also: {
       find: "      this.#requireMovable();\n",
       replace: "      this.#requireMovable();\n      this.wasRequested = true;\n",
@@ -97,10 +97,10 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
     name: "old-leader-repeats-a-cancelled-move",
     mode: "move",
     file: "kubernetes/moving/move-to-kubernetes.ts",
-    find: "      this.#runner.wake();\n      this.start();\n",
+    find: "      this.#runner.wake();\n      this.#wakeRegularly();\n",
     replace:
       '      if (this.#deps.side.epoch() > this.requestEpoch) this.move("kubernetes", {}).catch(() => {});\n' +
-      "      this.#runner.wake();\n      this.start();\n",
+      "      this.#runner.wake();\n      this.#wakeRegularly();\n",
     also: {
       find: "      this.#requireMovable();\n",
       replace: "      this.#requireMovable();\n      this.requestEpoch ??= epoch;\n",
@@ -143,6 +143,15 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
       "}, { ...survey, masters: [], leasePosition: 0,\n" +
       "      slots: new Map([...survey.slots].filter(([, slot]) => slot.position <= after)) });",
     also: { find: "    await follower.readDespiteDamage();\n", replace: "" },
+    foundBy: "one history",
+    seedsMax: 400,
+  },
+  {
+    name: "restored-log-ignores-the-raft-masters",
+    mode: "disaster",
+    file: "kubernetes/log/log-follower.ts",
+    find: "    return isObsolete(cluster, leader, mark);",
+    replace: "    return false;",
     foundBy: "one history",
     seedsMax: 400,
   },

@@ -14,7 +14,7 @@ import type { SiteContext } from "./site-context.js";
 import { watchedApi } from "./watched-api.js";
 
 const damageEvents =
-  /^(?:log-(?:deleted|went-back|differs|lost|unreadable)|snapshot-(?:deleted|unusable))$/;
+  /^(?:log-(?:deleted|went-back|differs|lost|obsolete|unreadable)|snapshot-(?:deleted|unusable))$/;
 
 export class Pod extends KubernetesMaster implements SiteMaster {
   readonly side = "kubernetes";

@@ -251,7 +251,7 @@ export class TwoHomes implements KubernetesWorld {
 
   async close(): Promise<void> {
     await this.finish(this.#writers);
-    for (const move of this.moves) move.close();
+    for (const move of Object.values(this.moves)) move.close();
     await this.kubernetes.close();
     await this.raft.close();
   }

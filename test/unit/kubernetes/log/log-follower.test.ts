@@ -67,7 +67,7 @@ describe("a snapshot that is read while the watch goes on", () => {
         machine,
         clock,
         snapshots,
-        leasePosition: () => Promise.resolve(0),
+        leaseRecords: () => Promise.resolve({ position: 0 }),
         ring: new LogRing(kube, options),
         onFatal: (error) => fatal.push(error),
       },

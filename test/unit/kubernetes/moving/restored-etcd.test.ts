@@ -141,6 +141,56 @@ describe("a cancellation", () => {
     expect(await acknowledges(homes, raft.plane(0), "fork")).toBe(false);
   });
 
+  it.each([
+    ["its first chunk", "POST"],
+    ["the write that publishes it", "PUT"],
+  ])("loses no write if its snapshot pauses at %s while etcd is restored", async (_, method) => {
+    const { server, kubernetes, raft } = homes;
+    let resume: (() => void) | undefined;
+    let isArmed = false;
+    const openLog = homes.openLog.bind(homes);
+    homes.openLog = (at) =>
+      openLog(at, (api) => ({
+        call: async (...request) => {
+          if (isArmed && request[0] === method && request[1].includes("quidditchsnapshots")) {
+            isArmed = false;
+            await new Promise<void>((resolve) => (resume = resolve));
+          }
+          return api.call(...request);
+        },
+        watch: api.watch.bind(api),
+        close: api.close.bind(api),
+      }));
+    await closeWithoutLeader(homes);
+    await homes.pass(4000);
+    const backup = server.backup();
+    isArmed = true;
+    const cancelling = outcomeOf((await leaderMove(homes)).cancel(noDeadline));
+    await homes.until("the fence is written", () => resume !== undefined);
+    server.stop();
+    server.restore(backup, 1000);
+    await homes.pass(20_000);
+    server.start();
+    kubernetes.heal();
+    await homes.pass(12_000);
+    expect(await acknowledges(homes, kubernetes.plane(0), "precious")).toBe(true);
+    resume?.();
+    expect(await raft.settle(cancelling)).not.toBe("done");
+    await homes.pass(10_000);
+    server.stop();
+    await homes.pass(5000);
+    server.start();
+    await homes.pass(30_000);
+    if (kubernetes.member(0).waitsBecause !== undefined) {
+      await raft.settle(
+        kubernetes.member(0).log.rewriteLog({ ...noDeadline, acceptsDataLoss: true }),
+      );
+    }
+    expect(await acknowledges(homes, kubernetes.plane(0), "later")).toBe(true);
+    expect(indicesInKubernetes()).toContain("precious");
+    expect(await acknowledges(homes, raft.plane(0), "fork")).toBe(false);
+  });
+
   it("does not take a slow list for an outage", async () => {
     await closeWithoutLeader(homes);
     homes.interfere = (_, path) =>

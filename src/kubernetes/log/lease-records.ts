@@ -1,0 +1,87 @@
+/** What the Lease of a cluster records about its log, in annotations. */
+import { leaseGroup, leasePath } from "../client/paths.js";
+import type { KubeApi, KubeResponse } from "../client/types.js";
+import { leaseTimeoutMs } from "../limits.js";
+import { failure } from "./log-ring.js";
+import { decodeMark, encodeMark, type RaftMark } from "./raft-mark.js";
+
+export interface LeaseRecords {
+  /** Highest position that a master has recorded, or 0. */
+  readonly position: number;
+  readonly raftMark?: RaftMark | undefined;
+}
+
+interface LeasePlace {
+  readonly namespace: string;
+  readonly cluster: string;
+  readonly requestTimeoutMs: number;
+}
+
+const positionAnnotation = "quidditch.io/position";
+const markAnnotation = "quidditch.io/on-raft";
+
+export function recordsOf({ body }: KubeResponse): LeaseRecords {
+  const annotations = body.metadata?.annotations;
+  return {
+    position: Number(annotations?.[positionAnnotation] ?? 0) || 0,
+    raftMark: decodeMark(annotations?.[markAnnotation]),
+  };
+}
+
+export function annotationsOf({ position, raftMark }: LeaseRecords): Record<string, string> {
+  return {
+    [positionAnnotation]: String(position),
+    ...(raftMark !== undefined && { [markAnnotation]: encodeMark(raftMark) }),
+  };
+}
+
+/** @throws MasterError `no_leader`. */
+export async function readLeaseRecords(kube: KubeApi, place: LeasePlace): Promise<LeaseRecords> {
+  const path = `${leasePath(place.namespace)}/${place.cluster}`;
+  const answer = await kube.call("GET", path, { timeoutMs: place.requestTimeoutMs });
+  if (answer.status === 404) return { position: 0 };
+  if (answer.status !== 200) throw failure(answer);
+  return recordsOf(answer);
+}
+
+/**
+ * Adds the mark to the Lease, and keeps its holder and position. Creates a Lease only if `hasLog`
+ * finds a log, so that an operator can delete all objects.
+ *
+ * @throws MasterError `no_leader`.
+ */
+export async function keepMark(
+  kube: KubeApi,
+  { namespace, cluster: name }: LeasePlace,
+  raftMark: RaftMark,
+  hasLog: () => Promise<boolean>,
+): Promise<"kept" | "forbidden"> {
+  const path = `${leasePath(namespace)}/${name}`;
+  const options = { timeoutMs: leaseTimeoutMs, isUrgent: true } as const;
+  for (;;) {
+    const found = await kube.call("GET", path, options);
+    if (isForbidden(found)) return "forbidden";
+    const isNew = found.status === 404;
+    if (!isNew && found.status !== 200) throw failure(found);
+    const records = recordsOf(found);
+    if (covers(records.raftMark, raftMark) || (isNew && !(await hasLog()))) return "kept";
+    const annotations = annotationsOf({ ...records, raftMark });
+    const stored = isNew ? { spec: {} } : found.body;
+    const metadata = { ...(!isNew && found.body.metadata), name, annotations };
+    const body = { ...stored, apiVersion: leaseGroup, kind: "Lease", metadata };
+    const answer = isNew
+      ? await kube.call("POST", leasePath(namespace), { ...options, body })
+      : await kube.call("PUT", path, { ...options, body });
+    if (answer.status === 200 || answer.status === 201) return "kept";
+    if (isForbidden(answer)) return "forbidden";
+    if (answer.status !== 409) throw failure(answer);
+  }
+}
+
+function isForbidden({ status }: KubeResponse): boolean {
+  return status === 401 || status === 403;
+}
+
+function covers(found: RaftMark | undefined, wanted: RaftMark): boolean {
+  return found?.clusterUuid === wanted.clusterUuid && found.version >= wanted.version;
+}
