@@ -9,7 +9,7 @@ import { status, type ServiceError } from "@grpc/grpc-js";
 
 import { exitCode, FatalError, refusedExit } from "../base/errors.js";
 import { openBackup, type BackupHead } from "../cluster/backup/backup-reader.js";
-import { interruptedRestoreIn } from "../cluster/backup/interrupted-restore.js";
+import { isInterruptedRestore } from "../cluster/backup/interrupted-restore.js";
 import { restoreInto } from "../cluster/backup/restoration.js";
 import { writeError } from "../cluster/backup/backup-file.js";
 import type { Clock } from "../base/clock.js";
@@ -114,10 +114,9 @@ export async function restoreBackup(
 
 /** The files are only a part of a backup. As below, the identity is removed last. */
 async function removeInterrupted(disk: Disk, directory: string): Promise<void> {
-  const folder = interruptedRestoreIn(disk, directory);
-  if (folder === undefined) return;
-  const { boots, identity } = dataPaths(directory);
-  for (const path of [folder, boots]) await disk.background.remove(path);
+  if (!isInterruptedRestore(disk, directory)) return;
+  const { boots, identity, setAside } = dataPaths(directory);
+  for (const path of [setAside, boots]) await disk.background.remove(path);
   disk.unlink(identity);
   disk.syncDirectory(directory);
 }
@@ -185,7 +184,7 @@ function requireEmpty(directory: string, { disk, socketName }: RestoreDeps): voi
     requireNoFileOnPath(directory, disk);
     return;
   }
-  if (interruptedRestoreIn(disk, directory) !== undefined) return;
+  if (isInterruptedRestore(disk, directory)) return;
   const leftovers = leftoversIn(directory, socketName);
   const names = disk.list(directory).filter((name) => !leftovers.includes(name));
   if (names.length === 0) return;

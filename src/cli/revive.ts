@@ -14,7 +14,7 @@ import { readRestartState, type RestartState } from "../cluster/raft/recovery/re
 import { homeOf } from "../state/model.js";
 import { createDisk, systemCode, type Disk } from "../storage/disk.js";
 import {
-  interruptedRestoreIn,
+  isInterruptedRestore,
   interruptedRestoreText,
 } from "../cluster/backup/interrupted-restore.js";
 import { dataPaths, readIdentity } from "../storage/data-directory.js";
@@ -94,7 +94,7 @@ export async function revive(
     );
     return refusedExit;
   }
-  if (interruptedRestoreIn(disk, directory) !== undefined) {
+  if (isInterruptedRestore(disk, directory)) {
     terminal.err(`quidditch-admin: ${interruptedRestoreText(directory)}`);
     return refusedExit;
   }

@@ -95,8 +95,8 @@ export const leaseRetryMs = 1000;
 export const leaseRenewMs = 7500;
 /** Timeout of a request for the Lease, as `Lease` derives it. */
 export const leaseTimeoutMs: number = leaseRenewMs / 4;
-/** Interval at which a Raft master without the right to update the Lease tries again. */
-export const forbiddenMarkRetryMs = 30_000;
+/** Number of failed checks of the Lease in a row after which a Raft master logs the reason. */
+export const unguardedChecksCount = 60;
 /** Time without a renewal after which other masters take the Lease. */
 export const leaseDurationMs = 9000;
 /** The `Retry-After` time that an API server sends while it shuts down. */

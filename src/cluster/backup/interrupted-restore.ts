@@ -1,21 +1,29 @@
 /** Recognizes the data directory of a `backup restore` that was killed before its end. */
 import { join } from "node:path";
 
+import { exitCode, FatalError } from "../../base/errors.js";
 import { dataPaths, readIdentity } from "../../storage/data-directory.js";
 import type { Disk } from "../../storage/disk.js";
 import { restoreReason } from "../../storage/set-aside.js";
 import { snapshotSuffix } from "../../storage/snapshot/snapshot-store.js";
 
-/** Returns the folder in `set-aside/` that lacks the backup, or undefined in any other directory. */
-export function interruptedRestoreIn(disk: Disk, directory: string): string | undefined {
+/** True if the directory has only the identity of a restore, and at most a part of its backup. */
+export function isInterruptedRestore(disk: Disk, directory: string): boolean {
   const paths = dataPaths(directory);
   const exists = (path: string): boolean => disk.stat(path) !== undefined;
-  if (!exists(paths.identity) || exists(paths.formation) || exists(paths.wal)) return undefined;
+  if (!exists(paths.identity) || exists(paths.formation) || exists(paths.wal)) return false;
   const { revives, replaces } = readIdentity(disk, directory) ?? {};
-  if (revives === undefined || replaces?.reason !== restoreReason) return undefined;
-  const { directory: folder, snapshots } = dataPaths(join(paths.setAside, revives));
-  const names = exists(snapshots) ? disk.list(snapshots) : [];
-  return names.some((name) => name.endsWith(snapshotSuffix)) ? undefined : folder;
+  if (revives === undefined || replaces?.reason !== restoreReason) return false;
+  const namesIn = (path: string): readonly string[] => (exists(path) ? disk.list(path) : []);
+  if (namesIn(paths.setAside).some((name) => name !== revives)) return false;
+  const { snapshots } = dataPaths(join(paths.setAside, revives));
+  return !namesIn(snapshots).some((name) => name.endsWith(snapshotSuffix));
+}
+
+/** @throws FatalError with exit status 79. */
+export function requireCompleteRestore(disk: Disk, directory: string): void {
+  if (!isInterruptedRestore(disk, directory)) return;
+  throw new FatalError(exitCode.dataRefused, interruptedRestoreText(directory), { directory });
 }
 
 export function interruptedRestoreText(directory: string): string {

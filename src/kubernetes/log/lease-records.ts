@@ -3,12 +3,18 @@ import { leaseGroup, leasePath } from "../client/paths.js";
 import type { KubeApi, KubeResponse } from "../client/types.js";
 import { leaseTimeoutMs } from "../limits.js";
 import { failure } from "./log-ring.js";
-import { decodeMark, encodeMark, type RaftMark } from "./raft-mark.js";
+import {
+  decodeMarks,
+  encodeMarks,
+  markedVersion,
+  type RaftMark,
+  type RaftMarks,
+} from "./raft-mark.js";
 
 export interface LeaseRecords {
   /** Highest position that a master has recorded, or 0. */
   readonly position: number;
-  readonly raftMark?: RaftMark | undefined;
+  readonly raftMarks?: RaftMarks | undefined;
 }
 
 interface LeasePlace {
@@ -22,16 +28,17 @@ const markAnnotation = "quidditch.io/on-raft";
 
 export function recordsOf({ body }: KubeResponse): LeaseRecords {
   const annotations = body.metadata?.annotations;
+  const marks = annotations?.[markAnnotation];
   return {
     position: Number(annotations?.[positionAnnotation] ?? 0) || 0,
-    raftMark: decodeMark(annotations?.[markAnnotation]),
+    raftMarks: marks === undefined ? undefined : decodeMarks(marks),
   };
 }
 
-export function annotationsOf({ position, raftMark }: LeaseRecords): Record<string, string> {
+export function annotationsOf({ position, raftMarks }: LeaseRecords): Record<string, string> {
   return {
     [positionAnnotation]: String(position),
-    ...(raftMark !== undefined && { [markAnnotation]: encodeMark(raftMark) }),
+    ...(raftMarks !== undefined && { [markAnnotation]: encodeMarks(raftMarks) }),
   };
 }
 
@@ -53,35 +60,27 @@ export async function readLeaseRecords(kube: KubeApi, place: LeasePlace): Promis
 export async function keepMark(
   kube: KubeApi,
   { namespace, cluster: name }: LeasePlace,
-  raftMark: RaftMark,
+  mark: RaftMark,
   hasLog: () => Promise<boolean>,
-): Promise<"kept" | "forbidden"> {
+): Promise<void> {
   const path = `${leasePath(namespace)}/${name}`;
   const options = { timeoutMs: leaseTimeoutMs, isUrgent: true } as const;
   for (;;) {
     const found = await kube.call("GET", path, options);
-    if (isForbidden(found)) return "forbidden";
     const isNew = found.status === 404;
     if (!isNew && found.status !== 200) throw failure(found);
     const records = recordsOf(found);
-    if (covers(records.raftMark, raftMark) || (isNew && !(await hasLog()))) return "kept";
-    const annotations = annotationsOf({ ...records, raftMark });
+    if (markedVersion(records.raftMarks, mark) >= mark.version) return;
+    if (isNew && !(await hasLog())) return;
+    const raftMarks = { ...records.raftMarks, [mark.clusterUuid]: mark.version };
+    const annotations = annotationsOf({ ...records, raftMarks });
     const stored = isNew ? { spec: {} } : found.body;
     const metadata = { ...(!isNew && found.body.metadata), name, annotations };
     const body = { ...stored, apiVersion: leaseGroup, kind: "Lease", metadata };
     const answer = isNew
       ? await kube.call("POST", leasePath(namespace), { ...options, body })
       : await kube.call("PUT", path, { ...options, body });
-    if (answer.status === 200 || answer.status === 201) return "kept";
-    if (isForbidden(answer)) return "forbidden";
+    if (answer.status === 200 || answer.status === 201) return;
     if (answer.status !== 409) throw failure(answer);
   }
-}
-
-function isForbidden({ status }: KubeResponse): boolean {
-  return status === 401 || status === 403;
-}
-
-function covers(found: RaftMark | undefined, wanted: RaftMark): boolean {
-  return found?.clusterUuid === wanted.clusterUuid && found.version >= wanted.version;
 }

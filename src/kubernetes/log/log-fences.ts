@@ -11,7 +11,7 @@
  * A claim without a snapshot is an end like any other, because its snapshot can arrive at any later
  * time. So a claim is never overwritten, and of two competing logs only one can be continued.
  */
-import type { RaftMark } from "./raft-mark.js";
+import type { RaftMarks } from "./raft-mark.js";
 import type { SnapshotPlace } from "./snapshots.js";
 
 /** The content of a claim or fence. The entry of a takeover also counts as a `move`. */
@@ -45,7 +45,7 @@ export interface LogSurvey {
   readonly slots: ReadonlyMap<number, SurveyedSlot>;
   readonly snapshot: SnapshotPlace | undefined;
   readonly leasePosition: number;
-  readonly raftMark?: RaftMark | undefined;
+  readonly raftMarks?: RaftMarks | undefined;
   readonly masters: readonly SurveyedMaster[];
 }
 

@@ -15,8 +15,10 @@ import {
   type MachineState,
   takeoverLeader,
 } from "../../cluster/machine/machine.js";
+import { FollowerTrouble } from "./follower-trouble.js";
 import type { LeaseRecords } from "./lease-records.js";
 import { damage, type Damage, unusableAtStartText } from "./log-damage.js";
+import { mayBeFree, startsLog } from "./log-evidence.js";
 import {
   checksumOf,
   decodeBatch,
@@ -34,10 +36,9 @@ import {
   positionsFetchedMax,
   retryMs,
   rewriteSnapshotWaitMs,
-  troubleMs,
 } from "../limits.js";
 import { LogWatch } from "./log-watch.js";
-import { isObsolete, type RaftMark } from "./raft-mark.js";
+import { isObsolete, type RaftMarks } from "./raft-mark.js";
 import type { Restored, Snapshots } from "./snapshots.js";
 
 /** {@link LogFollower} calls these methods synchronously. */
@@ -75,8 +76,6 @@ export interface NextPlace {
   readonly previous: number | undefined;
 }
 
-const missingText = "the log continues after a snapshot that does not exist yet";
-
 /**
  * A watch reports new positions. To be sure that none is missing, the follower also requests the
  * object for the next position, and the API server answers that request from etcd, not from a
@@ -98,7 +97,7 @@ export class LogFollower {
   readonly #deleted = new Map<number, Pick<StoredSlot, "position" | "uid">>();
   /** Position that an intact log reaches, according to the Lease and the newest snapshot. */
   #recordedPosition = 0;
-  #raftMark: RaftMark | undefined;
+  #raftMarks: RaftMarks | undefined;
   #hasSearchedBeyondEnd = false;
   /** Position of the first object after the end at which this master started, or 0. */
   #foundPosition = 0;
@@ -111,11 +110,9 @@ export class LogFollower {
   /** Monotonic time at which the last such check began. */
   #checkedAtMs = Number.NEGATIVE_INFINITY;
   #damage: Damage | undefined;
-  #trouble: { readonly text: string; readonly sinceMs: number } | undefined;
+  readonly #trouble: FollowerTrouble;
   /** Position of the last snapshot that was unusable, or 0. */
   #unusablePosition = 0;
-  /** Monotonic time at which the wait for a missing snapshot began. */
-  #missingSinceMs: number | undefined;
   #isStopped = false;
   #timer: TimerHandle | undefined;
   #lastProgressMs = 0;
@@ -127,6 +124,7 @@ export class LogFollower {
   constructor(deps: FollowerDeps, sink: FollowerSink) {
     this.#deps = deps;
     this.#sink = sink;
+    this.#trouble = new FollowerTrouble(deps.clock);
     this.#watch = new LogWatch(deps.ring, deps.clock, {
       onSlot: (slot) => {
         this.#onSlot(slot);
@@ -192,17 +190,16 @@ export class LogFollower {
    * there is no such problem.
    */
   get trouble(): string | undefined {
-    return this.#missingSinceMs === undefined ? this.#trouble?.text : missingText;
+    return this.#trouble.text;
   }
 
   get isMissingSnapshot(): boolean {
-    return this.#missingSinceMs !== undefined;
+    return this.#trouble.isMissingSnapshot;
   }
 
   /** Like {@link trouble}, but only if it has lasted for 3 s. */
   get lastingTrouble(): string | undefined {
-    const sinceMs = this.#missingSinceMs ?? this.#trouble?.sinceMs ?? Number.POSITIVE_INFINITY;
-    return this.#deps.clock.monotonicMs() - sinceMs > troubleMs ? this.trouble : undefined;
+    return this.#trouble.lastingText;
   }
 
   /** `resourceVersion` of the object that holds an applied position, or undefined if unknown. */
@@ -219,15 +216,15 @@ export class LogFollower {
   /** Target of the next write, or undefined if the log must be read first. */
   nextPlace(): NextPlace | undefined {
     if (!this.#isEndChecked || !this.#isNextKnown()) return undefined;
-    if (!this.#isWitnessed() || this.#isObsolete(this.#raftMark)) return undefined;
+    if (!this.#isWitnessed() || this.#isObsolete(this.#raftMarks)) return undefined;
     if (!this.#hasSearchedBeyondEnd || this.#damage !== undefined) return undefined;
     if (this.#position < this.#recordedPosition || this.#isNextWritten()) return undefined;
     return { position: this.#position + 1, over: this.#nextVersion(), previous: this.checksum };
   }
 
-  #isObsolete(mark: RaftMark | undefined): boolean {
+  #isObsolete(marks: RaftMarks | undefined): boolean {
     const { cluster, leader } = this.#deps.machine.state;
-    return isObsolete(cluster, leader, mark);
+    return isObsolete(cluster, leader, marks);
   }
 
   #isWitnessed(): boolean {
@@ -289,8 +286,8 @@ export class LogFollower {
   }
 
   /** Checks the log again before the next write, if the Lease shows that it must continue. */
-  onLeaseRead({ position, raftMark }: LeaseRecords): void {
-    const isBehind = position > this.#position || this.#isObsolete(raftMark);
+  onLeaseRead({ position, raftMarks }: LeaseRecords): void {
+    const isBehind = position > this.#position || this.#isObsolete(raftMarks);
     if (!isBehind || this.#damage !== undefined) return;
     this.#isEndChecked = false;
     this.#syncSoon();
@@ -323,7 +320,7 @@ export class LogFollower {
     position: number,
     { kind, why }: Extract<WriteResult, { readonly why: string }>,
   ): void {
-    this.#noteTrouble(rejectedError({ why }).message);
+    this.#trouble.onFailure(rejectedError({ why }).message);
     // The next read finds out whether a reserved object was deleted.
     if (this.#next !== undefined) return;
     // A missing object counts as damage, except in the write of the log's first position: until
@@ -346,7 +343,7 @@ export class LogFollower {
     if (checksum !== undefined) this.#checksums.set(ring.placeOf(position), checksum);
     this.#isEndChecked = false;
     this.#damage = undefined;
-    this.#missingSinceMs = undefined;
+    this.#trouble.onSnapshotRestored();
     this.#lastProgressMs = clock.monotonicMs();
     this.#sink.onRestored(restored);
   }
@@ -404,6 +401,8 @@ export class LogFollower {
     const reach = acceptsAny ? newest?.position : newest?.base;
     if (newest === undefined || (reach ?? 0) <= this.#position) return;
     if (newest.position <= this.#unusablePosition) return;
+    // This search is repeated while the log is damaged, so it must not load the snapshot in vain.
+    if (this.#damage !== undefined && !(await this.#checkStart(newest))) return;
     const found = await snapshots.load(this.#position).catch((thrown: unknown) => {
       if (MasterError.from(thrown).code === "corrupt") this.#unusablePosition = newest.position;
       throw thrown;
@@ -411,14 +410,18 @@ export class LogFollower {
     if (found !== undefined) await this.#restoreIfAhead(found);
   }
 
-  /** Keeps the state if the snapshot would start a log whose first position does not exist. */
   async #restoreIfAhead(found: Restored): Promise<void> {
-    const { position, base } = found;
-    const isUnproven = position === base && this.#position > 0;
-    const first = isUnproven ? await this.#deps.ring.get(base + 1) : undefined;
-    if (position <= this.#position) return;
-    if (isUnproven && (first?.position ?? 0) <= base) this.#fail(damage.noClaim(base));
-    else this.restore(found);
+    const isUsable = await this.#checkStart(found);
+    if (isUsable && found.position > this.#position) this.restore(found);
+  }
+
+  /** Keeps the state if the snapshot would start a log whose first position does not exist. */
+  async #checkStart(snapshot: Omit<Restored, "state">): Promise<boolean> {
+    const { position, base } = snapshot;
+    if (position !== base || this.#position === 0) return true;
+    if (startsLog(await this.#deps.ring.get(base + 1), snapshot)) return true;
+    if (position > this.#position) this.#fail(damage.noClaim(base));
+    return false;
   }
 
   /**
@@ -436,7 +439,7 @@ export class LogFollower {
           this.#readBackoff.reset();
           if (this.#position < this.#recordedPosition) await this.#bridgeGap();
           else if (!this.#hasSearchedBeyondEnd) await this.#searchBeyondEnd();
-          else if (this.#isObsolete(this.#raftMark)) this.#fail(damage.obsolete());
+          else if (this.#isObsolete(this.#raftMarks)) this.#fail(damage.obsolete());
           else if (this.#isWitnessed()) return;
           else await this.#awaitWitnesses();
           readCount = 0;
@@ -458,14 +461,14 @@ export class LogFollower {
     const startMs = this.#deps.clock.monotonicMs();
     const isInLog = position > this.#base;
     const slot = isInLog ? await ring.get(position) : undefined;
-    const { position: inLease, raftMark } = await leaseRecords();
+    const { position: inLease, raftMarks } = await leaseRecords();
     const snapshot = await snapshots.newest();
     // A move or a rewrite has started another log. Late writes to this one must not be applied.
     if (snapshot !== undefined && snapshot.base > position) await this.findSnapshot();
     if (this.#base > position) return;
     if (isInLog) this.#checkApplied(position, slot);
     this.#recordedPosition = Math.max(inLease, snapshot?.position ?? 0, this.#foundPosition);
-    this.#raftMark = raftMark;
+    this.#raftMarks = raftMarks;
     this.#isEndChecked = true;
     this.#checkedAtMs = startMs;
   }
@@ -527,7 +530,7 @@ export class LogFollower {
     const position = this.#position + 1;
     const known = this.#nextVersion();
     const version = await ring.versionOf(position);
-    this.#trouble = undefined;
+    this.#trouble.onResponse();
     if (version === undefined) this.#checkUnwritten(position, undefined);
     return version === known;
   }
@@ -542,7 +545,7 @@ export class LogFollower {
     const last = { next: this.#next, isNextWritten: this.#isNextWritten() };
     const positions = Array.from({ length: count }, (_, at) => first + at);
     const slots = await Promise.all(positions.map((position) => ring.get(position)));
-    this.#trouble = undefined;
+    this.#trouble.onResponse();
     let isFree = false;
     for (const [at, slot] of slots.entries()) {
       const position = first + at;
@@ -603,12 +606,11 @@ export class LogFollower {
       this.#fail(damage.takenOver(copier));
       return;
     }
-    const nowMs = this.#deps.clock.monotonicMs();
-    this.#missingSinceMs ??= nowMs;
+    const missingMs = this.#trouble.onSnapshotMissing();
     const { snapshotWaitMs = rewriteSnapshotWaitMs } = this.#deps;
-    if (nowMs - this.#missingSinceMs >= snapshotWaitMs) this.#fail(damage.noSnapshot(position));
+    if (missingMs >= snapshotWaitMs) this.#fail(damage.noSnapshot(position));
     else {
-      this.#noteTrouble(
+      this.#trouble.onFailure(
         `the log continues after position ${String(position)} with a snapshot that does not exist yet`,
       );
       await pause(this.#deps.clock, slowRetryMs);
@@ -660,15 +662,11 @@ export class LogFollower {
   readonly #onFailure = (thrown: unknown): void => {
     this.#isEndChecked = false;
     const { code, message } = MasterError.from(thrown);
-    if (code === "no_leader") this.#noteTrouble(message);
+    if (code === "no_leader") this.#trouble.onFailure(message);
     else if (code !== "corrupt") this.#deps.onFatal(thrown);
     else if (this.#position > 0) this.#fail(damage.unusable(message));
     else this.#deps.onFatal(new FatalError(exitCode.dataRefused, unusableAtStartText(message)));
   };
-
-  #noteTrouble(text: string): void {
-    this.#trouble = { text, sinceMs: this.#trouble?.sinceMs ?? this.#deps.clock.monotonicMs() };
-  }
 
   /**
    * Pauses for `delayMs`, but returns early if another position is applied, because the next read
@@ -683,12 +681,4 @@ export class LogFollower {
       if (this.#isStopped || this.#position !== position) return;
     }
   }
-}
-
-/** False if the position before `slot` proves that the object was deleted or replaced. */
-function mayBeFree(
-  slot: StoredSlot | undefined,
-  before: Pick<Slot, "next"> & { readonly isNextWritten?: boolean },
-): boolean {
-  return before.isNextWritten !== true && (before.next?.uid ?? slot?.uid) === slot?.uid;
 }

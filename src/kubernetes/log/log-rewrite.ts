@@ -16,7 +16,7 @@ import { planNewLog } from "./log-fences.js";
 import type { LogFollower } from "./log-follower.js";
 import { encodeBatch } from "./log-ring.js";
 import { logBusy, type LogStore, surveyLog, writeFences } from "./log-survey.js";
-import { isObsolete, type RaftMark } from "./raft-mark.js";
+import { isObsolete, markedVersion, type RaftMarks } from "./raft-mark.js";
 import { rewriteProblem } from "./rewrite-rules.js";
 
 export interface LogRewriterDeps {
@@ -53,7 +53,7 @@ export class LogRewriter implements LogAdmin {
       leader,
       position: after,
       isDamaged,
-      isObsolete: isObsolete(cluster, leader, survey.raftMark),
+      isObsolete: isObsolete(cluster, leader, survey.raftMarks),
       checksumAt,
       acceptsDataLoss,
     };
@@ -65,7 +65,7 @@ export class LogRewriter implements LogAdmin {
     if (follower.position !== after) throw logBusy();
     const plan = planNewLog(survey, rewriteGapCount);
     const place = await writeFences(store, plan, { data: encodeBatch([emptyEntry]), cluster });
-    const restored = { ...place, state: withGap(state, place.base - after, survey.raftMark) };
+    const restored = { ...place, state: withGap(state, place.base - after, survey.raftMarks) };
     await store.snapshots.save(restored);
     // The follower may already have found the snapshot.
     if (place.base > follower.position) follower.restore(restored);
@@ -86,10 +86,13 @@ export class LogRewriter implements LogAdmin {
 }
 
 /** The new log is open for changes, even if the old one was closed by a move. */
-function withGap(state: MachineState, gapCount: number, mark: RaftMark | undefined): MachineState {
+function withGap(
+  state: MachineState,
+  gapCount: number,
+  marks: RaftMarks | undefined,
+): MachineState {
   const { cluster, leader, logIndex } = state;
-  const marked = mark?.clusterUuid === cluster.clusterUuid ? mark.version : 0;
-  const version = Math.max(cluster.version, marked) + gapCount;
+  const version = Math.max(cluster.version, markedVersion(marks, cluster)) + gapCount;
   const epoch = leader.epoch + rewriteEpochGapCount;
   const isNamed = cluster.clusterUuid !== "";
   return {

@@ -27,7 +27,7 @@ export interface LogStore {
 export async function surveyLog(store: LogStore): Promise<LogSurvey> {
   const { ring } = store;
   // The ring is read last. So a position that is recorded elsewhere but not there is really lost.
-  const [listed, { position: leasePosition, raftMark }, snapshot] = await Promise.all([
+  const [listed, { position: leasePosition, raftMarks }, snapshot] = await Promise.all([
     store.masters.list(),
     store.leaseRecords(),
     store.snapshots.newest(),
@@ -50,7 +50,7 @@ export async function surveyLog(store: LogStore): Promise<LogSurvey> {
     position,
     isRunning: silentMs < masterSilentMs,
   }));
-  return { ringSize: ring.size, slots, snapshot, leasePosition, raftMark, masters };
+  return { ringSize: ring.size, slots, snapshot, leasePosition, raftMarks, masters };
 }
 
 /**

@@ -3,6 +3,7 @@
  * cancelled move both close the log on the API, but a restore of etcd can open it again. Raft
  * masters therefore keep this mark in the Lease (moving/log-guard.ts). Pure.
  */
+import { ownValue } from "../../base/own-value.js";
 import type { EpochLeader } from "../../cluster/machine/machine.js";
 import { type ClusterState, homeOf } from "../../state/model.js";
 
@@ -11,6 +12,9 @@ export interface RaftMark {
   /** States and moves below this version are obsolete. The ID of a move is a version. */
   readonly version: number;
 }
+
+/** Versions by cluster UUID, because several clusters may have used the same Lease. */
+export type RaftMarks = Readonly<Record<string, number>>;
 
 type MarkedState = Pick<ClusterState, "clusterUuid" | "version" | "home" | "backendMove">;
 
@@ -26,18 +30,27 @@ export function markOf(cluster: MarkedState): RaftMark | undefined {
 export function isObsolete(
   cluster: MarkedState,
   leader: Pick<EpochLeader, "home">,
-  mark: RaftMark | undefined,
+  marks: RaftMarks | undefined,
 ): boolean {
-  if (mark?.clusterUuid !== cluster.clusterUuid) return false;
   const isClosed = homeOf(leader) === "raft" && homeOf(cluster) === "raft";
-  return !isClosed && (cluster.backendMove?.id ?? cluster.version) < mark.version;
+  return !isClosed && (cluster.backendMove?.id ?? cluster.version) < markedVersion(marks, cluster);
 }
 
-export function encodeMark({ clusterUuid, version }: RaftMark): string {
-  return `${String(version)} ${clusterUuid}`;
+/** Returns 0 if the cluster has no mark. */
+export function markedVersion(
+  marks: RaftMarks | undefined,
+  { clusterUuid }: Pick<ClusterState, "clusterUuid">,
+): number {
+  return ownValue(marks ?? {}, clusterUuid) ?? 0;
 }
 
-export function decodeMark(text: string | undefined): RaftMark | undefined {
-  const [, version, clusterUuid] = /^(\d{1,16}) (.+)$/.exec(text ?? "") ?? [];
-  return clusterUuid === undefined ? undefined : { clusterUuid, version: Number(version) };
+export function encodeMarks(marks: RaftMarks): string {
+  return Object.entries(marks)
+    .map(([clusterUuid, version]) => `${String(version)} ${clusterUuid}`)
+    .join(",");
+}
+
+export function decodeMarks(text: string): RaftMarks {
+  const matches = [...text.matchAll(/(\d{1,16}) ([^,]+)/g)];
+  return Object.fromEntries(matches.map(([, version, uuid = ""]) => [uuid, Number(version)]));
 }

@@ -75,7 +75,7 @@ export class ApiLog {
   readonly snapshots: Snapshots;
   readonly outages: OutageWatch;
   /** @throws MasterError `no_leader`. */
-  readonly keepMark: (mark: RaftMark) => ReturnType<typeof keepMark>;
+  readonly keepMark: (mark: RaftMark) => Promise<void>;
   readonly #deps: ApiLogDeps;
   readonly #masters: MasterList;
   readonly #store: LogStore;

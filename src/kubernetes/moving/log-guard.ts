@@ -5,7 +5,8 @@
  */
 import type { TimerHandle } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
-import { forbiddenMarkRetryMs, leaseRetryMs } from "../limits.js";
+import { moveFrom } from "../../state/backend-move.js";
+import { leaseRetryMs, unguardedChecksCount } from "../limits.js";
 import { markOf, type RaftMark } from "../log/raft-mark.js";
 import type { MoveRunnerDeps } from "./move-runner.js";
 
@@ -15,7 +16,7 @@ export class LogGuard {
   #mark: RaftMark | undefined;
   #timer: TimerHandle | undefined;
   #isStopped = false;
-  #wasForbidden = false;
+  #failuresCount = 0;
 
   constructor(deps: MoveRunnerDeps) {
     this.#deps = deps;
@@ -25,9 +26,9 @@ export class LogGuard {
     const { clock, onFatal } = this.#deps;
     const startMs = clock.monotonicMs();
     this.#check()
-      .then((intervalMs) => {
+      .then(() => {
         if (this.#isStopped) return;
-        this.#timer = clock.after(Math.max(0, startMs + intervalMs - clock.monotonicMs()), () => {
+        this.#timer = clock.after(Math.max(0, startMs + leaseRetryMs - clock.monotonicMs()), () => {
           this.start();
         });
       })
@@ -39,24 +40,27 @@ export class LogGuard {
     this.#timer?.cancel();
   }
 
-  /** Returns the time until the next check. */
-  async #check(): Promise<number> {
+  async #check(): Promise<void> {
     const { side, openLog, logger } = this.#deps;
-    this.#mark = markOf(side.state().cluster) ?? this.#mark;
-    if (this.#mark === undefined) return leaseRetryMs;
+    const { cluster } = side.state();
+    // After a finished move, the masters of the other side are the witnesses.
+    const hasLeft = moveFrom(cluster, "raft")?.phase === "finished";
+    this.#mark = hasLeft ? undefined : (markOf(cluster) ?? this.#mark);
+    if (this.#mark === undefined) return;
     try {
-      if ((await openLog().keepMark(this.#mark)) === "kept") return leaseRetryMs;
+      await openLog().keepMark(this.#mark);
+      this.#failuresCount = 0;
     } catch (thrown) {
       if (!(thrown instanceof MasterError)) throw thrown;
-      // `wrong_state` means that no API is configured. Otherwise it is down, as during a restore.
-      if (thrown.code !== "wrong_state") return leaseRetryMs;
+      // No failure slows the checks down: an API server that starts rejects valid tokens for a
+      // moment, and a restore also brings back the rights that were removed.
+      this.#failuresCount += 1;
+      if (this.#failuresCount !== unguardedChecksCount) return;
+      logger.info({ event: "log-unguarded", reason: thrown.message }, unguardedText);
     }
-    if (!this.#wasForbidden) logger.info({ event: "log-unguarded" }, forbiddenText);
-    this.#wasForbidden = true;
-    return forbiddenMarkRetryMs;
   }
 }
 
-const forbiddenText =
+const unguardedText =
   "this master cannot update the Lease on the Kubernetes API: after a restore of etcd, do not " +
   "run masters in Kubernetes mode";

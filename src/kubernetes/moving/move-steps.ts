@@ -6,7 +6,7 @@
  *     phase       log on the API                    step
  *     ----------  --------------------------------  ---------------------------------------------
  *     copying     empty, or an older copy           copy: copy state and entries, then close Raft
- *     copying     other data, or damaged            refuse
+ *     copying     other data, damaged, or marked    refuse
  *     closed      lacks the entry that closed Raft  handOver: copy the final state
  *     closed      complete                          awaitLeader
  *     cancelling  not led in Kubernetes mode        fence: start a log of an open Raft; reopen
@@ -25,6 +25,7 @@ import type { BackendMove } from "../../state/backend-move-record.js";
 import { type ClusterState, homeOf } from "../../state/model.js";
 import type { EpochLeader } from "../../cluster/machine/machine.js";
 import { type LogSurvey, masterBeyond, reportedBy } from "../log/log-fences.js";
+import { markedVersion } from "../log/raft-mark.js";
 
 export type MoveStep =
   | { readonly kind: "copy" | "handOver" | "awaitLeader" | "fence" | "reopen" | "finish" }
@@ -58,6 +59,8 @@ export function nextMoveStep(raft: MovingCluster, log: ApiLogSummary): MoveStep 
   const hasContinued = isSameCluster && hasContinuedElsewhere(raft, log, unread);
   const isForeign = !isSameCluster && !isReplaceable(log);
   if (raft.move.phase === "copying") {
+    const isMarked = markedVersion(log.survey.raftMarks, raft) > raft.move.id;
+    if (isMarked) return { kind: "refuse", why: markedText };
     return hasContinued || isForeign
       ? { kind: "refuse", why: foreignText(log) }
       : copyStep(log, unread);
@@ -152,6 +155,10 @@ const discardAdvice =
   "set another kubernetes_namespace, or stop its masters in Kubernetes mode and discard the log " +
   "with `kubectl delete quidditchlogs,quidditchsnapshots --all`";
 const damagedText = `the log on the Kubernetes API is damaged, so its content is unknown: ${discardAdvice}`;
+const markedText =
+  "other Raft masters have taken over this cluster after these ones, and have marked its Lease: " +
+  "use those masters. Only if they are lost or stopped for good, remove the mark with " +
+  "`kubectl annotate lease --all quidditch.io/on-raft-`";
 const incompleteText =
   "objects of the log on the Kubernetes API were deleted, or etcd was restored";
 

@@ -2,7 +2,7 @@
 import { assertDefined } from "../../../src/base/assert.js";
 import { exitCode } from "../../../src/base/errors.js";
 import type { Random } from "../../../src/base/random.js";
-import { outageMs } from "../../../src/kubernetes/limits.js";
+import { leaseWitnessMs, outageMs } from "../../../src/kubernetes/limits.js";
 import type { Backup } from "../../support/kubernetes/model-server.js";
 import { moveTo } from "../move/moves.js";
 import { between, chance, exponential, pick, streamOf, wholeBetween } from "../seeded.js";
@@ -197,7 +197,13 @@ class ApiDisasters {
     site.world.after(0, () => {
       this.#inflict("restoreEtcdOffline", { ...drawStep(random, "", 0, downMs), who: 0 });
     });
-    await site.pass(downMs);
+    await site.pass(downMs + leaseWitnessMs);
+    const isMarked = new StoredObjects(site.server).markedVersion() > 0;
+    site.findings.expect(
+      isMarked,
+      "one history",
+      () => "the Raft masters have not marked the old log",
+    );
     for (let left = 5; left > 0; left -= 1) {
       site.world.after(0, () => {
         for (const master of site.reachable()) site.clients.write(master);

@@ -55,6 +55,9 @@ export class ApiRemedies {
           if (this.#serves(master)) restart(named(text));
         },
       ),
+      remedy("remove the mark", /kubectl annotate lease/, (master) => {
+        if (this.#serves(master)) this.#removeMark();
+      }),
       remedy("discard the log", /kubectl delete quidditchlogs,quidditchsnapshots/, (master) => {
         const isLost = master.side === "kubernetes" && pods.every((one) => positionOf(one) === 0);
         if (isLost || this.#serves(master)) this.discardLog();
@@ -135,6 +138,13 @@ export class ApiRemedies {
       site.belongsToCluster(master) &&
       master.member?.controlPlane.leader().isSelf === true
     );
+  }
+
+  #removeMark(): void {
+    const { server } = this.#site;
+    const body = { metadata: { annotations: { "quidditch.io/on-raft": null } } };
+    for (const { path } of new StoredObjects(server).of("leases"))
+      server.answer("PATCH", path, JSON.stringify(body));
   }
 
   discardLog(): void {

@@ -276,9 +276,11 @@ class RaftDisasters {
     if (!this.#site.isDiskDamaged) return;
     // No master can report that no data is left, or that an old copy was not detected.
     const check = (): void => {
-      const hasData = this.#operator.installed.some(
-        ({ disk }) => incarnationOn(disk, clusterUuid) !== undefined || isRevivalPrepared(disk),
-      );
+      const hasData = this.#operator.installed
+        .filter(isNotRejected)
+        .some(
+          ({ disk }) => incarnationOn(disk, clusterUuid) !== undefined || isRevivalPrepared(disk),
+        );
       const isAffected = this.#copies.affects(this.#incarnations.newest.id);
       const mustRestart = !hasData || isAffected;
       if (mustRestart) this.#operator.restartCluster();
@@ -357,6 +359,11 @@ class RaftDisasters {
     const memberId = machine.standing()?.memberId;
     return !this.#incarnations.isOld(machine) && members.some((one) => one.memberId === memberId);
   }
+}
+
+/** False if a newer incarnation has rejected the data of this master. */
+function isNotRejected({ exit }: RaftMachine): boolean {
+  return exit?.message.includes("has no place for the data") !== true;
 }
 
 /** Flips a bit in the used part of a file. The end of a log segment contains only zeros. */

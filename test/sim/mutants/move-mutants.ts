@@ -150,7 +150,7 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
     name: "restored-log-ignores-the-raft-masters",
     mode: "disaster",
     file: "kubernetes/log/log-follower.ts",
-    find: "    return isObsolete(cluster, leader, mark);",
+    find: "    return isObsolete(cluster, leader, marks);",
     replace: "    return false;",
     foundBy: "one history",
     seedsMax: 400,

@@ -27,7 +27,7 @@ import {
   replaceIncarnation,
 } from "../../../storage/data-directory.js";
 import type { OpenKeyValue } from "../../../storage/key-value.js";
-import { interruptedRestoreIn, interruptedRestoreText } from "../../backup/interrupted-restore.js";
+import { requireCompleteRestore } from "../../backup/interrupted-restore.js";
 import { readSuspicion, restoreReason, revivalReason } from "../../../storage/set-aside.js";
 import type {
   FormationRecord,
@@ -185,11 +185,7 @@ async function restartCluster(
   const { dataDir, nodeId } = options;
   const { disk, logger } = deps;
   const paths = dataPaths(dataDir);
-  if (interruptedRestoreIn(disk, dataDir) !== undefined) {
-    throw new FatalError(exitCode.dataRefused, interruptedRestoreText(dataDir), {
-      directory: dataDir,
-    });
-  }
+  requireCompleteRestore(disk, dataDir);
   const source = dataPaths(join(paths.setAside, self.revives));
   const formation = recordedCluster(disk, source.directory);
   const formerId = self.replaces?.memberId;

@@ -60,8 +60,8 @@ function rewrite(acceptsDataLoss: boolean): Promise<string> {
   return homes.raft.settle(outcomeOf(log.rewriteLog({ ...noDeadline, acceptsDataLoss })));
 }
 
-function leaseStatus(): number {
-  return homes.server.answer("GET", `${leasePath("default")}/${homes.kubernetes.name}`).status;
+function lease(): ReturnType<TwoHomes["server"]["answer"]> {
+  return homes.server.answer("GET", `${leasePath("default")}/${homes.kubernetes.name}`);
 }
 
 describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (downMs) => {
@@ -109,6 +109,46 @@ describe("an obsolete log", () => {
 });
 
 describe("the mark of the Raft masters", () => {
+  it.each([401, 403, 429, 503])(
+    "is back in time if the API first responds with %i",
+    async (status) => {
+      let untilMs = 0;
+      const openLog = homes.openLog.bind(homes);
+      homes.openLog = (at) =>
+        openLog(at, (api) => ({
+          call: (...request) =>
+            homes.clock.monotonicMs() < untilMs
+              ? Promise.resolve({ status, body: {}, retryAfterMs: 0, dateMs: undefined })
+              : api.call(...request),
+          watch: api.watch.bind(api),
+          close: api.close.bind(api),
+        }));
+      await restore(await moveToRaft(), 10_000);
+      untilMs = homes.clock.monotonicMs() + 1100;
+      await homes.kubernetes.restart(0);
+      expect(await acknowledges(homes, homes.kubernetes.plane(0), "fork")).toBe(false);
+    },
+  );
+
+  it("stays beside the mark of another cluster, without further writes", async () => {
+    await moveToRaft();
+    await homes.raft.settle(homes.openLog(3).keepMark({ clusterUuid: "other", version: 7 }));
+    const before = lease().body;
+    await homes.pass(5000);
+    expect(lease().body).toEqual(before);
+    expect(JSON.stringify(before)).toMatch(/"\d+ own,7 other"/);
+  });
+
+  it("keeps earlier Raft masters open, and refuses their move", async () => {
+    await homes.kubernetes.leader();
+    await homes.raft.settle(homes.openLog(3).keepMark({ clusterUuid: "moving", version: 500 }));
+    const move = await leaderMove(homes);
+    await move.move("kubernetes");
+    await homes.pass(5000);
+    expect(await outcomeOf(move.move("kubernetes"))).toContain("kubectl annotate lease");
+    expect(await acknowledges(homes, homes.raft.plane(0), "open")).toBe(true);
+  });
+
   it("does not hinder the next move", async () => {
     await cancelMove();
     homes.kubernetes.heal();
@@ -120,9 +160,9 @@ describe("the mark of the Raft masters", () => {
   it("does not bring back the Lease after all objects were deleted", async () => {
     const empty = { ...homes.server.backup(), objects: new Map() };
     await moveToRaft();
-    expect(leaseStatus()).toBe(200);
+    expect(lease().status).toBe(200);
     await restore(empty, 0);
     await homes.pass(5000);
-    expect(leaseStatus()).toBe(404);
+    expect(lease().status).toBe(404);
   });
 });

@@ -1,0 +1,21 @@
+/** What single objects of the log prove about their neighbours. Pure. */
+import type { Slot, StoredSlot } from "./log-ring.js";
+import type { Restored } from "./snapshots.js";
+
+/** False if the position before `slot` proves that the object was deleted or replaced. */
+export function mayBeFree(
+  slot: StoredSlot | undefined,
+  before: Pick<Slot, "next"> & { readonly isNextWritten?: boolean },
+): boolean {
+  return before.isNextWritten !== true && (before.next?.uid ?? slot?.uid) === slot?.uid;
+}
+
+/**
+ * True if `first`, the object for the first position of a new log, belongs to the snapshot with
+ * which that log starts. A restore of etcd can remove it before its writer saves the snapshot.
+ */
+export function startsLog(first: Slot | undefined, snapshot: Omit<Restored, "state">): boolean {
+  const { base, checksum } = snapshot;
+  if (first?.position !== base + 1) return (first?.position ?? 0) > base;
+  return checksum === undefined || (first.previous ?? checksum) === checksum;
+}
