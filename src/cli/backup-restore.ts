@@ -9,7 +9,7 @@ import { status, type ServiceError } from "@grpc/grpc-js";
 
 import { exitCode, FatalError, refusedExit } from "../base/errors.js";
 import { openBackup, type BackupHead } from "../cluster/backup/backup-reader.js";
-import { isInterruptedRestore } from "../cluster/backup/interrupted-restore.js";
+import { isInterruptedRestore } from "../storage/interrupted-restore.js";
 import { restoreInto } from "../cluster/backup/restoration.js";
 import { writeError } from "../cluster/backup/backup-file.js";
 import type { Clock } from "../base/clock.js";

@@ -13,10 +13,7 @@ import type { Logger } from "../base/log.js";
 import { readRestartState, type RestartState } from "../cluster/raft/recovery/revival.js";
 import { homeOf } from "../state/model.js";
 import { createDisk, systemCode, type Disk } from "../storage/disk.js";
-import {
-  isInterruptedRestore,
-  interruptedRestoreText,
-} from "../cluster/backup/interrupted-restore.js";
+import { isInterruptedRestore, interruptedRestoreText } from "../storage/interrupted-restore.js";
 import { dataPaths, readIdentity } from "../storage/data-directory.js";
 import { verifyWal, type WalVerdict } from "../storage/inspect.js";
 import type { OpenKeyValue } from "../storage/key-value.js";

@@ -36,8 +36,8 @@ import {
 import { requireCount } from "./convert.js";
 import { withoutSourceVersions } from "./move-filter.js";
 import { Slicer } from "./slicer.js";
-import { movedError } from "../../cluster/machine/machine.js";
 import { homeOf } from "../../state/model.js";
+import { clusterMovedRejection } from "../../state/outcome.js";
 import { eventsOf, snapshotEvents } from "./watch-events.js";
 
 /** Events can also be written as encoded bytes: see `withReadyBytes` in call.ts. */
@@ -207,7 +207,8 @@ class Watcher {
     };
     const isMoved = (): boolean => controlPlane.leader().movedTo !== undefined;
     const reject = (): void => {
-      this.fail(movedError(homeOf(controlPlane.local().state)));
+      const { code, message, details } = clusterMovedRejection(homeOf(controlPlane.local().state));
+      this.fail(new MasterError(code, message, details));
     };
     const rejectNew = fromVersion === 0 ? reject : undefined;
     const filtered = withoutSourceVersions(sink, { isMoved, rejectNew });

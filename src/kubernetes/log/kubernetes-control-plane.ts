@@ -78,6 +78,7 @@ export class KubernetesControlPlane implements ControlPlane {
   readonly writer: LogWriter;
   readonly lease: Lease;
   readonly kube: KubeApi;
+  readonly serverTime: ServerTime;
   readonly store: { readonly ring: LogRing; readonly snapshots: Snapshots };
   readonly #options: ControlPlaneOptions;
   readonly #deps: ControlPlaneDeps;
@@ -111,6 +112,7 @@ export class KubernetesControlPlane implements ControlPlane {
     const outages = new OutageWatch(clock);
     const kube = new RetryAfterApi(outages.following(serverTime.following(deps.kube)), clock);
     this.kube = kube;
+    this.serverTime = serverTime;
     const limits = new WriteLimits(clock);
     const ring = new LogRing(kube, options);
     const snapshots = new Snapshots(

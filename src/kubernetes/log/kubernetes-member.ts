@@ -90,7 +90,7 @@ export class KubernetesMember implements ClusterMember {
         kube,
         clock,
         logger,
-        nowMs: () => plane.nowMs(),
+        nowMs: () => plane.serverTime.wallMs(),
         position: () => plane.follower.position,
         isDamaged: () => plane.follower.damage !== undefined,
         leads: () => plane.leader().isSelf,

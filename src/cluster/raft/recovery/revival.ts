@@ -27,7 +27,7 @@ import {
   replaceIncarnation,
 } from "../../../storage/data-directory.js";
 import type { OpenKeyValue } from "../../../storage/key-value.js";
-import { requireCompleteRestore } from "../../backup/interrupted-restore.js";
+import { requireCompleteRestore } from "../../../storage/interrupted-restore.js";
 import { readSuspicion, restoreReason, revivalReason } from "../../../storage/set-aside.js";
 import type {
   FormationRecord,

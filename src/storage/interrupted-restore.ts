@@ -1,11 +1,11 @@
 /** Recognizes the data directory of a `backup restore` that was killed before its end. */
 import { join } from "node:path";
 
-import { exitCode, FatalError } from "../../base/errors.js";
-import { dataPaths, readIdentity } from "../../storage/data-directory.js";
-import type { Disk } from "../../storage/disk.js";
-import { restoreReason } from "../../storage/set-aside.js";
-import { snapshotSuffix } from "../../storage/snapshot/snapshot-store.js";
+import { exitCode, FatalError } from "../base/errors.js";
+import { dataPaths, readIdentity } from "./data-directory.js";
+import type { Disk } from "./disk.js";
+import { restoreReason } from "./set-aside.js";
+import { snapshotSuffix } from "./snapshot/snapshot-store.js";
 
 /** True if the directory has only the identity of a restore, and at most a part of its backup. */
 export function isInterruptedRestore(disk: Disk, directory: string): boolean {

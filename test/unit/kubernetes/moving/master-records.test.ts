@@ -1,0 +1,34 @@
+/** Raft masters can tell from the objects of masters in Kubernetes mode whether those still run. */
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+
+import { masterRenewMs, masterSilentMs } from "../../../../src/kubernetes/limits.js";
+import { KubernetesControlPlane } from "../../../../src/kubernetes/log/kubernetes-control-plane.js";
+import { TwoHomes } from "../../../support/kubernetes/moving/two-homes.js";
+
+let homes: TwoHomes;
+
+beforeEach(async () => {
+  homes = await TwoHomes.start();
+});
+
+afterEach(async () => {
+  await homes.close();
+});
+
+describe("a master that was killed", () => {
+  it.each([0, 3_600_000])(
+    "counts as stopped if the cluster's time is %i ms ahead",
+    async (aheadMs) => {
+      const { kubernetes, raft } = homes;
+      const plane = kubernetes.member(0).controlPlane;
+      if (!(plane instanceof KubernetesControlPlane)) throw new Error("not in Kubernetes mode");
+      await kubernetes.leader();
+      plane.machine.restart({ ...plane.machine.state, timeMs: plane.nowMs() + aheadMs });
+      await homes.pass(masterRenewMs + 1000);
+      kubernetes.kill(0);
+      await homes.pass(masterSilentMs + 2000);
+      const { survey } = await raft.settle(homes.openLog(0).read());
+      expect(survey.masters.map(({ isRunning }) => isRunning)).toEqual([false, true]);
+    },
+  );
+});
