@@ -53,6 +53,11 @@ export function incarnationOn(disk: MemoryDisk, clusterUuid: string): Incarnatio
   });
 }
 
+/** Without a readable identity, a disk can neither run nor be revived. */
+export function hasIdentity(disk: MemoryDisk): boolean {
+  return unlessDamaged(() => readIdentity(disk, dataDir)) !== undefined;
+}
+
 /** Returns the position of `memberId` that the owner of the disk has recorded. */
 export function recordedPosition(disk: MemoryDisk, memberId: number): DurablePosition | undefined {
   const kind = { name: "boots", version: 1, remedy: "" };

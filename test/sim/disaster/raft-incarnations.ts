@@ -9,7 +9,7 @@ import type { RaftMachine } from "../site/raft-machine.js";
 import type { SiteMaster } from "../site/site-master.js";
 import type { Site } from "../site/site.js";
 import type { OldCopies } from "./raft-copies.js";
-import { incarnationOn, type IncarnationKey, original } from "./raft-disks.js";
+import { hasIdentity, incarnationOn, type IncarnationKey, original } from "./raft-disks.js";
 
 /** A command that announces data loss. */
 export interface Restart {
@@ -83,7 +83,7 @@ export class Incarnations {
     const site = this.#site;
     for (const machine of site.machines) this.#observe(machine);
     const present = site.machines.flatMap(({ disk, isUnused }) =>
-      isUnused ? [] : (incarnationOn(disk, site.clusterUuid) ?? []),
+      isUnused || !hasIdentity(disk) ? [] : (incarnationOn(disk, site.clusterUuid) ?? []),
     );
     const begun = present.filter(({ id }) => this.#begun.has(id));
     const newest = begun.reduce((a, b) => (isBefore(a, b) ? b : a), original);
