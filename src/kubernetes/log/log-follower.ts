@@ -575,6 +575,9 @@ export class LogFollower {
     if (before > this.#base && slot === undefined) this.#fail(damage.deleted(before));
     else if (before > this.#base && slot !== undefined && slot.position < before) {
       this.#fail(damage.wentBack(before, slot.position));
+    } else if (slot !== undefined && position === 1 && this.#position === 0) {
+      // No log reserves its first object, and the API does not let position 1 replace a reservation.
+      this.#fail(damage.noNext(0));
     } else if (slot !== undefined && position > this.#position) {
       const { uid, resourceVersion } = slot;
       this.#versions.set(ring.placeOf(position), resourceVersion);

@@ -55,6 +55,9 @@ export class ApiRemedies {
           if (this.#serves(master)) restart(named(text));
         },
       ),
+      remedy("start the master again", /start this master again/, (master) => {
+        if (master.side === "raft") master.start();
+      }),
       remedy("remove the mark", /kubectl annotate lease/, (master) => {
         if (this.#serves(master)) this.#removeMark();
       }),

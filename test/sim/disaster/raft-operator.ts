@@ -264,6 +264,9 @@ export class RaftOperator {
       send: ({ admin }, options) => admin.administer(operation, options),
       onFailed: (error) => {
         this.#site.note(`member ${operation.kind} for ${master.name}: ${error.message}`);
+        if (error.message.includes("give the new one another --node-id")) {
+          machine.install({ nodeId: `${machine.name}b`, join: true, peers: [leader.peerAddress] });
+        }
         const [, obstacle] =
           /member remove (\S+)`/.exec(error.message) ??
           /(\S+) already replaces/.exec(error.message) ??

@@ -445,3 +445,19 @@ describe("a deleted Lease", () => {
     expect(masters.status(leader).isLeader).toBe(true);
   });
 });
+
+describe("a reservation that is left of a deleted log", () => {
+  it.each([1, 2, 3])("does not block a new cluster silently, in object %i", async (position) => {
+    await start();
+    for (const at of masters.places) await masters.stop(at);
+    deleteObjects(masters.world.server, "quidditchlogs", "quidditchsnapshots");
+    masters.world.server.answer("DELETE", `${leases}/${masters.name}`);
+    reserve(position);
+    await masters.restart(0);
+    await masters.world.pass(5000);
+    if (masters.member(0).waitsBecause?.includes("cluster rewrite") === true) {
+      expect(await rewrite(0, true)).toBe("done");
+    }
+    expect(await masters.leader()).toBe(0);
+  });
+});
