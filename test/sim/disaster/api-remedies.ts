@@ -16,6 +16,7 @@ const budgetMs = 10_000;
 export class ApiRemedies {
   readonly #site: Site;
   readonly #losses: ApiLosses;
+  #cancelledLineage: number | undefined;
 
   constructor(site: Site, losses: ApiLosses) {
     this.#site = site;
@@ -123,6 +124,9 @@ export class ApiRemedies {
     if (!moveAdmin.isMoving && !this.#losses.isLogLost) return;
     const others = site.machines.filter((one) => !one.isUnused && one.lineage !== machine.lineage);
     if (others.some((one) => one.lineage !== undefined && !site.isObsolete(one))) return;
+    // The operator returns to one of two closed Raft clusters, not to both.
+    if (this.#losses.mayHaveReopenedRaft && this.#cancelledLineage !== machine.lineage) return;
+    this.#cancelledLineage = machine.lineage;
     for (const other of others) if (isWaiting(other)) other.vacate();
     const withdraw = this.#losses.announce("cluster move --cancel", master);
     site.call(master, budgetMs, {
