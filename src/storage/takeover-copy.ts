@@ -20,8 +20,9 @@ function partsOf({ wal, snapshots, state }: DataPaths): readonly string[] {
 export function setAsideTakeoverCopy(disk: Disk, directory: string, nowMs: number): void {
   assert(!isFormed(disk, directory), "an unfinished copy has no formation file");
   const paths = dataPaths(directory);
+  // An empty `wal/` can be a mount point. The other folders count as data even if they are empty.
   const parts = partsOf(paths).filter(
-    (path) => disk.stat(path) !== undefined && disk.list(path).length > 0,
+    (path) => disk.stat(path) !== undefined && (path !== paths.wal || disk.list(path).length > 0),
   );
   if (parts.length === 0) return;
   const target = join(

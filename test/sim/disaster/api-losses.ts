@@ -127,6 +127,10 @@ export class ApiLosses {
       if (isOutage) site.coverage.count("lagging master during a restore");
       else if (isRestore || !knowsNextObject(pod)) this.#restart(pod);
     }
+    // Before feature version 12, a request from before the deletion could create the object again.
+    if (!hasTrace && !isRestore && !running.some(knowsNextObject)) {
+      site.server.losesCreatesBeforeMs = site.world.nowMs;
+    }
     if (!hasTrace) this.#beginRollback(reach, witnesses, downMs);
   }
 

@@ -110,6 +110,8 @@ export class ModelClient implements KubeApi {
     const text = options.body === undefined ? undefined : JSON.stringify(options.body);
     const { lateMs = 0, losesAnswer = false } = this.#nextFault;
     this.#nextFault = {};
+    const createsLogObject = method === "POST" && path.endsWith("/quidditchlogs");
+    const sentMs = this.#wire.monotonicMs();
     return new Promise((resolve, reject) => {
       const fail = (why: string): void => {
         if (!this.#calls.delete(fail)) return;
@@ -138,6 +140,7 @@ export class ModelClient implements KubeApi {
           return;
         }
         this.#server.serve(() => {
+          if (createsLogObject && sentMs <= this.#server.losesCreatesBeforeMs) return;
           const answer = this.#server.answer(method, path, text);
           if (isHeard) give(answer);
         });

@@ -69,6 +69,8 @@ export class ModelServer {
   #uids = 0;
   /** So many requests are refused with 429. */
   throttledCount = 0;
+  /** Requests to create a log object are lost if they were sent before this time of the wire. */
+  losesCreatesBeforeMs: number = Number.NEGATIVE_INFINITY;
   /** How long those are told to stay away. */
   retryAfterMs = 1000;
   /** etcd has reached its quota: nothing can be written. */

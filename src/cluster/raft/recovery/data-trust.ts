@@ -82,7 +82,8 @@ export function openDataDirectory(
   } catch (thrown) {
     if (!isDamage(thrown)) throw thrown;
     const detail = thrown.message;
-    if (otherAddresses(options, identity, disk).length === 0) {
+    // The identity of a prepared revival or restore has not met another member yet.
+    if (identity.revives !== undefined || otherAddresses(options, identity, disk).length === 0) {
       const text =
         "reset the data directory's damaged start counter to 1, because no other member depends on it";
       deps.logger.warn({ event: "boots-damaged", detail }, text);

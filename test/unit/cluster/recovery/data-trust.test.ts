@@ -200,6 +200,15 @@ describe("taking a data directory", () => {
     }
   });
 
+  it("with a damaged count is trusted if it only waits for its revival or restore", () => {
+    const disk = new MemoryDisk();
+    disk.makeDirectory(dataDir);
+    writeIdentity(disk, dataDir, { memberId: 9, nodeId: "m1", createdMs: 0, revives: "old" });
+    take(disk);
+    disk.damage(paths.boots, (bytes) => bytes.slice(0, 30));
+    expect(take(disk)).toMatchObject({ suspicion: undefined, boot: { count: 1 } });
+  });
+
   it("of another failure than a suspect tail marks nothing", () => {
     const disk = formed();
     const taken = take(disk);
