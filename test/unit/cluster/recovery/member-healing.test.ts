@@ -269,9 +269,12 @@ describe("a data directory that is an older copy of itself", () => {
     const oldId = members.idOf(1);
     await members.stop(1);
     putBack();
+    // A heartbeat that arrives before the rejection would reveal the old copy in another way.
+    members.network.drops = ({ to }) => to === oldId;
     await members.restart(1);
     await members.settle(members.joined(1));
     await members.until("it is stopped", () => members.fatal.length > 0);
+    members.network.drops = undefined;
     const [fatal] = members.takeFatal();
     expect(fatal instanceof FatalError && fatal.exit).toBe(exitCode.temporary);
     expect(String(fatal)).toMatch(/boot-regress.*old copy/);
