@@ -1,20 +1,15 @@
 /** Determines which requests the audit log records, and records those that arrive over gRPC. */
 import type { Metadata } from "@grpc/grpc-js";
 
+import { isMethodName, methodFacts } from "../net/protocol/methods.js";
 import {
   audited,
   type ChangeFacts,
   type RequestedChange,
 } from "../security/audit/audited-change.js";
-import { grpcPermissions } from "../security/access/permissions.js";
-import type { Caller, Permission } from "../security/access/callers.js";
+import type { Caller } from "../security/access/callers.js";
 import type { ServerDeps } from "./deps.js";
 import { trustedOriginalClient, forwardedMarker } from "./request-origin.js";
-
-const changePermissions: readonly (Permission | undefined)[] = ["index", "operate", "administer"];
-const permissions = new Map(
-  [...grpcPermissions].map(([path, permission]) => [path.split("/").at(-1) ?? "", permission]),
-);
 
 /**
  * Returns the audit rule for a gRPC method, or undefined if calls that pass authorization are not
@@ -24,13 +19,9 @@ const permissions = new Map(
 export function auditRule(
   method: string,
 ): Pick<RequestedChange, "lines" | "isRefusable"> | undefined {
-  const permission = permissions.get(method);
-  if (/^(List|Get)/.test(method)) return undefined;
-  if (changePermissions.includes(permission)) return { lines: "all", isRefusable: true };
-  if (permission !== "node") return undefined;
-  // Data nodes must be able to register even if the audit log cannot be written.
-  const isRegistration = ["RegisterNode", "UnregisterNode"].includes(method);
-  return { lines: isRegistration ? "all" : "denied", isRefusable: false };
+  const audit = isMethodName(method) ? methodFacts[method].audit : "none";
+  if (audit === "none") return undefined;
+  return { lines: audit === "denied" ? "denied" : "all", isRefusable: audit === "required" };
 }
 
 interface AuditedCall {

@@ -20,6 +20,7 @@ import type { ReadBackupResponse__Output } from "../net/protocol/gen/quidditch/m
 import type { WatchDrainResponse__Output } from "../net/protocol/gen/quidditch/master/WatchDrainResponse.js";
 import { unaryCall } from "../net/protocol/grpc-client.js";
 import { wire } from "../net/protocol/load.js";
+import type { MethodName, MethodWith } from "../net/protocol/methods.js";
 import { credentialsOf, type OutgoingSecurity } from "../net/protocol/security.js";
 import {
   changeFailure,
@@ -34,56 +35,8 @@ import {
 import { backupSilenceMs, endpointsCountMax } from "./limits.js";
 import { isSocket } from "./connection.js";
 
-type IdempotentMethod =
-  | "ListFindings"
-  | "ListMembers"
-  | "GetUpgrade"
-  | "ListTokens"
-  | "MoveCluster"
-  | "ListNodeIntents"
-  | "SafeToRestart"
-  | "ExplainShard"
-  | "PlanAllocation"
-  | "ListMoves"
-  | "ListRecoveries"
-  | "GetClusterSettings"
-  | "ListSettingsHistory"
-  | "ListDeletedIndices"
-  | "ListDataNodes"
-  | "ListIndices"
-  | "GetClusterState"
-  | "GetIndexMetadata";
-type ChangeMethod =
-  | "AddMember"
-  | "PromoteMember"
-  | "RemoveMember"
-  | "ReplaceMember"
-  | "UpdateMember"
-  | "TransferLeadership"
-  | "FinishUpgrade"
-  | "RewriteLog"
-  | "CreateToken"
-  | "RevokeToken"
-  | "SetLogLevel"
-  | "SetNodeIntent"
-  | "ClearNodeIntent"
-  | "RemoveNode"
-  | "Reroute"
-  | "RetryFailed"
-  | "ApplyPlan"
-  | "UpdateClusterSettings"
-  | "SetExpiringSettings"
-  | "RevertSettings"
-  | "UndeleteIndex"
-  | "PurgeIndex"
-  | "CreateIndex"
-  | "OpenIndex"
-  | "CloseIndex"
-  | "DeleteIndex"
-  | "UpdateIndexSettings"
-  | "RegisterNode"
-  | "AdoptIndex"
-  | "DiscardIndex";
+type IdempotentMethod = MethodWith<{ retry: "always" | "by-client" }>;
+type ChangeMethod = Exclude<MethodName, IdempotentMethod>;
 
 type Services = typeof wire.MasterService.service &
   typeof wire.AllocationAdmin.service &
@@ -96,9 +49,8 @@ const methods: Services = Object.assign(
   wire.AllocationAdmin.service,
   wire.AdminService.service,
 );
-type Method = IdempotentMethod | ChangeMethod | "WatchClusterState" | "ReportBackup";
-type RequestOf<M extends Method> = Parameters<Services[M]["requestSerialize"]>[0];
-type ResponseOf<M extends Method> = ReturnType<Services[M]["responseDeserialize"]>;
+type RequestOf<M extends MethodName> = Parameters<Services[M]["requestSerialize"]>[0];
+type ResponseOf<M extends MethodName> = ReturnType<Services[M]["responseDeserialize"]>;
 
 export interface ChangeCall {
   readonly budgetMs: number;
@@ -355,7 +307,7 @@ export class MasterClient {
     this.#channels.clear();
   }
 
-  #call<M extends Method>(
+  #call<M extends MethodName>(
     endpoint: string,
     call: { readonly method: M; readonly request: RequestOf<M>; readonly budgetMs: number },
   ): Promise<ResponseOf<M>> {

@@ -35,7 +35,10 @@ export async function showPlan(
 ): Promise<void> {
   const request = { hypothetical: toHypothetical(supposition) };
   const budgetMs = context.endMs === undefined ? planTimeoutDefaultMs : callBudgetMs(context);
-  const response = await context.client.read("PlanAllocation", request, budgetMs);
+  const response = await context.client.change("PlanAllocation", request, {
+    budgetMs,
+    checkCommand: undefined,
+  });
   const { plan } = response;
   show(response, () => (plan === null ? [] : renderPlan(plan, limit)), context);
 }

@@ -1,10 +1,11 @@
 /**
  * Maps each method of AllocationAdmin, the gRPC service with which operators manage shard
  * placement, data nodes and settings, to its handler. Every member accepts all calls, and forwards
- * those in `leaderMethods` to the leader.
+ * those in `leaderHandlers` to the leader.
  */
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 
+import type { MethodWith } from "../../net/protocol/methods.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import {
   clearNodeIntent,
@@ -41,12 +42,7 @@ import {
   type Methods,
   unaryMethods,
 } from "./call.js";
-import {
-  type AtLeader,
-  type LeaderContext,
-  type LeaderMethod,
-  memberMethods,
-} from "./leader-calls.js";
+import { type AtLeader, type LeaderContext, memberMethods } from "./leader-calls.js";
 
 export const allocationServiceName = "quidditch.master.AllocationAdmin";
 
@@ -105,40 +101,34 @@ function asAnswer<Request, Response>(
   return async (request, context, deps) => ({ message: await handle(request, context, deps) });
 }
 
+type LeaderHandler = (request: never, at: AtLeader, deps: AllocationDeps) => unknown;
+type RunsOnLeader = MethodWith<{ runsOn: "leader" }>;
+
+const leaderHandlers: Readonly<Record<RunsOnLeader, LeaderHandler>> = {
+  SetNodeIntent: setNodeIntent,
+  ListNodeIntents: listNodeIntents,
+  SafeToRestart: safeToRestart,
+  ExplainShard: explainShard,
+  ListDataNodes: listDataNodes,
+  ListRecoveries: listRecoveries,
+  ListShardFigures: listShardFigures,
+  PlanAllocation: planAllocation,
+  Reroute: reroute,
+  RemoveNode: removeNode,
+  AdoptIndex: adoptIndex,
+  DiscardIndex: discardIndex,
+  ApplyPlan: applyPlan,
+};
+
 function leaderMethods(deps: AllocationDeps): Methods {
-  const method =
-    (isRepeatable: boolean) =>
-    <Request, Response>(
-      name: LeaderMethod,
-      handle: (
-        request: Request,
-        at: AtLeader,
-        deps: AllocationDeps,
-      ) => Promise<Response> | Response,
-    ): Handler<Request, unknown> =>
-    async (request: Request, context) => {
-      const serve = async (leader: LeaderContext): Promise<Response> =>
-        handle(request, { context, leader }, deps);
-      const call = { method: name, request, context, isRepeatable, serve };
-      return { message: await deps.leaderCalls.run(call) };
+  const all = Object.entries(leaderHandlers) as [RunsOnLeader, LeaderHandler][];
+  const bound = all.map(([method, handle]) => {
+    const run: Handler<never, unknown> = async (request, context) => {
+      const serve = async (leader: LeaderContext): Promise<unknown> =>
+        await handle(request, { context, leader }, deps);
+      return { message: await deps.leaderCalls.run({ method, request, context, serve }) };
     };
-  // If the outcome of a forwarded call is unknown, only a `repeatable` call is sent again.
-  const repeatable = method(true);
-  const once = method(false);
-  return {
-    SetNodeIntent: repeatable("SetNodeIntent", setNodeIntent),
-    ListNodeIntents: repeatable("ListNodeIntents", listNodeIntents),
-    SafeToRestart: repeatable("SafeToRestart", safeToRestart),
-    ExplainShard: repeatable("ExplainShard", explainShard),
-    ListDataNodes: repeatable("ListDataNodes", listDataNodes),
-    ListRecoveries: repeatable("ListRecoveries", listRecoveries),
-    ListShardFigures: repeatable("ListShardFigures", listShardFigures),
-    // Changes nothing, but is not repeated: a plan that crashes one leader must not crash the next.
-    PlanAllocation: once("PlanAllocation", planAllocation),
-    Reroute: once("Reroute", reroute),
-    RemoveNode: once("RemoveNode", removeNode),
-    AdoptIndex: once("AdoptIndex", adoptIndex),
-    DiscardIndex: once("DiscardIndex", discardIndex),
-    ApplyPlan: once("ApplyPlan", applyPlan),
-  };
+    return [method, run] as const;
+  });
+  return Object.fromEntries(bound);
 }

@@ -16,6 +16,7 @@ import { clusterMovedRejection } from "../../state/outcome.js";
 import type { NodeHeartbeatRequest__Output } from "../../net/protocol/gen/quidditch/master/NodeHeartbeatRequest.js";
 import { FreshConnection, SilentPeerError, unaryCall } from "../../net/protocol/grpc-client.js";
 import { wire } from "../../net/protocol/load.js";
+import { methodFacts, type MethodWith } from "../../net/protocol/methods.js";
 import { credentialsOf, type OutgoingSecurity } from "../../net/protocol/security.js";
 import type { LeaderQueries } from "../../data-nodes/controller.js";
 import {
@@ -45,10 +46,7 @@ export interface AtLeader {
 }
 
 /** The unary methods, which a member can forward to the leader. */
-export type LeaderMethod = Exclude<
-  keyof typeof wire.MasterService.service | keyof typeof wire.AllocationAdmin.service,
-  "WatchClusterState" | "WatchDrain" | number
->;
+export type LeaderMethod = MethodWith<{ runsOn: "member" | "leader" }>;
 
 export interface ForwardedCall<Request, Response> {
   readonly method: LeaderMethod;
@@ -58,8 +56,6 @@ export interface ForwardedCall<Request, Response> {
 }
 
 export interface LeaderCall<Request, Response> extends ForwardedCall<Request, Response> {
-  /** True if the call can be repeated when its outcome is unknown. */
-  readonly isRepeatable: boolean;
   readonly serve: (leader: LeaderContext) => Promise<Response>;
 }
 
@@ -83,16 +79,6 @@ interface LeaderCallsDeps {
 const transientCodes: readonly ErrorCode[] = ["not_leader", "no_leader", "stopping", "leader_lost"];
 /** Errors after which the call has certainly changed nothing. */
 const unchangedCodes: readonly ErrorCode[] = ["not_leader", "no_leader", "stopping"];
-
-/** Methods that `hereOrAtLeader` may forward again when their outcome is unknown. */
-const repeatableMethods: ReadonlySet<string> = new Set<LeaderMethod>([
-  "GetClusterState",
-  "GetIndexMetadata",
-  "RegisterNode",
-  "NodeHeartbeat",
-  "ReportShardStarted",
-  "ReportShardFailed",
-]);
 
 export class LeaderCalls {
   readonly #deps: LeaderCallsDeps;
@@ -150,7 +136,6 @@ export class LeaderCalls {
     }
     const message = await this.run<Request, Response | Buffer>({
       ...call,
-      isRepeatable: repeatableMethods.has(call.method),
       serve: async () => (await handle()).message,
       decode: (bytes) => bytes,
     });
@@ -202,7 +187,7 @@ export class LeaderCalls {
     } catch (thrown) {
       const error = fromStatus(thrown, address);
       const isTransient = transientCodes.includes(error.code);
-      const mayRepeat = unchangedCodes.includes(error.code) || call.isRepeatable;
+      const mayRepeat = unchangedCodes.includes(error.code) || isRepeatable(call.method);
       const isLate = isRetry && error.code === "deadline";
       if (mayRepeat && (isLate || isTransient)) return undefined;
       // Any error except a timeout or a transient one counts as a rejection that the leader has
@@ -235,9 +220,9 @@ type MemberHandler<Deps> = (
  */
 export function memberMethods<
   Deps extends { readonly leaderCalls: LeaderCalls },
-  Name extends LeaderMethod,
+  Name extends MethodWith<{ runsOn: "member" }>,
 >(handlers: Readonly<Record<Name, MemberHandler<Deps>>>, deps: Deps): Methods {
-  const all = Object.entries<MemberHandler<Deps>>(handlers);
+  const all = Object.entries(handlers) as [Name, MemberHandler<Deps>][];
   const bound = all.map(([method, handler]) => {
     const run: Handler<never, unknown> = (request, context) =>
       deps.leaderCalls.hereOrAtLeader({ method, request, context }, () =>
@@ -246,6 +231,11 @@ export function memberMethods<
     return [method, run] as const;
   });
   return Object.fromEntries(bound);
+}
+
+function isRepeatable(method: LeaderMethod): boolean {
+  const { retry } = methodFacts[method];
+  return retry === "always" || retry === "by-master";
 }
 
 function isForwarded(context: CallContext): boolean {

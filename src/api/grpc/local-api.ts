@@ -6,6 +6,7 @@
 import type { MethodDefinition } from "@grpc/proto-loader";
 
 import { wire } from "../../net/protocol/load.js";
+import type { MethodWith } from "../../net/protocol/methods.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import { allocationMethods } from "./allocation-service.js";
 import type { CallContext, Methods } from "./call.js";
@@ -14,14 +15,7 @@ import { indexMethods } from "./master-service.js";
 type Definitions = typeof wire.MasterService.service & typeof wire.AllocationAdmin.service;
 const definitions: Definitions = { ...wire.MasterService.service, ...wire.AllocationAdmin.service };
 
-/**
- * Methods that can be called locally, because their handlers return either a message with all
- * fields set or its encoded bytes.
- */
-type LocalMethod =
-  | ("UpdateIndexSettings" | "DeleteIndex" | "OpenIndex" | "CloseIndex" | "UpdateClusterSettings")
-  | ("AdoptIndex" | "DiscardIndex" | "UndeleteIndex" | "Reroute" | "RetryFailed" | "ExplainShard")
-  | ("ListDataNodes" | "ListShardFigures" | "ListRecoveries" | "ListNodeIntents");
+type LocalMethod = MethodWith<{ isLocal: true }>;
 
 type RequestOf<M extends LocalMethod> = ReturnType<Definitions[M]["requestDeserialize"]>;
 type ResponseOf<M extends LocalMethod> = ReturnType<Definitions[M]["responseDeserialize"]>;

@@ -371,7 +371,6 @@ export class DrainWatches {
       method: "ListNodeIntents",
       request,
       context: withLimits(context, { deadlineMs }),
-      isRepeatable: true,
       serve: (leader) => listNodeIntents(request, { leader }, this.#deps),
     });
     return answer.intents.find((one) => Boolean(one.progress));

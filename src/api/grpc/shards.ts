@@ -39,7 +39,7 @@ export async function allocateShard(
   };
   const serve = (leader: LeaderContext): Promise<AllocateShardResponse> =>
     placeShard(requested, { leader, context, deps });
-  const call = { method: "AllocateShard", request, context, isRepeatable: false, serve } as const;
+  const call = { method: "AllocateShard", request, context, serve } as const;
   return { message: await deps.leaderCalls.run(call) };
 }
 

@@ -1,42 +1,22 @@
 /**
- * The permission that each gRPC method requires. Methods without an entry are denied to everyone.
- * HTTP routes define their permissions in `api/http/`.
+ * The permission that each gRPC method requires, by its path. Methods without an entry are denied
+ * to everyone. HTTP routes define their permissions in `api/http/`.
  */
+import { wire } from "../../net/protocol/load.js";
+import { isMethodName, methodFacts } from "../../net/protocol/methods.js";
 import type { Permission } from "./callers.js";
 
-export const grpcPermissions: ReadonlyMap<string, Permission> = new Map([
-  ...methodsOf("grpc.health.v1.Health", { open: "Check List Watch" }),
-  ...methodsOf("grpc.reflection.v1.ServerReflection", { read: "ServerReflectionInfo" }),
-  ...methodsOf("grpc.reflection.v1alpha.ServerReflection", { read: "ServerReflectionInfo" }),
-  ...methodsOf("quidditch.master.MasterService", {
-    read: "GetClusterState GetIndexMetadata WatchClusterState",
-    index: "CreateIndex DeleteIndex UpdateIndexSettings",
-    node: "RegisterNode UnregisterNode NodeHeartbeat ReportShardStarted ReportShardFailed",
-    operate: "AllocateShard RebalanceShards",
-  }),
-  ...methodsOf("quidditch.master.AllocationAdmin", {
-    read: `ListNodeIntents WatchDrain SafeToRestart ExplainShard PlanAllocation ListMoves
-      GetClusterSettings ListDataNodes ListIndices ListRecoveries
-      ListShardFigures ListSettingsHistory ListDeletedIndices`,
-    index: "OpenIndex CloseIndex",
-    operate: `SetNodeIntent ClearNodeIntent Reroute RetryFailed ApplyPlan UpdateClusterSettings
-      RemoveNode AdoptIndex DiscardIndex SetExpiringSettings RevertSettings UndeleteIndex
-      PurgeIndex`,
-  }),
-  ...methodsOf("quidditch.master.AdminService", {
-    read: "ListMembers ListFindings GetUpgrade",
-    operate: "TransferLeadership",
-    administer: `AddMember PromoteMember RemoveMember ReplaceMember UpdateMember FinishUpgrade
-      MoveCluster RewriteLog CreateToken ListTokens RevokeToken ReadBackup
-      ReportBackup SetLogLevel`,
-  }),
-]);
+const services = [wire.MasterService, wire.AllocationAdmin, wire.AdminService];
 
-function methodsOf(
-  service: string,
-  methods: Partial<Record<Permission, string>>,
-): (readonly [string, Permission])[] {
-  return Object.entries(methods).flatMap(([permission, names]) =>
-    names.split(/\s+/).map((name) => [`/${service}/${name}`, permission as Permission] as const),
-  );
-}
+export const grpcPermissions: ReadonlyMap<string, Permission> = new Map<string, Permission>([
+  ["/grpc.health.v1.Health/Check", "open"],
+  ["/grpc.health.v1.Health/List", "open"],
+  ["/grpc.health.v1.Health/Watch", "open"],
+  ["/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", "read"],
+  ["/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", "read"],
+  ...services
+    .flatMap(({ service }) => Object.entries<{ readonly path: string }>(service))
+    .flatMap(([name, { path }]) =>
+      isMethodName(name) ? [[path, methodFacts[name].permission] as const] : [],
+    ),
+]);
