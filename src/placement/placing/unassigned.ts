@@ -27,7 +27,7 @@ import type { LeaderStats } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
 import { Loads, type Placement } from "../view/loads.js";
 import { anyRecovery, anyCapacity, type Parking } from "../view/pending-shards.js";
-import { newShard } from "../../state/shard-copies.js";
+import { initializingReplicas, newShard } from "../../state/shard-copies.js";
 
 export interface PlanScope {
   readonly view: ClusterView;
@@ -84,6 +84,11 @@ export function placeUnassigned(scope: PlanScope): PlannedAssignment[] {
     }
     if (effort.units >= limits.evaluationsPerPlanCountMax) {
       view.pending.touch(task.key);
+      continue;
+    }
+    const cancellation = cancelEmptyReplica(task);
+    if (cancellation !== undefined) {
+      decided.push(cancellation);
       continue;
     }
     const outcome = placeShard(task);
@@ -166,6 +171,28 @@ function placeEmptyReplicas(
     if (answers.some(({ verdict }) => verdict === "no" || verdict === "throttle")) return [];
     return [assignTo(task, question, { kind: "place", node })];
   });
+}
+
+/**
+ * Cancels an empty replica whose new primary has lost its node, and has found no other. The replica
+ * waits for that primary, and may occupy the only node that can take it.
+ */
+function cancelEmptyReplica({
+  place: { index, shard },
+  key,
+}: ShardTask): PlannedAssignment | undefined {
+  if (shard.everStarted || primaryOf(shard)?.state !== "UNASSIGNED") return undefined;
+  const [replica] = initializingReplicas(shard);
+  if (replica === undefined) return undefined;
+  const assignment: Assignment = {
+    action: "cancel",
+    indexName: index.name,
+    indexUuid: index.uuid,
+    shard: shard.number,
+    expectedShardVersion: shard.version,
+    slot: replica.slot,
+  };
+  return { reason: "its primary needs a node", plan: "", key, assignment };
 }
 
 /** An empty replica needs this capability on its own node and on the node of its primary. */

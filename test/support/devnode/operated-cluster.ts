@@ -1,0 +1,90 @@
+/** A simulated cluster at the newest feature version, and the calls of its operator. */
+import type { FindingsReport } from "../../../src/api/findings/report.js";
+import type { Command } from "../../../src/state/commands.js";
+import type { NodeIntent } from "../../../src/state/model.js";
+import { featureVersionMax } from "../../../src/state/versions.js";
+import { inBackground, serviceOf } from "../cli/simulated-rollout.js";
+import { indexCreate } from "../state/commands.js";
+import { SimulatedCluster } from "./simulated-cluster.js";
+import { monitorOf } from "./simulated-findings.js";
+import type { SimulatedMachine } from "./simulated-node.js";
+
+export class OperatedCluster {
+  readonly cluster: SimulatedCluster;
+
+  private constructor(cluster: SimulatedCluster) {
+    this.cluster = cluster;
+  }
+
+  /** Starts the nodes n1, n2, ... */
+  static async start(
+    nodesCount: number,
+    machine: SimulatedMachine = {},
+    seed = 1,
+  ): Promise<OperatedCluster> {
+    const cluster = await SimulatedCluster.withNodes(seed, 0);
+    const operated = new OperatedCluster(cluster);
+    // Times in the state are whole numbers.
+    cluster.clock.wallMs = () => 1_700_000_000_000 + Math.floor(cluster.clock.monotonicMs());
+    cluster.plane.useClock(cluster.clock);
+    await operated.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    for (let n = 1; n <= nodesCount; n += 1) {
+      inBackground(cluster.addNode(`n${String(n)}`, machine).start());
+    }
+    await cluster.clock.pass(3_000);
+    return operated;
+  }
+
+  async addNode(nodeId: string, machine: SimulatedMachine = {}): Promise<void> {
+    inBackground(this.cluster.addNode(nodeId, machine).start());
+    await this.cluster.clock.pass(2_000);
+  }
+
+  async propose(command: Command): Promise<void> {
+    const options = { deadlineMs: undefined, origin: "test" };
+    const { result } = await this.cluster.plane.propose(command, options);
+    if (!result.ok) throw new Error(result.message);
+  }
+
+  /** Does not wait for the copies. */
+  requestIndex(name: string, numberOfShards: number, numberOfReplicas: number): Promise<void> {
+    const tiering = { defaultTier: "", tierRules: {} };
+    return this.propose(indexCreate(name, { numberOfShards, numberOfReplicas, tiering }));
+  }
+
+  async createIndex(name: string, shardsCount: number, replicasCount: number): Promise<void> {
+    await this.requestIndex(name, shardsCount, replicasCount);
+    if (!(await this.cluster.untilComplete(name))) throw new Error(`${name} does not start`);
+  }
+
+  setIntent(intent: NodeIntent["kind"], nodeId: string, expiresAtMs = 0): Promise<void> {
+    const details = { replacementId: "", owner: "eve", reason: "", expiresAtMs };
+    return this.propose({ kind: "node.intent", nodeId, intent, ...details });
+  }
+
+  /** Calls the API, and lets time pass until it responds. */
+  call<Response>(method: string, request: object = {}): Promise<Response> {
+    const caller = { peerAddress: "admin:1", signal: new AbortController().signal };
+    return this.finish(serviceOf(this.cluster)(method, request, caller) as Promise<Response>);
+  }
+
+  async report(): Promise<FindingsReport> {
+    const monitor = monitorOf(this.cluster);
+    try {
+      return await this.finish(monitor.report(false));
+    } finally {
+      monitor.close();
+    }
+  }
+
+  /** Lets time pass until `work` has ended. */
+  async finish<T>(work: Promise<T>): Promise<T> {
+    let hasEnded = false;
+    const end = (): void => {
+      hasEnded = true;
+    };
+    work.then(end, end);
+    if (!(await this.cluster.clock.passUntil(() => hasEnded, 60_000))) throw new Error("no end");
+    return work;
+  }
+}

@@ -1,0 +1,51 @@
+/** A primary is lost or restarts while its replica is being created. */
+import { expect, it } from "vitest";
+
+import { primaryOf } from "../../../src/state/model.js";
+import { inBackground } from "../../support/cli/simulated-rollout.js";
+import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
+
+it.each([2, 3, 4])("starts new primaries although 1 of %i nodes is dead", async (nodesCount) => {
+  const operated = await OperatedCluster.start(nodesCount);
+  const { cluster } = operated;
+  cluster.cut("n1", "master");
+  await operated.requestIndex("books", nodesCount, nodesCount - 1);
+  await cluster.clock.pass(60_000);
+  const { shards } = cluster.plane.cluster.index("books");
+  expect(shards.map((shard) => primaryOf(shard)?.state)).toEqual(shards.map(() => "STARTED"));
+  const startedCounts = shards.map(
+    ({ copies }) => copies.filter(({ state }) => state === "STARTED").length,
+  );
+  expect(startedCounts).toEqual(shards.map(() => nodesCount - 1));
+});
+
+it.each([200, 500, 1_000])(
+  "rejects a write to a replaced primary that restarted %i ms into a recovery",
+  async (restartMs) => {
+    const operated = await OperatedCluster.start(1);
+    const { cluster } = operated;
+    await operated.createIndex("logs", 1, 0);
+    await operated.addNode("n2", { equipment: { recoveryMs: 3_000 } });
+    await cluster.setReplicas("logs", 1);
+    await cluster.clock.pass(restartMs);
+    inBackground(cluster.node("n1").restart());
+    await cluster.clock.pass(1_500);
+    cluster.cut("n1", "master");
+    await cluster.clock.pass(25_000);
+    await operated.addNode("n3");
+    await operated.setIntent("drain", "n2");
+    await cluster.clock.pass(10_000);
+    expect(primaryOf(cluster.shard("logs"))?.nodeId).toBe("n3");
+    const { uuid } = cluster.plane.cluster.index("logs");
+    const shard = { index_name: "logs", index_uuid: uuid, shard_id: 0 };
+    const document = { document_id: "doc", body: Buffer.from("x") };
+    let isAcknowledged = false;
+    const write = cluster.node("n1").handle("PutDocument", { ...shard, ...document });
+    write.then(
+      () => (isAcknowledged = true),
+      () => undefined,
+    );
+    await cluster.clock.pass(20_000);
+    expect(isAcknowledged).toBe(false);
+  },
+);
