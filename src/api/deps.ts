@@ -85,6 +85,8 @@ export interface MemberStatus {
   readonly isSuspect: boolean;
   /** Reason why this member cannot serve a cluster. Undefined if it can, or is starting. */
   readonly waitsBecause: string | undefined;
+  /** Node ID of the leader of the cluster that this member waits to join, if that leader responds. */
+  readonly reachedLeaderId?: string | undefined;
   /**
    * Results of a Raft member's checks of its disk, its state and the lag of its followers.
    * Undefined in Kubernetes mode, and before the member has joined.

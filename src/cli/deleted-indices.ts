@@ -1,4 +1,5 @@
 /** Implements `index deleted`, `index undelete` and `index purge`. */
+import { counted } from "../base/counted.js";
 import type { DeletedIndex__Output } from "../net/protocol/gen/quidditch/master/DeletedIndex.js";
 import { callBudgetMs, changeCall, type CommandContext, confirmed, show, warn } from "./context.js";
 import { renderTable, timeText } from "./table.js";
@@ -30,12 +31,15 @@ export async function purgeIndex(index: string, given: CommandContext): Promise<
 
 function tableOf(indices: readonly DeletedIndex__Output[]): string[] {
   if (indices.length === 0) return ["no deleted index can be restored"];
-  const titles = ["INDEX", "UUID", "SHARDS", "CREATED", "DELETED", "KEPT UNTIL"];
+  const titles = ["INDEX", "UUID", "SHARDS", "CREATED", "DELETED", "KEPT UNTIL", "COMPLETE"];
   const rows = indices.map((index) => [
     index.index_name,
     index.index_uuid,
     String(index.shards_count),
     ...[index.created_at_ms, index.deleted_at_ms, index.kept_until_ms].map(timeText),
+    index.unavailable_shards_count === 0
+      ? "yes"
+      : `no: ${counted(index.unavailable_shards_count, "shard")} on no running node`,
   ]);
   return renderTable(
     titles.map((title) => ({ title, align: title === "SHARDS" ? "right" : "left" })),

@@ -247,6 +247,7 @@ export async function removeNode(nodeId: string, context: CommandContext): Promi
   const call = changeCall("node list", context);
   const response = await context.client.change("RemoveNode", { node_id: nodeId }, call);
   show(response, () => [`removed ${nodeId}`], context);
+  warn(response.warnings, context);
 }
 
 /** @throws FatalError with the exit code 1 if not all named nodes can be stopped together. */
@@ -378,6 +379,9 @@ function progressText(progress: DrainProgress__Output): string {
       ? []
       : [`${String(progress.waiting_count)} waiting (${waiting.join(", ")})`]),
     ...(progress.stuck_count === 0 ? [] : [`${String(progress.stuck_count)} STUCK`]),
+    ...(progress.last_copies_count === 0
+      ? []
+      : [`${counted(progress.last_copies_count, "last copy", "last copies")} cannot move`]),
     ...(eta === undefined ? [] : [`about ${span(eta * 1_000)} to go`]),
   ].join(", ");
 }
@@ -392,9 +396,19 @@ function stuckLines(progress: DrainProgress__Output): string[] {
     const key = JSON.stringify([one.decision?.text, one.advice?.changes, one.advice?.kind]);
     groups.set(key, [...(groups.get(key) ?? []), one]);
   }
-  const lines = [...groups.values()].flatMap(stuckGroupLines);
+  const lines = [...lastCopyLines(progress), ...[...groups.values()].flatMap(stuckGroupLines)];
   const more = progress.stuck_count - progress.stuck.length;
   return more > 0 ? [...lines, `and ${counted(more, "more copy", "more copies")} stuck`] : lines;
+}
+
+function lastCopyLines({ last_copies: copies }: DrainProgress__Output): string[] {
+  const lines = copies.map(({ index_name: name, index_uuid: uuid, is_deleted: isDeleted }) =>
+    isDeleted
+      ? `the node has the last copy of a shard of the deleted index ${name}. To keep it: quidditch-admin ` +
+        `index undelete -- ${uuid}. To give it up: quidditch-admin index purge -- ${uuid}`
+      : `the node is down, and has the last copy of a shard of ${name}: start it again`,
+  );
+  return [...new Set(lines)];
 }
 
 function stuckGroupLines(group: readonly StuckCopy__Output[]): string[] {

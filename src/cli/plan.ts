@@ -84,16 +84,11 @@ function toHypothetical(supposition: HypotheticalChange): object {
 function renderPlan(plan: AllocationPlan__Output, limit: number): string[] {
   const stepsCount = plan.steps.length + plan.steps_omitted_count;
   const shown = plan.steps.slice(0, limit);
-  const copiesCountMin = Math.min(...plan.rounds.map((round) => round.redundancy));
-  const risk =
-    plan.rounds.length === 0
-      ? []
-      : [`at least ${counted(copiesCountMin, "copy", "copies")} of each shard usable`];
   const facts = [
     counted(stepsCount, "step"),
     counted(plan.rounds.length, "round"),
     `${sizeText(plan.bytes_total)} to copy`,
-    ...risk,
+    ...riskOf(plan),
     `imbalance ${twoDecimals(plan.imbalance_before)} -> ${twoDecimals(plan.imbalance_after)}`,
     ...(plan.is_complete ? [] : ["not all steps were computed"]),
   ];
@@ -111,6 +106,16 @@ function renderPlan(plan: AllocationPlan__Output, limit: number): string[] {
       ? `To apply this plan: quidditch-admin plan apply ${plan.plan_id}`
       : "This plan adds or removes nodes, so it cannot be applied.",
   ];
+}
+
+function riskOf({
+  rounds,
+  unusable_shards_count: unusableCount,
+}: AllocationPlan__Output): string[] {
+  if (unusableCount > 0) return [`${counted(unusableCount, "shard")} WITHOUT A USABLE COPY`];
+  if (rounds.length === 0) return [];
+  const copiesCountMin = Math.min(...rounds.map((round) => round.redundancy));
+  return [`at least ${counted(copiesCountMin, "copy", "copies")} of each shard usable`];
 }
 
 function renderChanges(changes: readonly LastingChange__Output[], title: string): string[] {

@@ -10,6 +10,7 @@ import { pause } from "../host/pause.js";
 import type { DataNode__Output } from "../net/protocol/gen/quidditch/master/DataNode.js";
 import type { NodeIntent__Output } from "../net/protocol/gen/quidditch/master/NodeIntent.js";
 import type { SafeToRestartResponse__Output } from "../net/protocol/gen/quidditch/master/SafeToRestartResponse.js";
+import { recordPrefix, type RolloutRecord } from "../state/rollout-record.js";
 import { callBudgetMs, type CommandContext } from "./context.js";
 import {
   callTimeoutDefaultMs,
@@ -19,7 +20,7 @@ import {
   rolloutLimits,
 } from "./limits.js";
 import type { MasterClient } from "./master-client.js";
-import { processMark, recordChanges, recordPrefix, type RolloutRecord } from "./rollout-record.js";
+import { processMark, recordChanges } from "./rollout-record.js";
 
 export interface RolloutContext extends Omit<CommandContext, "client" | "connection"> {
   readonly client: Pick<MasterClient, "read" | "changeNow" | "rotate">;
@@ -31,7 +32,6 @@ export interface RolloutNode {
   readonly zone: string;
   /** Hash of the node's `process_id`, an opaque text that changes at each restart of the node. */
   readonly process: string;
-  readonly isHealthy: boolean;
   /** True if the node is healthy and has reported its shards to the current leader. */
   readonly isUp: boolean;
   /** True if the node supports peer recovery. */
@@ -247,7 +247,6 @@ function toNode(node: DataNode__Output, zoneLabel: string): RolloutNode {
     host: splitAddress(node.address).host,
     zone: new Map(Object.entries(node.labels)).get(zoneLabel) ?? "",
     process: processMark(node.process_id),
-    isHealthy,
     isUp: isHealthy && node.is_ready,
     canCopy: node.capabilities.includes("peer_recovery"),
     activeCopiesCount: node.primaries_count + node.replicas_count - node.incoming_count,

@@ -14,7 +14,7 @@ import {
   type RolloutNode,
   type Snapshot,
 } from "./rollout-cluster.js";
-import type { RolloutRecord } from "./rollout-record.js";
+import type { RolloutRecord } from "../state/rollout-record.js";
 
 export interface RestartStep {
   readonly kind: "restart";
@@ -189,7 +189,7 @@ export class RolloutSteps {
       if (idle.length >= nodesCountMax) {
         return { kind: "restart", nodes: idle.slice(0, nodesCountMax) };
       }
-      const busyCount = atRisk.length + safe.length - idle.length;
+      const busyCount = atRisk.filter(mayGetSecondCopy).length + safe.length - idle.length;
       if (busyCount > 0 && this.#isProgressing) {
         const nodes = counted(busyCount, "node");
         return { ...recoveryWait, text: `waiting for recoveries of the shards of ${nodes}` };
@@ -206,10 +206,20 @@ export class RolloutSteps {
    * a wait step that ends in an error.
    */
   #withoutSafeNode(pending: readonly RolloutNode[], unsafe: readonly NodeRestart__Output[]): Step {
+    const opening = unsafe
+      .flatMap((node) => node.shards_at_risk)
+      .find((one) => one.is_other_copy_opening);
+    if (opening !== undefined) {
+      const shard = `[${opening.index_name}][${String(opening.shard_id)}]`;
+      return {
+        kind: "wait",
+        cause: "opening",
+        text: `waiting for a node to open its copy of ${shard}`,
+      };
+    }
     const senders = new Set(pending.filter((node) => node.canCopy).map((node) => node.nodeId));
     const expectsSecondCopy = unsafe.some(
-      (node) =>
-        senders.has(node.node_id) && node.shards_at_risk.some(({ why }) => why !== "no_replicas"),
+      (node) => senders.has(node.node_id) && mayGetSecondCopy(node),
     );
     const names = nodesText(pending.map(({ nodeId }) => nodeId));
     const text = `waiting for a second copy of the shards of ${names}`;
@@ -221,12 +231,21 @@ export class RolloutSteps {
       afterMs: expectsSecondCopy ? rolloutLimits.secondCopyWaitMs : 0,
       exit: refusedExit,
       text:
-        `cannot restart ${names}: some shards have no other copy. Add replicas, or add ` +
+        `cannot restart ${names}: some shards have no other copy${exampleOf(unsafe)}. Add replicas, or add ` +
         "--allow-downtime to restart these nodes one at a time. For details:\n" +
         "  quidditch-admin node safe-to-restart",
     };
     return { kind: "wait", cause: "unsafe", text, stop };
   }
+}
+
+function mayGetSecondCopy(node: NodeRestart__Output): boolean {
+  return node.shards_at_risk.some(({ why }) => why !== "no_replicas");
+}
+
+function exampleOf(unsafe: readonly NodeRestart__Output[]): string {
+  const name = unsafe[0]?.shards_at_risk[0]?.index_name;
+  return name === undefined ? "" : `, for example in index ${name}`;
 }
 
 /** Splits large zones, because the masters limit the number of nodes in one request. */

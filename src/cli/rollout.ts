@@ -18,6 +18,7 @@ import { counted } from "../base/counted.js";
 import { type ExitCode, exitCode, FatalError, refusedExit } from "../base/errors.js";
 import { rolloutFinishedExit, unhealthyExit } from "../base/errors.js";
 import { pause } from "../host/pause.js";
+import type { Baseline, RolloutRecord } from "../state/rollout-record.js";
 import {
   callBudgetMs,
   type CommandContext,
@@ -29,7 +30,7 @@ import {
 import { ownViewMs, rolloutLimits, rolloutPlaceholders } from "./limits.js";
 import { nodesText, RolloutCluster } from "./rollout-cluster.js";
 import type { RolloutContext, RolloutNode, Snapshot } from "./rollout-cluster.js";
-import { type Baseline, recordOf, type RolloutRecord } from "./rollout-record.js";
+import { recordOf } from "./rollout-record.js";
 import { acceptAdvice, isPending, lostNodesStep, RolloutSteps } from "./rollout-steps.js";
 import type { RestartStep, SetRules, Step, WaitStep } from "./rollout-steps.js";
 import { orDash, renderTable, span, timeText } from "./table.js";
@@ -138,7 +139,7 @@ async function baselineOf(
 ): Promise<Baseline> {
   const { count, newestIndexAtMs } = await cluster.missingCopies(Infinity);
   return {
-    downNodes: [...nodeIds].filter((nodeId) => nodes.get(nodeId)?.isHealthy !== true),
+    downNodes: [...nodeIds].filter((nodeId) => nodes.get(nodeId)?.isUp !== true),
     redShardsCount: (await cluster.advice([]))?.already_down_count ?? 0,
     missingCopiesCount: count,
     newestIndexAtMs,
@@ -203,14 +204,26 @@ async function cancel(
 ): Promise<ExitCode> {
   context.terminal.interruptNote = "the rollout may have been cancelled";
   await cluster.store(undefined, snapshot);
+  const stillAnnounced: string[] = [];
   for (const [nodeId, reason] of snapshot.restarts) {
     const isUp = snapshot.nodes.get(nodeId)?.isUp === true;
     if (isUp && reason.startsWith(scriptPrefix)) await cluster.release(nodeId);
+    else if (isOfRollout(reason)) stillAnnounced.push(nodeId);
   }
   const isCancelled = snapshot.stored.size > 0;
   const sentence = isCancelled ? "cancelled the rollout" : "there is no rollout to cancel";
   show({ is_cancelled: isCancelled }, () => [sentence], context);
+  if (stillAnnounced.length > 0) {
+    const text =
+      `the restart of ${nodesText(stillAnnounced)} stays announced until it expires, and until then ` +
+      "no new copies go there. When a node is back: quidditch-admin node include NODE";
+    warn([text], context);
+  }
   return exitCode.clean;
+}
+
+function isOfRollout(reason: string): boolean {
+  return reason.startsWith(runPrefix) || reason.startsWith(scriptPrefix);
 }
 
 interface Run extends RolloutDeps {
@@ -300,7 +313,7 @@ class Rollout {
     const { nodes, restarts } = this.#snapshot;
     const announced = [...restarts].filter(([nodeId, reason]) => {
       const isKnownDown = this.#record.downNodes.includes(nodeId) && !nodes.get(nodeId)?.isUp;
-      return !isKnownDown && (reason.startsWith(runPrefix) || reason.startsWith(scriptPrefix));
+      return !isKnownDown && isOfRollout(reason);
     });
     const lost = lostNodesStep(this.#snapshot, this.#record);
     if (announced.length === 0) return lost ?? steps.next(this.#snapshot, this.#record);

@@ -65,8 +65,8 @@ function renderHistory(changes: readonly PastSettingChange__Output[]): string[] 
     timeText(change.at_ms),
     change.cause,
     change.key,
-    orDash(change.old_value ?? ""),
-    orDash(change.new_value ?? ""),
+    shortValue(change.old_value),
+    shortValue(change.new_value),
     expiryText(change),
     orDash(change.owner),
     orDash(change.origin),
@@ -75,6 +75,15 @@ function renderHistory(changes: readonly PastSettingChange__Output[]): string[] 
     titles.map((title) => ({ title, align: "left" })),
     rows,
   );
+}
+
+const shownValueLengthMax = 60;
+
+/** `--json` has the whole value. */
+function shortValue(value = ""): string {
+  return value.length > shownValueLengthMax
+    ? `${value.slice(0, shownValueLengthMax - 3)}...`
+    : orDash(value);
 }
 
 function expiryText({ expires_at_ms: atMs }: { readonly expires_at_ms?: number }): string {

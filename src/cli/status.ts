@@ -11,10 +11,11 @@ import type { MasterClient } from "./master-client.js";
 import { isOnKubernetes, isVoter } from "./members-view.js";
 import { durationText } from "../base/text.js";
 import { type Finding, type Heading, headingOf } from "../base/finding.js";
-import { orDash } from "./table.js";
+import { orDash, timeText } from "./table.js";
 import type { Colour } from "./terminal.js";
 import type { Finding__Output } from "../net/protocol/gen/quidditch/master/Finding.js";
 import type { ListFindingsResponse__Output } from "../net/protocol/gen/quidditch/master/ListFindingsResponse.js";
+import type { PendingOperation__Output } from "../net/protocol/gen/quidditch/master/PendingOperation.js";
 import { pause } from "../host/pause.js";
 
 /** @throws FatalError with exit code 10 if an operator must act now. */
@@ -25,7 +26,7 @@ export async function showStatus(context: CommandContext): Promise<void> {
   throw new FatalError(unhealthyExit, `act now: ${status.findings[0]?.text ?? ""}`);
 }
 
-type Details = Omit<ClusterStatus, "is_healthy" | "heading" | "findings" | "problems">;
+type Details = Omit<ClusterStatus, "is_healthy" | "heading" | "findings" | "problems" | "pending">;
 
 async function readStatus(context: CommandContext): Promise<ClusterStatus> {
   const report = await readFindings(context);
@@ -46,6 +47,7 @@ async function readStatus(context: CommandContext): Promise<ClusterStatus> {
     ...details,
     findings,
     problems: findings.filter(({ severity }) => severity !== "info").map(toProblem),
+    pending: report.pending,
   };
 }
 
@@ -129,6 +131,8 @@ interface ClusterStatus {
     readonly advice: string;
     readonly commands: readonly string[];
   }[];
+  /** Operations that have begun and not ended, the oldest first. */
+  readonly pending: readonly PendingOperation__Output[];
   readonly cluster_name: string;
   readonly cluster_uuid: string;
   /** Node ID, or empty if there is no leader. */
@@ -167,6 +171,9 @@ function renderStatus(
     `masters  ${ratio(answering, members)} answering`,
     `nodes    ${hasLeader ? `${ratio(healthy, nodes)} healthy` : "unknown"}`,
     ...findings.flatMap(findingLines),
+    ...(status.pending.length === 0
+      ? []
+      : ["", "pending:", ...status.pending.flatMap(pendingLines)]),
   ];
 }
 
@@ -186,7 +193,20 @@ function findingLines(finding: StatusFinding): string[] {
   ];
 }
 
-type Report = Pick<ListFindingsResponse__Output, "findings" | "now_ms">;
+function pendingLines({ text, owner, ...operation }: PendingOperation__Output): string[] {
+  const { since_ms: sinceMs, ends_at_ms: endsAtMs } = operation;
+  const details = [
+    ...(owner === "" ? [] : [`by ${owner}`]),
+    ...(sinceMs === 0 ? [] : [`since ${timeText(sinceMs)}`]),
+    endsAtMs === 0 ? "no fixed end" : `until ${timeText(endsAtMs)}`,
+  ];
+  return [
+    `  ${text} (${details.join(", ")})`,
+    `    to cancel: quidditch-admin ${operation.cancel_command}`,
+  ];
+}
+
+type Report = Pick<ListFindingsResponse__Output, "findings" | "pending" | "now_ms">;
 
 const retryMs = 200;
 
@@ -201,7 +221,8 @@ async function readFindings(context: CommandContext): Promise<Report> {
   for (;;) {
     const reports = await client.readFromEach("ListFindings", {}, callBudgetMs(context));
     const withLeader = reports.find((report) => !isLeaderless(report));
-    const report = withLeader ?? reports[0];
+    // A master that waits to join has only a warning, which must not hide the others' problem.
+    const report = withLeader ?? reports.find((one) => headingFor(one) === "act now") ?? reports[0];
     if (report === undefined) return olderReleaseReport(context);
     if (withLeader !== undefined || clock.monotonicMs() >= endMs) return report;
     await pause(clock, retryMs);
@@ -237,7 +258,7 @@ async function olderReleaseReport(context: CommandContext): Promise<Report> {
   for (const text of new Set(sentences)) findings.push(finding("SEVERITY_WARNING", "", text));
   const text = "These masters run an older release, which does not report all problems";
   findings.push(finding("SEVERITY_WARNING", "older_release", text, ["upgrade check"]));
-  return { findings, now_ms: clock.wallMs() };
+  return { findings, pending: [], now_ms: clock.wallMs() };
 }
 
 function finding(

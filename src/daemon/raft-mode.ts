@@ -162,9 +162,9 @@ function memberOptions(
 }
 
 function statusOf(member: RaftMember): RaftStatus {
-  const { isSuspect, waitsBecause } = member;
+  const { isSuspect, waitsBecause, reachedLeaderId } = member;
   const status = member.status();
-  if (status === undefined) return { ...noStatus, isSuspect, waitsBecause };
+  if (status === undefined) return { ...noStatus, isSuspect, waitsBecause, reachedLeaderId };
   return {
     isLeader: status.role === "leader",
     term: status.term,

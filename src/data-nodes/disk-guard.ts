@@ -66,8 +66,9 @@ export class DiskGuard {
     return (index?.shards ?? []).every((shard) =>
       shard.copies.every((copy) => {
         if (copy.state === "UNASSIGNED") return true;
-        const disk = trackers.get(copy.nodeId)?.disk;
-        if (disk === undefined) return false;
+        const { disk, held } = trackers.get(copy.nodeId) ?? {};
+        // A node whose report has no disk never causes a block, so it must not keep one.
+        if (disk === undefined) return held !== undefined;
         const stage = diskStage(disk, view.state.settings);
         return stage === "roomy" || stage === "low";
       }),

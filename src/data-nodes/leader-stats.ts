@@ -29,6 +29,11 @@ export function leaderStatsOf(sources: LeaderStatsSources, nowMs: number): Leade
     nowMs,
     isReady: (nodeId) => trackers.get(nodeId)?.ready === true,
     holds: (nodeId, ref) => hasUsableCopy(sources, nodeId, ref),
+    isOpening: (nodeId, key) =>
+      trackers
+        .get(nodeId)
+        ?.held?.of(key)
+        .some(({ phase }) => phase === "initializing") === true,
     isRefused: (nodeId, { indexName, shard }) => {
       const untilMs = trackers.get(nodeId)?.refusals.get(shardKey(indexName, shard));
       return untilMs !== undefined && untilMs > nowMs;
@@ -40,6 +45,7 @@ export function leaderStatsOf(sources: LeaderStatsSources, nowMs: number): Leade
     },
     unfencedUntilMs: (place) => unfencedDelays.untilMs(place),
     disk: (nodeId): DiskFigures | undefined => trackers.get(nodeId)?.disk,
+    unmeasuredBytes: (nodeId) => trackers.get(nodeId)?.unmeasuredBytes ?? 0,
     shardBytes: (key) => sizes.of(key),
     heat: (nodeId): NodeHeat | undefined => trackers.get(nodeId)?.heat,
     workloads: sources.workloads.current(nowMs),

@@ -24,7 +24,7 @@ import { sortedStrings } from "../base/sorted.js";
 export type NodeChecksDeps = DiskGuardDeps &
   IntentKeeperDeps &
   DeletedIndicesDeps &
-  Pick<Session, "figures">;
+  Pick<Session, "figures" | "sizes">;
 
 export class NodeChecks {
   readonly #session: NodeChecksDeps;
@@ -93,13 +93,25 @@ export class NodeChecks {
       case "tombstone":
         this.#deleted.note(change.indexUuid, change.after);
         return;
+      case "shard":
+        this.#noteRecovered(change);
+        return;
       case "cluster":
       case "backups":
-      case "shard":
       case "token":
       case "template":
       case "move":
         return;
+    }
+  }
+
+  /** A copy that has recovered no longer counts as arriving, but the known disk usage may lack it. */
+  #noteRecovered({ indexName, shard, before, after }: Extract<Change, { kind: "shard" }>): void {
+    for (const copy of before?.copies ?? []) {
+      if (copy.state !== "INITIALIZING" || copy.source !== "peer") continue;
+      const tracker = this.#session.trackers.get(copy.nodeId);
+      if (tracker === undefined || after?.inSync.includes(copy.allocationId) !== true) continue;
+      tracker.unmeasuredBytes += this.#session.sizes.of(shardKey(indexName, shard));
     }
   }
 

@@ -65,6 +65,8 @@ export class NodeTracker {
   #heartbeatGapMs = Infinity;
   connectionProblems: readonly NodeConnectionProblem[] = [];
   disk: DiskFigures | undefined;
+  /** Size of the copies whose recovery has ended since the node last sent its statistics. */
+  unmeasuredBytes = 0;
   readonly #heat = new MeanNodeLoad();
   plannedFigures: PlannedFigures = { disk: undefined, heat: undefined, stage: undefined };
 
@@ -285,6 +287,7 @@ export class NodeTracker {
     // would cause much garbage.
     if (!isSameHeat(this.lastHeat, stats.heat)) this.lastHeat = stats.heat;
     if (!isSameDisk(this.disk, stats.disk)) this.disk = stats.disk ?? this.disk;
+    this.unmeasuredBytes = 0;
     if (stats.heat !== undefined) this.#heat.note(stats.heat, nowMs);
   }
 

@@ -202,7 +202,10 @@ function reconcileActive(
     return { failed: missingCopyFailure(place, copy, entry.failure) };
   }
   const order = updateIfNeeded(context, place, { copy, entry });
-  return order === undefined ? {} : { order };
+  // After a quick restart, the state has the copy as active while the node still opens it. In an
+  // older report, the phase may also be that of a recovery which has ended since.
+  const opening = entry.phase === "initializing" ? { recovering: true, opening: isFresh } : {};
+  return order === undefined ? opening : { order, ...opening };
 }
 
 /**

@@ -195,6 +195,8 @@ export const limits = {
   /** Time after which a planner in its own thread returns its first interim plan. */
   interimAfterMs: 40,
   interimGrowthRatio: 3,
+  /** Interval at which a copy checks if its node has reported a current disk usage. */
+  diskReportWaitMs: 500,
   /**
    * Maximum number of changes of the cluster that the planner queues until its search ends. At this
    * limit, the planner applies them and restarts the search.

@@ -222,6 +222,19 @@ describe("a cluster grows and shrinks", () => {
   }, 60_000);
 });
 
+describe("a master that waits to be added", () => {
+  it("has only a warning, which names the leader", async () => {
+    const { made, leader } = await started();
+    const place = await newcomer(made, "m4");
+    const shown = await eventually("it has reached the leader", async () => {
+      const { code, stdout } = await runAdmin("status", ...endpoint(place));
+      return code === exitCode.clean ? stdout : undefined;
+    });
+    expect(shown).toMatch(/^attention\n/);
+    expect(shown).toContain(`The leader of the cluster is ${made.master(leader).name}`);
+  }, 60_000);
+});
+
 // Faster: unit/cluster/replica/members, npm run chaos
 describe.runIf(runsSlowScenarios)("a member is replaced", () => {
   it("under load without a failed write although it leads, and cannot come back", async () => {

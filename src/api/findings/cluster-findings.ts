@@ -8,7 +8,7 @@ import { clusterHealth } from "../../state/health.js";
 import { copyFindings } from "./copy-findings.js";
 import type { ClusterFacts } from "./facts.js";
 import { intentFindings, nodeFindings } from "./node-findings.js";
-import { lossFindings } from "./loss-risks.js";
+import { hasHappened, lossFindings } from "./loss-risks.js";
 import { masterFindings } from "./master-findings.js";
 import { nodeAccessFindings } from "./node-access.js";
 import { counted } from "./words.js";
@@ -18,16 +18,16 @@ import type { ClusterState } from "../../state/model.js";
 const ranks: Readonly<Record<Severity, number>> = { critical: 0, warning: 1, info: 2 };
 
 export function clusterFindings(facts: ClusterFacts): Finding[] {
-  const { state, movedTo, waitsBecause } = facts;
+  const { state, movedTo } = facts;
   if (movedTo !== undefined) return [clusterMovedFinding(movedTo, facts)];
-  if (state.clusterUuid === "") return [noClusterFinding(waitsBecause)];
+  if (state.clusterUuid === "") return [noClusterFinding(facts)];
   const findings = [
     ...masterFindings(facts),
     ...nodeFindings(facts),
     ...nodeAccessFindings(facts),
     ...copyFindings(facts),
     ...intentFindings(facts),
-    ...lossFindings(facts.losses),
+    ...lossFindings(facts.losses, (loss) => hasHappened(loss, state)),
     ...backupFindings(facts),
   ].sort((a, b) => ranks[a.severity] - ranks[b.severity]);
   const isCritical = findings.some(({ severity }) => severity === "critical");
@@ -84,15 +84,19 @@ function clusterMovedFinding(movedTo: string, { pendingMove, home, state }: Clus
   return { ...finding, text, advice, commands: ["cluster move --cancel"] };
 }
 
-function noClusterFinding(waitsBecause: string | undefined): Finding {
+/** Only a warning while the cluster has a leader, because a routine repair must not page anyone. */
+function noClusterFinding({ waitsBecause, reachedLeaderId }: ClusterFacts): Finding {
   const reason = waitsBecause?.replace(noClusterYetPrefix, "");
   return {
     kind: "no_cluster",
     subjects: [],
-    severity: "critical",
+    severity: reachedLeaderId === undefined ? "critical" : "warning",
     text: `This master is not part of a cluster yet: ${reason ?? "it has received no cluster state"}`,
     consequences: [],
-    advice: "",
+    advice:
+      reachedLeaderId === undefined
+        ? ""
+        : `The leader of the cluster is ${reachedLeaderId}. For the state of the cluster, run \`status\` there`,
     commands: ["member list"],
   };
 }

@@ -6,6 +6,7 @@
  */
 import type { Finding } from "../../base/finding.js";
 import { compareStrings } from "../../base/sorted.js";
+import { durationText } from "../../base/text.js";
 import { allocationSettings } from "../../state/allocation-settings.js";
 import type { ClusterFacts } from "./facts.js";
 import type { Cause, CauseGroup, MissingOfIndex, OtherIndices } from "./missing-copies.js";
@@ -95,15 +96,7 @@ const causeTexts: Readonly<
     advice: "Start data nodes that connect to these masters: see docs/data-nodes.md",
     commands: ["node list"],
   }),
-  allocation_disabled: (_, { state }) => {
-    const value = allocationSettings(state.settings).allocationEnable;
-    return {
-      kind: "allocation_disabled",
-      text: `Allocation is switched off: ${enableKey} is ${value}`,
-      advice: "",
-      commands: [`settings unset ${enableKey}`],
-    };
-  },
+  allocation_disabled: (_, facts) => allocationDisabledText(facts),
   index_allocation_disabled: (group) => ({
     kind: "index_allocation_disabled",
     text: "Allocation is switched off for some indices: see index.routing.allocation.enable",
@@ -187,19 +180,31 @@ function emptyClusterFindings({ state, missing }: ClusterFacts): Finding[] {
 }
 
 /** Warns that allocation is disabled even if no copy is missing yet. */
-function enableSettingFindings({ state }: ClusterFacts, findings: readonly Finding[]): Finding[] {
-  const { allocationEnable } = allocationSettings(state.settings);
+function enableSettingFindings(facts: ClusterFacts, findings: readonly Finding[]): Finding[] {
+  const { allocationEnable } = allocationSettings(facts.state.settings);
   const isReported = findings.some(({ kind }) => kind === "allocation_disabled");
   if (allocationEnable === "all" || isReported) return [];
   return [
     {
-      kind: "allocation_disabled",
+      ...allocationDisabledText(facts),
       subjects: [],
       severity: "warning",
-      text: `Allocation is switched off: ${enableKey} is ${allocationEnable}`,
       consequences: ["Copies on a node that is lost are not replaced"],
-      advice: "",
-      commands: [`settings unset ${enableKey}`],
     },
   ];
+}
+
+function allocationDisabledText({ state, nowMs }: ClusterFacts): CauseText {
+  const { allocationEnable } = allocationSettings(state.settings);
+  const expiry = state.settingsHistory.expiries[enableKey];
+  const advice =
+    expiry === undefined
+      ? ""
+      : `It expires in ${durationText(expiry.atMs - nowMs)}, and is then ${expiry.value ?? "all"}`;
+  return {
+    kind: "allocation_disabled",
+    text: `Allocation is switched off: ${enableKey} is ${allocationEnable}`,
+    advice,
+    commands: [`settings unset ${enableKey}`],
+  };
 }

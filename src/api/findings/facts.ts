@@ -56,6 +56,8 @@ export interface DataNodeFacts {
   readonly lastSeenMs: number | undefined;
   readonly disk: DiskFigures | undefined;
   readonly copiesCount: number;
+  /** True if the node is drained, but has the last copy of a shard that cannot move. */
+  readonly hasLastCopy?: boolean;
   /** Known to the leader only. */
   readonly access?: NodeAccess;
 }
@@ -98,6 +100,8 @@ export interface ClusterFacts {
   readonly pendingMove?: { readonly blockedBecause: string | undefined };
   /** Reason why this member is not serving a cluster yet. */
   readonly waitsBecause: string | undefined;
+  /** Leader of the cluster that this member waits to join, if that leader responds. */
+  readonly reachedLeaderId?: string | undefined;
   readonly masters: readonly MasterFacts[];
   /** Known to the leader only. */
   readonly dataNodes: ReadonlyMap<string, DataNodeFacts>;

@@ -8,6 +8,8 @@ import { historyDaysMax, type Usage } from "../../placement/explain/growth.js";
 import type { Loss, LossReport, LossRisk } from "../../placement/explain/loss-check.js";
 import type { ClusterView } from "../../placement/view/cluster-view.js";
 import type { LeaderStats } from "../../placement/view/leader-stats.js";
+import type { ClusterState } from "../../state/model.js";
+import { labelOf } from "../../state/node-attributes.js";
 import type { ServerDeps } from "../deps.js";
 import { counted, listed } from "./words.js";
 
@@ -126,10 +128,21 @@ function isSettled(view: ClusterView, leaderStats: LeaderStats): boolean {
   );
 }
 
-export function lossFindings(result: LossResult | undefined): Finding[] {
+/** True if no node of the loss is running, so that a warning about it comes too late. */
+export function hasHappened({ label, name }: Loss, { nodes }: ClusterState): boolean {
+  return ![...nodes.values()].some(
+    (node) =>
+      node.status !== "offline" && (label === "" ? node.nodeId : labelOf(node, label)) === name,
+  );
+}
+
+export function lossFindings(
+  result: LossResult | undefined,
+  isOmitted: (loss: Loss) => boolean = () => false,
+): Finding[] {
   if (result === undefined) return [];
   const findings = [result.zone, result.node].flatMap((risk) =>
-    risk ? riskFinding(risk, result) : [],
+    risk && !isOmitted(risk) ? riskFinding(risk, result) : [],
   );
   if (result.isComplete) return findings;
   const incomplete: Finding = {

@@ -9,6 +9,8 @@ import type { TimerHandle } from "../../base/clock.js";
 import type { Finding } from "../../base/finding.js";
 import { isPlaceholderId, type MembersView, type MemberView } from "../../cluster/member.js";
 import type { LeaderView, Subscription } from "../../cluster/control-plane.js";
+import { immovableCopies } from "../../placement/explain/drain-progress.js";
+import { isEmptying } from "../../placement/rules/node-selection.js";
 import { type ClusterState, homeOf } from "../../state/model.js";
 import { clusterMovedRejection } from "../../state/outcome.js";
 import type { ServerDeps } from "../deps.js";
@@ -22,6 +24,7 @@ import { LossChecks } from "./loss-risks.js";
 import type { MemberLink, MemberReport } from "./member-link.js";
 import { type CauseGroup, groupMissingCopies } from "./missing-copies.js";
 import { ownFindings } from "./master-findings.js";
+import { pendingOperations } from "./pending.js";
 import { type ShardAdvice, ShardAdvisor } from "./shard-advice.js";
 import type { AllocationDeps } from "../grpc/allocation-deps.js";
 import { LocalApi } from "../grpc/local-api.js";
@@ -130,8 +133,8 @@ export class FindingsMonitor {
     if (isSelf || movedTo !== undefined || grpcAddress === "") return this.#compute();
     const response = await this.#link.clusterFindings(grpcAddress, 2 * memberTimeoutMs);
     if (response === undefined) return this.#compute();
-    const { findings, seen_by: seenBy, now_ms: nowMs } = response;
-    return { findings: findings.map(fromTimedMessage), seenBy, nowMs };
+    const { findings, pending, seen_by: seenBy, now_ms: nowMs } = response;
+    return { findings: findings.map(fromTimedMessage), pending, seenBy, nowMs };
   }
 
   async #compute(): Promise<FindingsReport> {
@@ -139,7 +142,8 @@ export class FindingsMonitor {
     const facts = await this.#collectFacts();
     const nowMs = clock.wallMs();
     const findings = this.#startTimes.stamp(clusterFindings(facts), nowMs);
-    return { findings, seenBy: self.nodeId, nowMs };
+    const pending = pendingOperations(facts.state, facts.pendingMove !== undefined);
+    return { findings, pending, seenBy: self.nodeId, nowMs };
   }
 
   async #collectFacts(): Promise<ClusterFacts> {
@@ -167,6 +171,7 @@ export class FindingsMonitor {
       }),
       movedTo: movedTo && clusterMovedRejection(movedTo).message,
       waitsBecause: memberStatus().waitsBecause,
+      reachedLeaderId: memberStatus().reachedLeaderId,
       dataNodes: this.#dataNodes(state),
       massLossEndsMs: this.#massLossEnds(),
       losses: this.losses.result,
@@ -302,6 +307,8 @@ export class FindingsMonitor {
       const { lastSeenMs, disk, isReachable, heartbeatAgeMs } = figures;
       facts.set(nodeId, {
         ...{ lastSeenMs, disk, copiesCount: view.load(nodeId).copies },
+        hasLastCopy:
+          view.intentsOf(nodeId).some(isEmptying) && immovableCopies(view, nodeId).length > 0,
         access: {
           ...{ isReachable, heartbeatAgeMs },
           hasSentHeartbeat: figures.hasSentHeartbeat === true,

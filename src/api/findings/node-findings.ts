@@ -351,10 +351,10 @@ function intentFinding(facts: ClusterFacts, intent: NodeIntent): Finding {
       ? `Data node ${nodeId} is ${intentTexts[kind]}${by}${why}, but is not registered`
       : `Data node ${nodeId} is ${intentTexts[kind]}${by}${why}`;
   const isEmptying = kind === "drain" || kind === "replace";
-  const copiesCount = facts.dataNodes.get(nodeId)?.copiesCount;
+  const { copiesCount, hasLastCopy = false } = facts.dataNodes.get(nodeId) ?? {};
   // An empty node needs action: the operator must stop it or cancel the intent.
-  const isDone = isEmptying && copiesCount === 0;
-  const needsAction = ageMs >= forgottenAfterMs[kind] || isDone;
+  const isDone = isEmptying && copiesCount === 0 && !hasLastCopy;
+  const needsAction = ageMs >= forgottenAfterMs[kind] || isDone || hasLastCopy;
   const severity: Severity = needsAction ? "warning" : "info";
   return {
     kind: kindOf(isDone, needsAction),
@@ -363,6 +363,9 @@ function intentFinding(facts: ClusterFacts, intent: NodeIntent): Finding {
     text,
     consequences: [
       "It gets no new copies",
+      ...(hasLastCopy
+        ? [`It has last copies that cannot move: see 'quidditch-admin node intents ${nodeId}'`]
+        : []),
       ...(isEmptying && copiesCount !== undefined && copiesCount > 0
         ? [`${counted(copiesCount, "copy has", "copies have")} not left yet`]
         : []),

@@ -7,6 +7,7 @@ import type {
   Finding as Message,
   Finding__Output,
 } from "../../net/protocol/gen/quidditch/master/Finding.js";
+import type { PendingOperation } from "./pending.js";
 
 export interface TimedFinding extends Omit<Finding, "startedMs"> {
   /** Wall clock time at which the problem began or was first seen. */
@@ -18,6 +19,7 @@ export interface TimedFinding extends Omit<Finding, "startedMs"> {
 export interface FindingsReport {
   /** The most important first. */
   readonly findings: readonly TimedFinding[];
+  readonly pending: readonly PendingOperation[];
   /** Node ID of the member that computed the findings. */
   readonly seenBy: string;
   /** Wall clock time of that member when it computed the findings. */

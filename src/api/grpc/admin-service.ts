@@ -167,9 +167,11 @@ function listFindings(
         throw new MasterError("unimplemented", "this program does not report findings");
       }
       const report = await deps.findings(metadata.get(forwardedMarker).length > 0);
-      const { findings, seenBy, nowMs } = report;
+      const { findings, pending, seenBy, nowMs } = report;
       const messages = findings.map(toTimedMessage);
-      return { message: { findings: messages, seen_by: seenBy, now_ms: nowMs } };
+      return {
+        message: { findings: messages, pending: [...pending], seen_by: seenBy, now_ms: nowMs },
+      };
     },
     deps,
     gate,

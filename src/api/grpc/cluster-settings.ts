@@ -29,6 +29,7 @@ import {
   settingsInEffect,
 } from "../../state/transient-settings.js";
 import type { Author } from "../../state/settings-history.js";
+import { recordPrefix } from "../../state/rollout-record.js";
 import { isEnabled, upgradeNeeded } from "../../state/versions.js";
 import { excludedNodeWarnings, writeOptions } from "./indices.js";
 import { requireText, toPrecondition } from "./convert.js";
@@ -78,9 +79,15 @@ export async function revertSettings(
   const { state: before } = await deps.reader.read("linearizable", writeOptions(context));
   const author = authorOf(request.owner, context);
   const command = { kind: "cluster.revertSettings", version: request.version, author } as const;
-  const { version } = await deps.writer.write(command, writeOptions(context));
   const reverted = before.settingsHistory.records.find((one) => one.version === request.version);
   const keys = reverted?.changes.map(({ key }) => key) ?? [];
+  if (keys.some(isOfRollout)) {
+    const text =
+      `version ${String(request.version)} belongs to a rollout, and cannot be reverted; to end a ` +
+      "rollout: `quidditch-admin node rollout --cancel`";
+    throw new MasterError("invalid_argument", text, { version: request.version });
+  }
+  const { version } = await deps.writer.write(command, writeOptions(context));
   return respond({ before, version, keys, warnings: [] }, context, deps);
 }
 
@@ -95,7 +102,9 @@ export async function listSettingsHistory(
   if (why !== undefined) throw new MasterError(why.code, why.message, why.details);
   const changes = state.settingsHistory.records.flatMap((record) => {
     const { version, atMs, cause, owner, origin } = record;
-    const shown = record.changes.filter(({ key }) => isRequested(key) && !isTransientMark(key));
+    const shown = record.changes.filter(
+      ({ key }) => isRequested(key) && !isTransientMark(key) && !isOfRollout(key),
+    );
     return shown.map(({ key, from, to, expiresAtMs }) => ({
       ...{ version, at_ms: atMs, cause, owner, origin, key },
       ...(from !== null && { old_value: from }),
@@ -104,6 +113,10 @@ export async function listSettingsHistory(
     }));
   });
   return { changes, cluster_version: state.version };
+}
+
+function isOfRollout(key: string): boolean {
+  return key.startsWith(recordPrefix);
 }
 
 export function authorOf(owner: string, { origin }: CallContext): Author {

@@ -2,6 +2,7 @@
  * Handlers of ListDeletedIndices, UndeleteIndex and PurgeIndex. Data nodes keep the files of a
  * deleted index for a while, so that it can be restored. Purging deletes the files now.
  */
+import { counted } from "../../base/counted.js";
 import { MasterError } from "../../base/errors.js";
 import type { DeletedIndex__Output as DeletedIndex } from "../../net/protocol/gen/quidditch/master/DeletedIndex.js";
 import type { ListDeletedIndicesRequest__Output } from "../../net/protocol/gen/quidditch/master/ListDeletedIndicesRequest.js";
@@ -10,6 +11,7 @@ import type { PurgeIndexRequest__Output } from "../../net/protocol/gen/quidditch
 import type { PurgeIndexResponse } from "../../net/protocol/gen/quidditch/master/PurgeIndexResponse.js";
 import type { UndeleteIndexRequest__Output } from "../../net/protocol/gen/quidditch/master/UndeleteIndexRequest.js";
 import type { UndeleteIndexResponse } from "../../net/protocol/gen/quidditch/master/UndeleteIndexResponse.js";
+import { unavailableShards } from "../../placement/explain/last-copies.js";
 import { keepDeletedMs } from "../../state/allocation-settings.js";
 import { laterIndexOf } from "../../state/commands/deleted-indices.js";
 import type { ClusterState } from "../../state/model.js";
@@ -55,7 +57,12 @@ export async function undeleteIndex(
   const warning =
     `several deleted indices had the name [${name}], and the newest one was restored; to list ` +
     "the others: `quidditch-admin index deleted`";
-  return { index, cluster_version: version, warnings: earlier.length > 0 ? [warning] : [] };
+  const { unavailable_shards_count: count } = index;
+  const incomplete =
+    `${counted(count, "shard has", "shards have")} no copy on a running node, so the index is red; ` +
+    `to see the nodes: \`quidditch-admin shard explain ${name}\``;
+  const warnings = [...(earlier.length > 0 ? [warning] : []), ...(count > 0 ? [incomplete] : [])];
+  return { index, cluster_version: version, warnings };
 }
 
 export async function purgeIndex(
@@ -83,7 +90,8 @@ export async function purgeIndex(
 }
 
 /** Returns the indices that can be restored, the most recently deleted first. */
-export function deletedIndices({ tombstones, settings }: ClusterState): DeletedIndex[] {
+export function deletedIndices(state: ClusterState): DeletedIndex[] {
+  const { tombstones, settings } = state;
   const keepMs = keepDeletedMs(settings);
   const found = [...tombstones.values()].flatMap(({ kept, deletedAtMs }) =>
     kept === undefined ? [] : [{ kept, deletedAtMs }],
@@ -96,6 +104,7 @@ export function deletedIndices({ tombstones, settings }: ClusterState): DeletedI
     created_at_ms: kept.createdAtMs,
     deleted_at_ms: deletedAtMs,
     kept_until_ms: deletedAtMs + keepMs,
+    unavailable_shards_count: unavailableShards(state, kept).length,
   }));
 }
 

@@ -206,8 +206,9 @@ function toNode(
   };
 }
 
-function toAtRisk({ indexName, shard, why }: ShardAtRisk): ShardAtRiskMessage {
-  return { index_name: indexName, shard_id: shard, why };
+function toAtRisk(risk: ShardAtRisk): ShardAtRiskMessage {
+  const { indexName, shard, why, isOtherCopyOpening = false } = risk;
+  return { index_name: indexName, shard_id: shard, why, is_other_copy_opening: isOtherCopyOpening };
 }
 
 /**

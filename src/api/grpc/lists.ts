@@ -54,6 +54,7 @@ import type { ListIndicesRequest__Output } from "../../net/protocol/gen/quidditc
 import type { ListIndicesResponse } from "../../net/protocol/gen/quidditch/master/ListIndicesResponse.js";
 import type { CallContext } from "./call.js";
 import { writeOptions } from "./indices.js";
+import { isEmptying } from "../../placement/rules/node-selection.js";
 import { movesOfShard, movesSince } from "../../placement/explain/history.js";
 import type { ListMovesRequest__Output } from "../../net/protocol/gen/quidditch/master/ListMovesRequest.js";
 import type { ListMovesResponse } from "../../net/protocol/gen/quidditch/master/ListMovesResponse.js";
@@ -81,7 +82,10 @@ export function listDataNodes(
     versions: Object.fromEntries(leaderQueries.versionCounts()),
   };
   function* parts(): Generator<ListDataNodesResponse, undefined> {
-    const means = meanWorkloads(view.dataNodes, leaderQueries);
+    const means = meanWorkloads(
+      view.dataNodes.filter(({ nodeId }) => !view.intentsOf(nodeId).some(isEmptying)),
+      leaderQueries,
+    );
     for (const node of page) {
       const figures = leaderQueries.nodeFigures(node.nodeId);
       const workload = workloadOf(figures, means.get(node.attributes.storageTier));

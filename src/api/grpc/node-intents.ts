@@ -4,6 +4,7 @@
  */
 import { Metadata, type ServerWritableStream } from "@grpc/grpc-js";
 
+import { limits } from "../../placement/limits.js";
 import { isEmptying } from "../../placement/rules/node-selection.js";
 import {
   type DrainRate,
@@ -213,6 +214,13 @@ async function progressOf(
     stuck_count: progress.stuckCount,
     ...(progress.etaSeconds === undefined ? {} : { eta_seconds: progress.etaSeconds }),
     is_empty: progress.isEmpty,
+    last_copies: progress.lastCopies.slice(0, limits.listedShardsCountMax).map((copy) => ({
+      index_name: copy.indexName,
+      index_uuid: copy.indexUuid,
+      shard_id: copy.shard,
+      is_deleted: copy.isDeleted,
+    })),
+    last_copies_count: progress.lastCopies.length,
     next: progress.riskOrder.map(toLeaving),
   };
 }

@@ -9,12 +9,7 @@ import { isIPv4, isIPv6 } from "node:net";
 import { type ErrorCode, MasterError } from "../../base/errors.js";
 import type { CallOptions } from "../../cluster/control-plane.js";
 import type { NodeRegister } from "../../state/commands/nodes.js";
-import {
-  isActive,
-  type ClusterState,
-  type NodeRecord,
-  type ShardRecord,
-} from "../../state/model.js";
+import type { ClusterState, NodeRecord } from "../../state/model.js";
 import { requireValid } from "../../state/commands.js";
 import { isEnabled, upgradeNeeded, type Feature } from "../../state/versions.js";
 import type { NodeHeartbeatRequest__Output } from "../../net/protocol/gen/quidditch/master/NodeHeartbeatRequest.js";
@@ -39,7 +34,7 @@ import {
   unknownCapabilities,
 } from "./convert.js";
 import { pause } from "../../host/pause.js";
-import type { ClusterView } from "../../placement/view/cluster-view.js";
+import { type LastCopy, lastCopiesOn } from "../../placement/explain/last-copies.js";
 import type { RemoveNodeRequest__Output } from "../../net/protocol/gen/quidditch/master/RemoveNodeRequest.js";
 import type { RemoveNodeResponse } from "../../net/protocol/gen/quidditch/master/RemoveNodeResponse.js";
 import type { AllocationDeps } from "./allocation-deps.js";
@@ -447,7 +442,10 @@ export async function removeNode(
     throw new MasterError("node_not_found", text, { nodeId });
   }
   requireOffline(node);
-  requireNoLastCopy(leader.view, nodeId);
+  const lastCopies = lastCopiesOn(leader.view, nodeId, (otherId) =>
+    leader.view.state.nodes.has(otherId),
+  );
+  requireNoLastCopy(lastCopies, nodeId);
   if (await deps.nodeReports.answers(nodeId))
     throw stillAliveError(nodeId, "it responds at its address");
   const { incarnation, processUuid } = node;
@@ -461,7 +459,14 @@ export async function removeNode(
   const { version } = await deps.writer.write(command, writeOptions(context));
   const fields = { event: "node-removed", nodeId, origin: context.origin };
   deps.log.info(fields, "a node was removed by an operator");
-  return { cluster_version: version };
+  const deletedNames = new Set(lastCopies.map(({ indexName }) => indexName));
+  const warnings = [...deletedNames]
+    .slice(0, namedShardsMax)
+    .map(
+      (name) =>
+        `the node had the last copy of a shard of the deleted index [${name}], so a restore of that index would be incomplete`,
+    );
+  return { cluster_version: version, warnings };
 }
 
 /**
@@ -482,13 +487,10 @@ function stillAliveError(nodeId: string, how: string): MasterError {
  * Rejects the removal of a node that has the last in-sync (complete) copy of a shard, because the
  * cluster would forget where that copy is.
  */
-function requireNoLastCopy(view: ClusterView, nodeId: string): void {
-  const shards: string[] = [];
-  for (const key of view.load(nodeId).returning) {
-    const place = view.place(key);
-    if (place === undefined || !holdsLastCompleteCopy(place.shard, nodeId)) continue;
-    shards.push(`[${place.index.name}][${String(place.shard.number)}]`);
-  }
+function requireNoLastCopy(lastCopies: readonly LastCopy[], nodeId: string): void {
+  const shards = lastCopies
+    .filter(({ isDeleted }) => !isDeleted)
+    .map(({ indexName, shard }) => `[${indexName}][${String(shard)}]`);
   if (shards.length === 0) return;
   const named = shards.sort().slice(0, namedShardsMax).join(", ");
   const rest = shards.length - namedShardsMax;
@@ -497,9 +499,4 @@ function requireNoLastCopy(view: ClusterView, nodeId: string): void {
     `node [${nodeId}] has the only complete copy of ${named}${more}; start it again, or accept ` +
     "data loss: delete the index, or see 'shard allocate-stale-primary --help'";
   throw new MasterError("wrong_state", text, { nodeId, shardsCount: shards.length });
-}
-
-function holdsLastCompleteCopy({ copies, inSync }: ShardRecord, nodeId: string): boolean {
-  const complete = copies.filter((copy) => inSync.includes(copy.allocationId));
-  return complete.length > 0 && complete.every((copy) => !isActive(copy) && copy.nodeId === nodeId);
 }

@@ -298,6 +298,7 @@ function toPlan(plan: WhatIfPlan, nowMs: number): AllocationPlan {
       why: toDecision(copy.why, nowMs),
     })),
     unassigned_count: plan.unassignedCount,
+    unusable_shards_count: plan.unusableShardsCount,
     imbalance_before: plan.imbalanceBefore,
     imbalance_after: plan.imbalanceAfter,
     is_complete: plan.isComplete,

@@ -120,6 +120,7 @@ export class RaftMember implements ClusterMember {
   /** Set if this member has taken over a cluster from the Kubernetes API. */
   #takenOver: Promise<RunningMember> | undefined;
   #waitsBecause: string | undefined;
+  #reachedLeaderId: string | undefined;
   readonly #onWait = (why: string): void => {
     this.#waitsBecause = `${noClusterYetPrefix}${why}`;
   };
@@ -411,6 +412,11 @@ export class RaftMember implements ClusterMember {
     return this.#openedDir.suspicion !== undefined || this.#quarantine.suspicion !== undefined;
   }
 
+  /** Node ID of the leader that responded last while this member waited to join its cluster. */
+  get reachedLeaderId(): string | undefined {
+    return this.#reachedLeaderId;
+  }
+
   get waitsBecause(): string | undefined {
     const { suspicion } = this.#quarantine;
     if (suspicion !== undefined) return distrustText(suspicion);
@@ -587,7 +593,8 @@ export class RaftMember implements ClusterMember {
       ...{ ...this.#deps, ...this.#contact, nonce: this.#nonce },
       featureVersion: featureVersionOf(this.#options),
       existing: this.#existing,
-      onWait: ({ why, joins = false }) => {
+      onWait: ({ why, joins = false, leaderId }) => {
+        this.#reachedLeaderId = leaderId;
         this.#onWait(why);
         this.#mayBeAdded ||= joins;
       },

@@ -7,7 +7,9 @@ import { compareStrings } from "../../base/sorted.js";
 import { isActive, primaryOf, type CopyRole, type NodeIntent } from "../../state/model.js";
 import { type Advice, adviseInSteps } from "./advice.js";
 import type { CopyQuestion, DeciderCode, Decision, NodeQuestion } from "../rules/decision.js";
-import type { ClusterView } from "../view/cluster-view.js";
+import { type ClusterView, shardKey } from "../view/cluster-view.js";
+import { isEmptying } from "../rules/node-selection.js";
+import { type LastCopy, lastCopiesOn } from "./last-copies.js";
 import { decideNode } from "../rules/decider.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
@@ -58,6 +60,9 @@ export interface DrainProgress {
   readonly unjudgedCount: number;
   /** Undefined if the speed is unknown or a copy is stuck. */
   readonly etaSeconds: number | undefined;
+  /** Last complete copies that cannot move: unassigned ones, and those of deleted indices. */
+  readonly lastCopies: readonly LastCopy[];
+  /** True if nothing is lost when the node is destroyed. */
   readonly isEmpty: boolean;
   /** The next copies to leave, those with the fewest other copies first. */
   readonly riskOrder: readonly LeavingCopy[];
@@ -77,6 +82,7 @@ export function* checkDrainInSteps(
   const { nodeId, copiesAtStart, bytesAtStart } = intent;
   const check = new DrainCheck(view, leaderStats, nodeId);
   const { left, bytesLeft } = check;
+  const lastCopies = immovableCopies(view, nodeId);
   for (const held of left) {
     yield* check.judge(held);
     yield;
@@ -94,10 +100,25 @@ export function* checkDrainInSteps(
     stuck: check.stuck,
     stuckCount: check.stuckCount,
     unjudgedCount: check.unjudgedCount,
-    etaSeconds: check.stuckCount > 0 ? undefined : etaSeconds(sizes, rate),
-    isEmpty: left.length === 0,
+    etaSeconds: check.stuckCount + lastCopies.length > 0 ? undefined : etaSeconds(sizes, rate),
+    lastCopies,
+    isEmpty: left.length + lastCopies.length === 0,
     riskOrder: left.slice(0, limits.listedShardsCountMax).map(({ leaving }) => leaving),
   };
+}
+
+/** Returns the last complete copies on a node that are not among its assigned copies. */
+export function immovableCopies(view: ClusterView, nodeId: string): LastCopy[] {
+  const { held } = view.load(nodeId);
+  return lastCopiesOn(view, nodeId, (otherId) => staysInCluster(view, otherId)).filter(
+    ({ indexName, shard, isDeleted }) => isDeleted || !held.has(shardKey(indexName, shard)),
+  );
+}
+
+/** The operator may already have destroyed a node that is down or drained. */
+function staysInCluster(view: ClusterView, nodeId: string): boolean {
+  const status = view.state.nodes.get(nodeId)?.status ?? "offline";
+  return status !== "offline" && !view.intentsOf(nodeId).some(isEmptying);
 }
 
 interface CopyOnNode {

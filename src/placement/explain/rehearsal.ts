@@ -76,6 +76,7 @@ export class Rehearsal {
       imbalanceAfter: result.imbalanceAfter,
       unassigned: unplaced.slice(0, limits.listedShardsCountMax),
       unassignedCount: unplaced.length,
+      unusableShardsCount: unplaced.filter(({ role }) => role === "primary").length,
       isComplete,
     };
   }

@@ -6,7 +6,7 @@
 import { counted } from "../../base/counted.js";
 import { sortedStrings } from "../../base/sorted.js";
 import { type IndexRecord, isActive, type ShardCopy, type ShardRecord } from "../../state/model.js";
-import type { ClusterView } from "../view/cluster-view.js";
+import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
 import { assert, assertDefined } from "../../base/assert.js";
@@ -18,6 +18,8 @@ export interface ShardAtRisk {
   readonly why:
     /** `last_in_sync_copy`: the other copies are not started, or their nodes are not reliable. */
     "last_in_sync_copy" | "no_replicas" | "already_down";
+  /** Set if another node has an in-sync copy, and is still opening it. */
+  readonly isOtherCopyOpening?: true;
 }
 
 /** Result for one node that restarts alone. */
@@ -45,8 +47,9 @@ export interface RestartAdvice {
 /**
  * Checks which `candidates` (by default, all data nodes) can restart safely, alone and together. A
  * copy counts only if its node is reliable: healthy or degraded, and with its shards reported. A
- * node whose restart an operator has announced (the intent `restart`) is reliable only if it is a
- * candidate. Other work can run between the steps, each of which checks one index.
+ * copy that its node still opens does not count. A node whose restart an operator has announced (the
+ * intent `restart`) is reliable only if it is a candidate. Other work can run between the steps, each
+ * of which checks one index.
  */
 export function* checkRestartInSteps(
   view: ClusterView,
@@ -83,6 +86,7 @@ class RestartCheck {
   readonly #candidates: readonly string[];
   readonly #positions: ReadonlyMap<string, number>;
   readonly #reliable: ReadonlySet<string>;
+  readonly #leaderStats: LeaderStats;
   readonly #known: ReadonlySet<string>;
   readonly #risks: readonly Risks[];
   readonly #copies: Uint32Array;
@@ -91,6 +95,7 @@ class RestartCheck {
 
   constructor(view: ClusterView, leaderStats: LeaderStats, candidateIds: readonly string[]) {
     this.#candidates = candidateIds;
+    this.#leaderStats = leaderStats;
     this.#positions = new Map(candidateIds.map((nodeId, position) => [nodeId, position]));
     this.#risks = candidateIds.map(() => ({ first: [], count: 0 }));
     this.#copies = new Uint32Array(candidateIds.length);
@@ -116,8 +121,20 @@ class RestartCheck {
       const position = this.#positions.get(nodeId);
       if (position !== undefined) this.#copies[position] = (this.#copies[position] ?? 0) + 1;
     }
-    const atRisk = placementsOf(shard, usable).flatMap((nodeIds) => this.#check(nodeIds, at));
-    if (atRisk.length > 0) this.#noteRisks(index, at, new Set(atRisk));
+    const key = shardKey(index.name, shard.number);
+    const opening = usable
+      .map(({ nodeId }) => nodeId)
+      .filter((nodeId) => this.#leaderStats.isOpening?.(nodeId, key) === true);
+    const atRisk = placementsOf(shard, usable).flatMap((nodeIds) =>
+      this.#check(nodeIds, opening, at),
+    );
+    if (atRisk.length === 0) return;
+    const isOtherCopyOpening = opening.length > 0 && usable.length > 1;
+    this.#noteRisks(
+      index,
+      { ...at, ...(isOtherCopyOpening && { isOtherCopyOpening }) },
+      new Set(atRisk),
+    );
   }
 
   /**
@@ -125,12 +142,16 @@ class RestartCheck {
    * are on these nodes. If the shard has several reliable copies and all are on candidates, records
    * these candidates as a {@link Group} instead.
    */
-  #check(nodeIds: readonly string[], at: Omit<ShardAtRisk, "why">): readonly number[] {
+  #check(
+    nodeIds: readonly string[],
+    opening: readonly string[],
+    at: Omit<ShardAtRisk, "why">,
+  ): readonly number[] {
     const holders: number[] = [];
     const reliableHolders: number[] = [];
     for (const nodeId of nodeIds) {
       const position = this.#positions.get(nodeId);
-      const isReliable = this.#reliable.has(nodeId);
+      const isReliable = this.#reliable.has(nodeId) && !opening.includes(nodeId);
       if (position === undefined) {
         if (isReliable) return [];
         continue;

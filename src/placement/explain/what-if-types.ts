@@ -92,6 +92,8 @@ export interface WhatIfPlan {
   readonly imbalanceAfter: number;
   readonly unassigned: readonly WhatIfUnassigned[];
   readonly unassignedCount: number;
+  /** Number of shards whose primary stays unassigned. */
+  readonly unusableShardsCount: number;
   /**
    * False if the simulation stopped at its limit of rounds or searches, so more steps may follow.
    */

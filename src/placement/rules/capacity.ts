@@ -142,7 +142,9 @@ export function decideDisk(question: NodeQuestion): Decision {
   const needsSpace = !needsNoDiskSpace(question);
   const arrivingBytes =
     loads.arrivingBytes(node.nodeId) + (needsSpace ? leaderStats.shardBytes(key) : 0);
-  if (arrivingBytes < (needsSpace ? belowLowBytes : belowHighBytes)) return yes;
+  if (arrivingBytes < (needsSpace ? belowLowBytes : belowHighBytes)) {
+    return needsSpace ? decideUnmeasured(question, belowLowBytes - arrivingBytes) : yes;
+  }
   const usedBytes = disk.usedBytes + arrivingBytes;
   return tooFull(question, {
     disk,
@@ -150,6 +152,15 @@ export function decideDisk(question: NodeQuestion): Decision {
     mark: needsSpace ? "low" : "high",
     uses: "would use",
   });
+}
+
+/** An unassigned copy waits for the next disk usage if the node's newest copies may fill the room. */
+function decideUnmeasured({ copy, node, leaderStats }: NodeQuestion, roomBytes: number): Decision {
+  const unmeasuredBytes = leaderStats.unmeasuredBytes?.(node.nodeId) ?? 0;
+  if (copy.state !== "UNASSIGNED" || unmeasuredBytes < roomBytes) return yes;
+  const text = `${node.nodeId} has just received a copy, and has not reported its disk usage since`;
+  const atMs = leaderStats.nowMs + limits.diskReportWaitMs;
+  return { verdict: "throttle", code: "held_back", text, atMs };
 }
 
 export function decideDiskRemain(question: NodeQuestion): Decision {

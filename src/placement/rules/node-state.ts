@@ -35,7 +35,7 @@ export function decideNodeStatus({ node, leaderStats }: NodeQuestion): Decision 
 }
 
 /**
- * A node with an intent gets no new copies. With the intent `restart`, the node still gets back the
+ * A node with an intent gets no new copies. With `restart` or `exclude`, the node gets back the
  * copies that it had. The copies of a replaced node may only go to its replacement, which takes no
  * other copies until the replaced node is empty.
  */
@@ -43,7 +43,7 @@ export function decideNodeIntent(question: NodeQuestion): Decision {
   const { view, node, copy } = question;
   if (view.state.intents.size === 0) return yes;
   for (const intent of view.intentsOf(node.nodeId)) {
-    if (intent.kind !== "restart" || !isReturning(question)) return rejectedBy(intent);
+    if (isEmptying(intent) || !isReturning(question)) return rejectedBy(intent);
   }
   const from = { nodeId: copy.nodeId, isAssigned: copy.state !== "UNASSIGNED" };
   const intent = replaceConflict(view, { from, to: node.nodeId }, (nodeId) => {

@@ -162,6 +162,10 @@ export interface LeaderStats {
    * last change of the shard's record.
    */
   holds(nodeId: string, shard: ShardRef & { readonly allocationId: string }): boolean;
+  /** Returns true while the node reports that it is opening its copy of the shard (`index/shard`). */
+  readonly isOpening?: (nodeId: string, key: string) => boolean;
+  /** Returns the size of the copies that the node has received since it reported its disk usage. */
+  readonly unmeasuredBytes?: (nodeId: string) => number;
   /**
    * Returns true while the node must not get the shard, because it has rejected the shard or a copy
    * has failed on it. This ends after a while, or when the node restarts.

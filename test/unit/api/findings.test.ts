@@ -479,6 +479,16 @@ describe("the findings about a cluster", () => {
     ]);
   });
 
+  it.each([
+    [undefined, "critical", /^$/],
+    ["m1", "warning", /leader of the cluster is m1/],
+  ])("rate a waiting master that has reached the leader %s as %s", (leaderId, severity, advice) => {
+    const state = { ...controlPlane.state, clusterUuid: "" };
+    const [finding] = clusterFindings(factsNow({ state, reachedLeaderId: leaderId }));
+    expect(finding?.severity).toBe(severity);
+    expect(finding?.advice).toMatch(advice);
+  });
+
   it("end with the start time that was seen first, which a new leader does not know", () => {
     const times = new StartTimes();
     const finding = (kind: string, startedMs?: number): Finding => ({

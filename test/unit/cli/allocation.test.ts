@@ -476,6 +476,7 @@ describe("plan", () => {
     expect(set).toContain("plan apply");
     const nothing = await run("plan --remove-zone a");
     expect(nothing).toContain("1 copy stays unassigned");
+    expect(nothing.split("\n")[0]).toContain("1 shard WITHOUT A USABLE COPY");
   });
 });
 

@@ -100,12 +100,14 @@ describe("the flood stage", () => {
     expect(settingsProposed(harness)).toBe(2);
   });
 
-  it("keeps the block while a node does not say how full it is", async () => {
-    const harness = await Harness.leading({ capable: 1 });
-    const custom = { [floodBlockSetting]: "true" };
-    await harness.createIndex("logs", { numberOfShards: 1, custom });
+  it("lifts the block although another node of the index reports no disk", async () => {
+    const harness = await Harness.leading({ capable: 2 });
+    fill(harness, "n1", 100);
+    const custom = { "index.routing.allocation.total_shards_per_node": "1" };
+    await harness.createIndex("logs", { numberOfShards: 2, custom });
+    await harness.clock.advance(5_000);
+    fill(harness, "n1", 990);
     await harness.clock.advance(60_000);
-    expect(harness.states("logs")).toBe("STARTED 1");
     expect(isBlocked(harness, "logs")).toBe(true);
     fill(harness, "n1", 10);
     await harness.clock.advance(5_000);

@@ -49,7 +49,7 @@ async function fillTo(
 }
 
 async function unassignedAfterLoss(cluster: SimulatedCluster): Promise<number | undefined> {
-  for (const nodeId of ["a0", "a1"]) cluster.node(nodeId).crash();
+  for (const nodeId of ["a0", "a1"]) if (cluster.node(nodeId).isUp) cluster.node(nodeId).crash();
   await cluster.clock.pass(60_000);
   return cluster.controller.leader().view()?.unassigned.size;
 }
@@ -72,15 +72,26 @@ describe("the warning before a loss, with reference nodes", () => {
     expect(await unassignedAfterLoss(later)).toBeGreaterThan(0);
   }, 120_000);
 
-  it("is among the findings of the leader after five minutes", async () => {
+  it.each([100, 300, 500, 700])("is right if the nodes fail %i ms apart", async (gapMs) => {
+    const cluster = await zonedCluster();
+    await fillTo(cluster, 60);
+    cluster.node("a1").crash();
+    await cluster.clock.pass(gapMs);
+    // Each of the four other nodes has room for one of the eight copies.
+    expect(await unassignedAfterLoss(cluster)).toBe(4);
+  });
+
+  it("is among the findings of the leader from five minutes until the loss", async () => {
     const cluster = await zonedCluster();
     await fillTo(cluster, 60);
     const monitor = monitorOf(cluster);
     monitor.start();
     await cluster.clock.pass(310_000);
     const { findings } = await monitor.report(false);
-    monitor.close();
     const count = await unassignedAfterLoss(cluster);
+    const afterLoss = await monitor.report(false);
+    monitor.close();
+    expect(afterLoss.findings.map(({ kind }) => kind)).not.toContain("zone_loss_risk");
     expect(findings.map(({ text }) => text)).toEqual([
       `If zone a is lost, ${String(count)} shards cannot be placed`,
     ]);

@@ -70,6 +70,8 @@ export type FormationStep =
        * learner).
        */
       readonly cluster?: KnownCluster;
+      /** Node ID of a leader that responded to the probes of this step. */
+      readonly leaderId?: string;
     }
   /** Create a new cluster. */
   | ({ readonly kind: "found" } & Founding)
@@ -487,7 +489,9 @@ async function nextStep(
   else if (!delay.hasPassed(step.members.map(({ memberId }) => memberId))) {
     return { kind: "wait", why: "all founders respond; checking for an existing cluster" };
   }
-  return step;
+  const leader = [...probed, ...existing].find(({ answer }) => (answer?.leaderEpoch ?? 0) > 0);
+  if (step.kind !== "wait" || leader?.answer === undefined) return step;
+  return { ...step, leaderId: leader.answer.nodeId };
 }
 
 interface FindingDeps {

@@ -24,6 +24,7 @@ import type { Member as _quidditch_master_Member, Member__Output as _quidditch_m
 import type { Members as _quidditch_master_Members, Members__Output as _quidditch_master_Members__Output } from './quidditch/master/Members.js';
 import type { MoveClusterRequest as _quidditch_master_MoveClusterRequest, MoveClusterRequest__Output as _quidditch_master_MoveClusterRequest__Output } from './quidditch/master/MoveClusterRequest.js';
 import type { MoveClusterResponse as _quidditch_master_MoveClusterResponse, MoveClusterResponse__Output as _quidditch_master_MoveClusterResponse__Output } from './quidditch/master/MoveClusterResponse.js';
+import type { PendingOperation as _quidditch_master_PendingOperation, PendingOperation__Output as _quidditch_master_PendingOperation__Output } from './quidditch/master/PendingOperation.js';
 import type { PromoteMemberRequest as _quidditch_master_PromoteMemberRequest, PromoteMemberRequest__Output as _quidditch_master_PromoteMemberRequest__Output } from './quidditch/master/PromoteMemberRequest.js';
 import type { PromoteMemberResponse as _quidditch_master_PromoteMemberResponse, PromoteMemberResponse__Output as _quidditch_master_PromoteMemberResponse__Output } from './quidditch/master/PromoteMemberResponse.js';
 import type { ReadBackupRequest as _quidditch_master_ReadBackupRequest, ReadBackupRequest__Output as _quidditch_master_ReadBackupRequest__Output } from './quidditch/master/ReadBackupRequest.js';
@@ -78,6 +79,7 @@ export interface ProtoGrpcType {
       Members: MessageTypeDefinition<_quidditch_master_Members, _quidditch_master_Members__Output>
       MoveClusterRequest: MessageTypeDefinition<_quidditch_master_MoveClusterRequest, _quidditch_master_MoveClusterRequest__Output>
       MoveClusterResponse: MessageTypeDefinition<_quidditch_master_MoveClusterResponse, _quidditch_master_MoveClusterResponse__Output>
+      PendingOperation: MessageTypeDefinition<_quidditch_master_PendingOperation, _quidditch_master_PendingOperation__Output>
       PromoteMemberRequest: MessageTypeDefinition<_quidditch_master_PromoteMemberRequest, _quidditch_master_PromoteMemberRequest__Output>
       PromoteMemberResponse: MessageTypeDefinition<_quidditch_master_PromoteMemberResponse, _quidditch_master_PromoteMemberResponse__Output>
       ReadBackupRequest: MessageTypeDefinition<_quidditch_master_ReadBackupRequest, _quidditch_master_ReadBackupRequest__Output>

@@ -56,6 +56,7 @@ import type { IndexRoutingTable as _quidditch_master_IndexRoutingTable, IndexRou
 import type { IndexSettingChange as _quidditch_master_IndexSettingChange, IndexSettingChange__Output as _quidditch_master_IndexSettingChange__Output } from './quidditch/master/IndexSettingChange.js';
 import type { IndexSettings as _quidditch_master_IndexSettings, IndexSettings__Output as _quidditch_master_IndexSettings__Output } from './quidditch/master/IndexSettings.js';
 import type { IndexSummary as _quidditch_master_IndexSummary, IndexSummary__Output as _quidditch_master_IndexSummary__Output } from './quidditch/master/IndexSummary.js';
+import type { LastCopy as _quidditch_master_LastCopy, LastCopy__Output as _quidditch_master_LastCopy__Output } from './quidditch/master/LastCopy.js';
 import type { LastingChange as _quidditch_master_LastingChange, LastingChange__Output as _quidditch_master_LastingChange__Output } from './quidditch/master/LastingChange.js';
 import type { LeavingCopy as _quidditch_master_LeavingCopy, LeavingCopy__Output as _quidditch_master_LeavingCopy__Output } from './quidditch/master/LeavingCopy.js';
 import type { ListDataNodesRequest as _quidditch_master_ListDataNodesRequest, ListDataNodesRequest__Output as _quidditch_master_ListDataNodesRequest__Output } from './quidditch/master/ListDataNodesRequest.js';
@@ -218,6 +219,7 @@ export interface ProtoGrpcType {
       IndexSettingChange: MessageTypeDefinition<_quidditch_master_IndexSettingChange, _quidditch_master_IndexSettingChange__Output>
       IndexSettings: MessageTypeDefinition<_quidditch_master_IndexSettings, _quidditch_master_IndexSettings__Output>
       IndexSummary: MessageTypeDefinition<_quidditch_master_IndexSummary, _quidditch_master_IndexSummary__Output>
+      LastCopy: MessageTypeDefinition<_quidditch_master_LastCopy, _quidditch_master_LastCopy__Output>
       LastingChange: MessageTypeDefinition<_quidditch_master_LastingChange, _quidditch_master_LastingChange__Output>
       LeavingCopy: MessageTypeDefinition<_quidditch_master_LeavingCopy, _quidditch_master_LeavingCopy__Output>
       ListDataNodesRequest: MessageTypeDefinition<_quidditch_master_ListDataNodesRequest, _quidditch_master_ListDataNodesRequest__Output>

@@ -22,6 +22,7 @@ export interface AllocationPlan {
   'is_complete'?: (boolean);
   'can_be_applied'?: (boolean);
   'changes'?: (_quidditch_master_LastingChange)[];
+  'unusable_shards_count'?: (number | string | Long);
 }
 
 export interface AllocationPlan__Output {
@@ -39,4 +40,5 @@ export interface AllocationPlan__Output {
   'is_complete': (boolean);
   'can_be_applied': (boolean);
   'changes': (_quidditch_master_LastingChange__Output)[];
+  'unusable_shards_count': (number);
 }

@@ -9,6 +9,7 @@ export interface DeletedIndex {
   'created_at_ms'?: (number | string | Long);
   'deleted_at_ms'?: (number | string | Long);
   'kept_until_ms'?: (number | string | Long);
+  'unavailable_shards_count'?: (number);
 }
 
 export interface DeletedIndex__Output {
@@ -18,4 +19,5 @@ export interface DeletedIndex__Output {
   'created_at_ms': (number);
   'deleted_at_ms': (number);
   'kept_until_ms': (number);
+  'unavailable_shards_count': (number);
 }

@@ -2,6 +2,7 @@
 
 import type { StuckCopy as _quidditch_master_StuckCopy, StuckCopy__Output as _quidditch_master_StuckCopy__Output } from '../../quidditch/master/StuckCopy.js';
 import type { LeavingCopy as _quidditch_master_LeavingCopy, LeavingCopy__Output as _quidditch_master_LeavingCopy__Output } from '../../quidditch/master/LeavingCopy.js';
+import type { LastCopy as _quidditch_master_LastCopy, LastCopy__Output as _quidditch_master_LastCopy__Output } from '../../quidditch/master/LastCopy.js';
 import type { Long } from '@grpc/proto-loader';
 
 export interface DrainProgress {
@@ -17,6 +18,8 @@ export interface DrainProgress {
   'eta_seconds'?: (number | string);
   'is_empty'?: (boolean);
   'next'?: (_quidditch_master_LeavingCopy)[];
+  'last_copies'?: (_quidditch_master_LastCopy)[];
+  'last_copies_count'?: (number | string | Long);
   '_copies_at_start'?: "copies_at_start";
   '_eta_seconds'?: "eta_seconds";
 }
@@ -34,6 +37,8 @@ export interface DrainProgress__Output {
   'eta_seconds'?: (number);
   'is_empty': (boolean);
   'next': (_quidditch_master_LeavingCopy__Output)[];
+  'last_copies': (_quidditch_master_LastCopy__Output)[];
+  'last_copies_count': (number);
   '_copies_at_start'?: "copies_at_start";
   '_eta_seconds'?: "eta_seconds";
 }

@@ -1,0 +1,16 @@
+// Original file: proto/allocation.proto
+
+
+export interface LastCopy {
+  'index_name'?: (string);
+  'index_uuid'?: (string);
+  'shard_id'?: (number);
+  'is_deleted'?: (boolean);
+}
+
+export interface LastCopy__Output {
+  'index_name': (string);
+  'index_uuid': (string);
+  'shard_id': (number);
+  'is_deleted': (boolean);
+}

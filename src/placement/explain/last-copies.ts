@@ -1,0 +1,68 @@
+/**
+ * Answers the question "what is lost without these nodes?". A copy is complete if it is in-sync,
+ * even while it is unassigned, while its node still opens it, or while its index is deleted and can
+ * be restored.
+ */
+import { compareStrings } from "../../base/sorted.js";
+import { type ClusterState, type IndexRecord, type ShardRecord } from "../../state/model.js";
+import type { ClusterView } from "../view/cluster-view.js";
+
+export interface LastCopy {
+  readonly indexName: string;
+  readonly indexUuid: string;
+  readonly shard: number;
+  /** True if the index is deleted, and can be restored. */
+  readonly isDeleted: boolean;
+}
+
+/**
+ * Returns the shards that have a complete copy on `nodeId`, and none on a node that `stays`. Shards
+ * of existing indices come first.
+ */
+export function lastCopiesOn(
+  view: ClusterView,
+  nodeId: string,
+  stays: (otherId: string) => boolean,
+): LastCopy[] {
+  const { held, returning, deleted } = view.load(nodeId);
+  const found: LastCopy[] = [];
+  const check = (index: IndexRecord, shard: ShardRecord, isDeleted: boolean): void => {
+    const holders = completeHolders(shard);
+    if (!holders.includes(nodeId) || holders.some((id) => id !== nodeId && stays(id))) return;
+    found.push({ indexName: index.name, indexUuid: index.uuid, shard: shard.number, isDeleted });
+  };
+  for (const key of new Set([...held, ...returning])) {
+    const place = view.place(key);
+    if (place !== undefined) check(place.index, place.shard, false);
+  }
+  for (const uuid of [...deleted.values()].flatMap((uuids) => [...uuids])) {
+    const { kept } = view.state.tombstones.get(uuid) ?? {};
+    if (kept !== undefined) for (const shard of kept.shards) check(kept, shard, true);
+  }
+  return found.sort(compareLastCopies);
+}
+
+/** Returns the numbers of the shards of a deleted index that have no complete copy on a running node. */
+export function unavailableShards({ nodes }: ClusterState, index: IndexRecord): number[] {
+  const isRunning = (nodeId: string): boolean =>
+    (nodes.get(nodeId)?.status ?? "offline") !== "offline";
+  return index.shards
+    .filter((shard) => shard.everStarted && !completeHolders(shard).some(isRunning))
+    .map(({ number }) => number);
+}
+
+/** An unassigned copy does not count if its node has returned without it. */
+function completeHolders({ copies, inSync }: ShardRecord): string[] {
+  return copies
+    .filter((copy) => inSync.includes(copy.allocationId))
+    .filter((copy) => copy.state !== "UNASSIGNED" || copy.reason !== "copy_missing")
+    .map(({ nodeId }) => nodeId);
+}
+
+function compareLastCopies(a: LastCopy, b: LastCopy): number {
+  return (
+    Number(a.isDeleted) - Number(b.isDeleted) ||
+    compareStrings(a.indexName, b.indexName) ||
+    a.shard - b.shard
+  );
+}

@@ -1,0 +1,118 @@
+/** `node rollout` together with slow, degraded and excluded nodes, and with other operations. */
+import { expect, it } from "vitest";
+
+import { type Restart, SimulatedRollout } from "../../support/cli/simulated-rollout.js";
+import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
+
+const command = "-- restart {node}";
+
+async function rollOut(
+  { cluster }: OperatedCluster,
+  line: string,
+  restart?: Restart,
+): Promise<SimulatedRollout> {
+  const rollout = new SimulatedRollout(cluster, line, restart);
+  await cluster.clock.passUntil(() => rollout.exit !== undefined, 600_000);
+  return rollout;
+}
+
+function quickRestart({ cluster }: OperatedCluster): Restart {
+  return async (nodeId) => {
+    await cluster.node(nodeId).restart();
+    return undefined;
+  };
+}
+
+it.each([5_000, 60_000])("waits %i ms for a node to open its copies", async (openMs) => {
+  const operated = await OperatedCluster.start(2);
+  const { nodes, clock } = operated.cluster;
+  await operated.createIndex("logs", 1, 1);
+  const restartedAtMs = new Map<string, number>();
+  for (const node of nodes.values()) {
+    const handle = node.handle.bind(node);
+    node.handle = async (method, request) => {
+      const response: { readonly shards?: readonly object[] } = await handle(method, request);
+      const openAtMs = (restartedAtMs.get(node.nodeId) ?? -Infinity) + openMs;
+      if (method !== "GetNodeStats" || clock.monotonicMs() >= openAtMs) return response;
+      const opening = { state: "SHARD_STATE_INITIALIZING", is_primary: false };
+      return { ...response, shards: response.shards?.map((shard) => ({ ...shard, ...opening })) };
+    };
+  }
+  const rollout = await rollOut(operated, command, (nodeId, signal) => {
+    restartedAtMs.set(nodeId, clock.monotonicMs());
+    return quickRestart(operated)(nodeId, signal);
+  });
+  expect(rollout).toMatchObject({ exit: 0, commands: ["n1", "n2"] });
+  const [firstMs = 0, secondMs = 0] = restartedAtMs.values();
+  expect(secondMs - firstMs).toBeGreaterThanOrEqual(openMs);
+});
+
+it("passes a node that was degraded before the rollout", async () => {
+  const operated = await OperatedCluster.start(3);
+  await operated.createIndex("logs", 1, 1);
+  await operated.addNode("n4");
+  operated.cluster.node("n4").handle = () => new Promise(() => undefined);
+  await operated.cluster.clock.pass(15_000);
+  const rollout = await rollOut(operated, command, quickRestart(operated));
+  expect(rollout.exit).toBe(0);
+  expect(rollout.commands.toSorted()).toEqual(["n1", "n2", "n3"]);
+});
+
+it("returns its copies to an excluded node", async () => {
+  const operated = await OperatedCluster.start(3);
+  const { cluster } = operated;
+  await operated.createIndex("logs", 1, 2);
+  await operated.setIntent("exclude", "n1");
+  const rollout = await rollOut(operated, command, async (nodeId) => {
+    await cluster.node(nodeId).stop();
+    await cluster.node(nodeId).start();
+    return undefined;
+  });
+  expect(rollout.exit).toBe(0);
+  expect(cluster.isComplete("logs")).toBe(true);
+});
+
+it("names an index without replicas in a dry run, instead of waiting", async () => {
+  const operated = await OperatedCluster.start(2);
+  await operated.createIndex("solo", 2, 0);
+  const refused = await rollOut(operated, "--dry-run");
+  expect(refused.exit).toBe(1);
+  expect(refused.error).toContain("index solo");
+  expect((await rollOut(operated, "--dry-run --allow-downtime")).exit).toBe(0);
+});
+
+it("shows an unfinished rollout as pending, and not as a change of settings", async () => {
+  const operated = await OperatedCluster.start(2);
+  await operated.createIndex("logs", 1, 1);
+  expect((await rollOut(operated, command)).exit).toBe(1);
+  expect((await operated.report()).pending).toContainEqual(
+    expect.objectContaining({
+      kind: "rollout",
+      owner: "eve",
+      cancel_command: "node rollout --cancel",
+    }),
+  );
+  expect((await rollOut(operated, "--cancel")).exit).toBe(0);
+  expect((await operated.report()).pending.map(({ kind }) => kind)).not.toContain("rollout");
+  expect(await operated.call("ListSettingsHistory")).toMatchObject({ changes: [] });
+  const { records } = operated.cluster.plane.cluster.state.settingsHistory;
+  expect(records).toHaveLength(2);
+  for (const { version } of records) {
+    const revert = operated.call("RevertSettings", { version });
+    await expect(revert).rejects.toThrow("belongs to a rollout");
+  }
+});
+
+it("names the nodes whose restart stays announced after a cancellation", async () => {
+  const operated = await OperatedCluster.start(2);
+  await operated.createIndex("logs", 1, 1);
+  const rollout = new SimulatedRollout(
+    operated.cluster,
+    command,
+    () => new Promise(() => undefined),
+  );
+  await operated.cluster.clock.passUntil(() => rollout.commands.length > 0, 60_000);
+  rollout.kill();
+  const { terminal } = await rollOut(operated, "--cancel");
+  expect(terminal.stderr.join("\n")).toMatch(/restart of n1 stays announced.*node include/s);
+});
