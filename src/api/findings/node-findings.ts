@@ -361,21 +361,22 @@ function intentFinding(facts: ClusterFacts, intent: NodeIntent): Finding {
     subjects: [nodeId],
     severity,
     text,
-    consequences: [
-      "It gets no new copies",
-      ...(hasLastCopy
-        ? [`It has last copies that cannot move: see 'quidditch-admin node intents ${nodeId}'`]
-        : []),
-      ...(isEmptying && copiesCount !== undefined && copiesCount > 0
-        ? [`${counted(copiesCount, "copy has", "copies have")} not left yet`]
-        : []),
-    ],
+    consequences: ["It gets no new copies", ...(isEmptying ? copiesLeftTexts(facts, nodeId) : [])],
     advice: needsAction
       ? `This was requested ${durationText(ageMs)} ago. If the node should stay in the cluster, cancel the intent`
       : "",
     commands: [isEmptying ? `node undrain ${nodeId}` : `node include ${nodeId}`],
     startedMs: sinceMs,
   };
+}
+
+function copiesLeftTexts({ dataNodes }: ClusterFacts, nodeId: string): string[] {
+  const { copiesCount = 0, hasLastCopy = false } = dataNodes.get(nodeId) ?? {};
+  const lastCopies = `It has last copies that cannot move: see 'quidditch-admin node intents ${nodeId}'`;
+  return [
+    ...(hasLastCopy ? [lastCopies] : []),
+    ...(copiesCount > 0 ? [`${counted(copiesCount, "copy has", "copies have")} not left yet`] : []),
+  ];
 }
 
 function kindOf(isDone: boolean, isOld: boolean): string {

@@ -78,7 +78,8 @@ import { createPeerTransport, featureVersionOf, type PeerHost } from "./peer-han
 import { reviveCluster } from "./recovery/revival.js";
 import { RaftControlPlane } from "./replica/raft-control-plane.js";
 import { WatchHub } from "../machine/watch-hub.js";
-import { type BackupAdmin, type ClusterMember, noClusterYetPrefix } from "../member.js";
+import { type BackupAdmin, type ClusterMember } from "../member.js";
+import { Waiting } from "./waiting.js";
 
 const removedText = "this member was removed from its cluster; use another one";
 
@@ -119,16 +120,7 @@ export class RaftMember implements ClusterMember {
   #running: RunningMember | undefined;
   /** Set if this member has taken over a cluster from the Kubernetes API. */
   #takenOver: Promise<RunningMember> | undefined;
-  #waitsBecause: string | undefined;
-  #reachedLeaderId: string | undefined;
-  readonly #onWait = (why: string): void => {
-    this.#waitsBecause = `${noClusterYetPrefix}${why}`;
-  };
-  /**
-   * True while this member waits to be added to another master's cluster of one, even without
-   * --join.
-   */
-  #mayBeAdded = false;
+  readonly #waiting = new Waiting();
   readonly #invitations: FounderInvitations;
   readonly #existing: ExistingCluster;
   readonly #incarnations: IncarnationWatch;
@@ -252,13 +244,13 @@ export class RaftMember implements ClusterMember {
     await this.#openedDir.ledger?.close();
     this.#formation = undefined;
     this.#distrustedFormation = recordedCluster(this.#deps.disk, this.#options.dataDir);
-    this.#waitsBecause = distrustText(suspicion);
+    this.#waiting.because = distrustText(suspicion);
     if (suspicion.newer !== undefined) this.#incarnations.learn(suspicion.newer);
     const damaged = { identity: this.#identity, suspicion, nonce: this.#nonce };
     await healDirectory(damaged, this.#options, {
       ...{ ...this.#deps, ...this.#contact, signal: this.#stopped.signal },
       onWait: (why) => {
-        this.#waitsBecause = healingText(suspicion, why);
+        this.#waiting.because = healingText(suspicion, why);
       },
     });
     await this.#reopen();
@@ -279,7 +271,7 @@ export class RaftMember implements ClusterMember {
     this.#running = undefined;
     this.#takenOver = undefined;
     this.#openedDir = { ...this.#openedDir, suspicion };
-    this.#waitsBecause = distrustText(suspicion);
+    this.#waiting.because = distrustText(suspicion);
     for (const part of partsOf(running).reverse()) part.close();
     this.controlPlane.leave();
     this.#rejoin(running, suspicion).catch((thrown: unknown) => {
@@ -313,7 +305,7 @@ export class RaftMember implements ClusterMember {
   async #joinCluster(): Promise<void> {
     const formation = this.#formation ?? (await this.#findOrCreateCluster());
     this.#formation = formation;
-    this.#waitsBecause = undefined;
+    this.#waiting.because = undefined;
     refuseOtherCluster(this.#options.clusterUuid, formation.clusterUuid);
     if (this.#isStopped()) return;
     const self = { identity: this.#identity, options: this.#options };
@@ -414,13 +406,13 @@ export class RaftMember implements ClusterMember {
 
   /** Node ID of the leader that responded last while this member waited to join its cluster. */
   get reachedLeaderId(): string | undefined {
-    return this.#reachedLeaderId;
+    return this.#waiting.leaderId;
   }
 
   get waitsBecause(): string | undefined {
     const { suspicion } = this.#quarantine;
     if (suspicion !== undefined) return distrustText(suspicion);
-    return this.#isRemoved ? removedText : this.#waitsBecause;
+    return this.#isRemoved ? removedText : this.#waiting.because;
   }
 
   /**
@@ -509,7 +501,7 @@ export class RaftMember implements ClusterMember {
       introduction: () => this.#introduction(),
       running: () => this.#running,
       trusted: () => (this.isSuspect ? undefined : this.#running),
-      mayBeAdded: () => this.#mayBeAdded,
+      mayBeAdded: () => this.#waiting.mayBeAdded,
       leavesIfInvited: () => this.#canLeaveOwnCluster,
       onRefused: (member, code, address) => {
         this.#onRefused(member, code, address);
@@ -568,7 +560,7 @@ export class RaftMember implements ClusterMember {
     if (revives !== undefined) {
       const revived = await reviveCluster({ ...this.#identity, revives }, this.#options, {
         ...{ openKeyValue: openLevel, ...this.#deps },
-        ...{ ...this.#contact, signal: this.#stopped.signal, onWait: this.#onWait },
+        ...{ ...this.#contact, signal: this.#stopped.signal, onWait: this.#waiting.onWait },
       });
       if (revived !== undefined) return revived;
     }
@@ -576,7 +568,7 @@ export class RaftMember implements ClusterMember {
     // A member that replaces its previous identity already belongs to a cluster.
     if (takeOver !== undefined && this.#identity.replaces === undefined) {
       const takingOver = takeOverCluster(this.#identity, this.#options, {
-        ...{ ...this.#deps, takeOver, onWait: this.#onWait, signal: this.#stopped.signal },
+        ...{ ...this.#deps, takeOver, onWait: this.#waiting.onWait, signal: this.#stopped.signal },
         open: async (formation) => {
           const running = await this.#open(formation, true);
           // From now on, watchers follow the state that this member copies from the Kubernetes API.
@@ -593,11 +585,7 @@ export class RaftMember implements ClusterMember {
       ...{ ...this.#deps, ...this.#contact, nonce: this.#nonce },
       featureVersion: featureVersionOf(this.#options),
       existing: this.#existing,
-      onWait: ({ why, joins = false, leaderId }) => {
-        this.#reachedLeaderId = leaderId;
-        this.#onWait(why);
-        this.#mayBeAdded ||= joins;
-      },
+      onWait: this.#waiting.onFormationWait,
       signal: this.#stopped.signal,
     });
   }
