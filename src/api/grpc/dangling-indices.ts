@@ -323,10 +323,13 @@ function newestCopy(
   }
   const isUnambiguous = next === undefined || next.copy.primaryTerm < best.copy.primaryTerm;
   if (isUnambiguous || acceptDataLoss) return best;
-  const who = all.map(({ node }) => node.nodeId).join(", ");
+  const who = all
+    .map(({ node, copy }) => `${node.nodeId} with ${counted(copy.docsCount, "document")}`)
+    .join(", ");
   const text =
     `${where} is on several nodes (${who}), and it is unknown which copy has all documents; ` +
-    "stop the nodes with outdated copies, or accept that documents may be missing";
+    "stop the nodes with outdated copies, or accept that documents may be missing: repeat the " +
+    "command with --accept-data-loss, which keeps the copy with the most documents";
   throw new MasterError("wrong_state", text, details);
 }
 

@@ -47,9 +47,9 @@ export interface RestartAdvice {
 /**
  * Checks which `candidates` (by default, all data nodes) can restart safely, alone and together. A
  * copy counts only if its node is reliable: healthy or degraded, and with its shards reported. A
- * copy that its node still opens does not count. A node whose restart an operator has announced (the
- * intent `restart`) is reliable only if it is a candidate. Other work can run between the steps, each
- * of which checks one index.
+ * copy that its node still opens does not count. A node whose restart an operator has announced
+ * (the intent `restart`) is reliable only if it is a candidate. Other work can run between the
+ * steps, each of which checks one index.
  */
 export function* checkRestartInSteps(
   view: ClusterView,

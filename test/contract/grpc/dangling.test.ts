@@ -136,7 +136,7 @@ describe("AdoptIndex", () => {
     [
       "two copies of which neither is later",
       { index_name: "twice", settings: { number_of_shards: 1 } },
-      /is on several nodes \(n1, n2\)/,
+      /is on several nodes \(n1 with \d+ documents?, n2 with .*--accept-data-loss/,
     ],
     [
       "a node that does not have it",

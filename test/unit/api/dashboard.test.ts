@@ -103,6 +103,18 @@ it("is described with commands that exist", () => {
 });
 
 describe("the overview", () => {
+  it("tells a spare from a learner", async () => {
+    const memberAdmin = new FakeMemberAdmin();
+    memberAdmin.edit(102, { suffrage: "learner" });
+    memberAdmin.edit(103, { suffrage: "learner", spare: true });
+    const own = withFindings({ ...testDeps(controlPlane, clock), memberAdmin }, silentMembers);
+    const withMasters = createHttpServer({ host: "127.0.0.1", port: 0 }, own);
+    port = await withMasters.bind();
+    onTestFinished(() => withMasters.stop(1_000));
+    const { masters } = await get<Overview>("overview");
+    expect(masters.slice(1).map(({ role }) => role)).toEqual(["learner", "spare"]);
+  });
+
   it.each([
     [[102], "If most masters have no free disk space, the cluster rejects changes"],
     [[102, 103], "The cluster rejects changes until most masters have free disk space"],

@@ -17,7 +17,7 @@ export interface Master {
   readonly nodeId: string;
   readonly memberId: number;
   readonly address: string;
-  readonly role: "leader" | "voter" | "learner";
+  readonly role: "leader" | "voter" | "learner" | "spare";
   /** Last log position that the master has applied, as far as known. 0 if it is unknown. */
   readonly appliedPosition: number;
   readonly lagEntriesCount: number;

@@ -236,7 +236,7 @@ function mastersOf(view: MembersView | undefined, leaderId: string): Master[] {
       nodeId: member.nodeId,
       memberId: member.memberId,
       address: member.peerAddress === "" ? member.grpcAddress : member.peerAddress,
-      role: isLeader ? "leader" : member.suffrage,
+      role: isLeader ? "leader" : roleOf(member),
       appliedPosition: member.appliedLogIndex,
       lagEntriesCount: member.lagEntriesCount,
       // Only the leader tracks contact, so if the view is this master's own instead of the
@@ -245,6 +245,10 @@ function mastersOf(view: MembersView | undefined, leaderId: string): Master[] {
       disk: diskOf(member),
     };
   });
+}
+
+function roleOf({ spare, suffrage }: MemberView): Master["role"] {
+  return spare === true ? "spare" : suffrage;
 }
 
 function silentSecondsOf({ lastContactMs }: MemberView, silentMs: number): number | null {

@@ -1,0 +1,34 @@
+/** Recoveries that end before the node reports its disk usage again. */
+import { expect, it } from "vitest";
+
+import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
+
+const gib = 2 ** 30;
+
+it.each([
+  [50, 1],
+  [40, 2],
+  [25, 3],
+  [20, 4],
+])("gives a disk of 100 GiB no more copies of %i GiB than fit: %i", async (copyGib, count) => {
+  const copyBytes = copyGib * gib;
+  const operated = await OperatedCluster.start(1, {
+    equipment: { diskBytes: 1_000 * gib, copyBytes },
+  });
+  const { cluster } = operated;
+  const names = ["a", "b", "c", "d", "e"];
+  for (const name of names) await operated.createIndex(name, 1, 0);
+  const changes = { "cluster.routing.rebalance.enable": "none" };
+  await operated.propose({ kind: "cluster.settings", changes });
+  await operated.addNode("n2", { equipment: { diskBytes: 100 * gib, copyBytes } });
+  await cluster.clock.pass(60_000);
+  for (const name of names) {
+    await cluster.setReplicas(name, 1);
+    await cluster.clock.pass(50);
+  }
+  await cluster.clock.pass(3_000);
+  expect(names.filter((name) => cluster.isComplete(name))).toHaveLength(count);
+  const replicas = names.flatMap((name) => cluster.shard(name).copies.slice(1));
+  // A copy that was assigned, and failed on the full disk, would name its node.
+  expect(replicas.filter((copy) => copy.nodeId !== "")).toHaveLength(count);
+});
