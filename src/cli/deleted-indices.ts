@@ -29,17 +29,21 @@ export async function purgeIndex(index: string, given: CommandContext): Promise<
   show(response, () => [`purged index ${response.index?.index_name ?? index}`], context);
 }
 
+/** Masters of older releases send no count. */
+function nodesText(unavailableCount: number | undefined): string {
+  if (unavailableCount === undefined) return "-";
+  return unavailableCount === 0 ? "up" : `down for ${counted(unavailableCount, "shard")}`;
+}
+
 function tableOf(indices: readonly DeletedIndex__Output[]): string[] {
   if (indices.length === 0) return ["no deleted index can be restored"];
-  const titles = ["INDEX", "UUID", "SHARDS", "CREATED", "DELETED", "KEPT UNTIL", "COMPLETE"];
+  const titles = ["INDEX", "UUID", "SHARDS", "CREATED", "DELETED", "KEPT UNTIL", "NODES"];
   const rows = indices.map((index) => [
     index.index_name,
     index.index_uuid,
     String(index.shards_count),
     ...[index.created_at_ms, index.deleted_at_ms, index.kept_until_ms].map(timeText),
-    index.unavailable_shards_count === 0
-      ? "yes"
-      : `no: ${counted(index.unavailable_shards_count, "shard")} on no running node`,
+    nodesText(index.unavailable_shards_count),
   ]);
   return renderTable(
     titles.map((title) => ({ title, align: title === "SHARDS" ? "right" : "left" })),

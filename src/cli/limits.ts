@@ -126,6 +126,8 @@ export const rolloutLimits = {
    * default delay before lost copies are rebuilt.
    */
   secondCopyWaitMs: 90_000,
+  /** Maximum time for which a rollout waits for a restarted node to open its copies. */
+  openingWaitMs: 900_000,
   /** A rollout stops if the cluster is less healthy than at its start for this time. */
   worseWaitMs: 60_000,
   /** Maximum time for which a rollout retries a call, for example while there is no leader. */

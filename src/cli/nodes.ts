@@ -22,6 +22,7 @@ import type { ListDataNodesResponse__Output } from "../net/protocol/gen/quidditc
 import type { DataNode__Output } from "../net/protocol/gen/quidditch/master/DataNode.js";
 import { counted } from "../base/counted.js";
 import type { NodeIntentStatus__Output } from "../net/protocol/gen/quidditch/master/NodeIntentStatus.js";
+import type { LastCopy__Output } from "../net/protocol/gen/quidditch/master/LastCopy.js";
 import type { DrainProgress__Output } from "../net/protocol/gen/quidditch/master/DrainProgress.js";
 import type { StuckCopy__Output } from "../net/protocol/gen/quidditch/master/StuckCopy.js";
 import { adviceLines, commandLines, decisionText } from "./explain-view.js";
@@ -396,19 +397,23 @@ function stuckLines(progress: DrainProgress__Output): string[] {
     const key = JSON.stringify([one.decision?.text, one.advice?.changes, one.advice?.kind]);
     groups.set(key, [...(groups.get(key) ?? []), one]);
   }
-  const lines = [...lastCopyLines(progress), ...[...groups.values()].flatMap(stuckGroupLines)];
+  const lastCopyLines = new Set(progress.last_copies.map(lastCopyText));
+  const lines = [...lastCopyLines, ...[...groups.values()].flatMap(stuckGroupLines)];
   const more = progress.stuck_count - progress.stuck.length;
   return more > 0 ? [...lines, `and ${counted(more, "more copy", "more copies")} stuck`] : lines;
 }
 
-function lastCopyLines({ last_copies: copies }: DrainProgress__Output): string[] {
-  const lines = copies.map(({ index_name: name, index_uuid: uuid, is_deleted: isDeleted }) =>
-    isDeleted
-      ? `the node has the last copy of a shard of the deleted index ${name}. To keep it: quidditch-admin ` +
-        `index undelete -- ${uuid}. To give it up: quidditch-admin index purge -- ${uuid}`
-      : `the node is down, and has the last copy of a shard of ${name}: start it again`,
-  );
-  return [...new Set(lines)];
+function lastCopyText({ index_name: name, index_uuid: uuid, ...copy }: LastCopy__Output): string {
+  if (copy.is_deleted) {
+    return (
+      `the node has the last copy of a shard of the deleted index ${name}, until that index expires. ` +
+      `To give it up now: quidditch-admin index purge -- ${uuid}. To keep it, if no other index has ` +
+      `its name: quidditch-admin index undelete -- ${uuid}`
+    );
+  }
+  return copy.is_outdated
+    ? `the node has an outdated copy of a shard that has no active copy: quidditch-admin shard explain ${name}`
+    : `the node is down, and has the last copy of a shard of ${name}: start it again`;
 }
 
 function stuckGroupLines(group: readonly StuckCopy__Output[]): string[] {

@@ -206,17 +206,8 @@ export class RolloutSteps {
    * a wait step that ends in an error.
    */
   #withoutSafeNode(pending: readonly RolloutNode[], unsafe: readonly NodeRestart__Output[]): Step {
-    const opening = unsafe
-      .flatMap((node) => node.shards_at_risk)
-      .find((one) => one.is_other_copy_opening);
-    if (opening !== undefined) {
-      const shard = `[${opening.index_name}][${String(opening.shard_id)}]`;
-      return {
-        kind: "wait",
-        cause: "opening",
-        text: `waiting for a node to open its copy of ${shard}`,
-      };
-    }
+    const openingId = unsafe.find((node) => node.opening_node_id !== "")?.opening_node_id;
+    if (openingId !== undefined) return openingWait(openingId);
     const senders = new Set(pending.filter((node) => node.canCopy).map((node) => node.nodeId));
     const expectsSecondCopy = unsafe.some(
       (node) => senders.has(node.node_id) && mayGetSecondCopy(node),
@@ -239,8 +230,22 @@ export class RolloutSteps {
   }
 }
 
+function openingWait(nodeId: string): WaitStep {
+  const afterMs = rolloutLimits.openingWaitMs;
+  const text = `${nodeId} has not opened its copies. Check its log, then run the rollout again`;
+  return {
+    kind: "wait",
+    cause: `opening ${nodeId}`,
+    text: `waiting for ${nodeId} to open its copies`,
+    stop: { afterMs, exit: unhealthyExit, text },
+  };
+}
+
+/** Masters of older releases list only the first shards at risk. */
 function mayGetSecondCopy(node: NodeRestart__Output): boolean {
-  return node.shards_at_risk.some(({ why }) => why !== "no_replicas");
+  if (node.has_replicated_risk !== undefined) return node.has_replicated_risk;
+  const { shards_at_risk: listed, shards_at_risk_count: count } = node;
+  return count > listed.length || listed.some(({ why }) => why !== "no_replicas");
 }
 
 function exampleOf(unsafe: readonly NodeRestart__Output[]): string {

@@ -34,6 +34,12 @@ export function leaderStatsOf(sources: LeaderStatsSources, nowMs: number): Leade
         .get(nodeId)
         ?.held?.of(key)
         .some(({ phase }) => phase === "initializing") === true,
+    lacks: (nodeId, { indexName, indexUuid, shard }) =>
+      trackers
+        .get(nodeId)
+        ?.held?.of(shardKey(indexName, shard))
+        // Go data nodes report empty IDs, which match any copy.
+        .some((entry) => entry.indexUuid === "" || entry.indexUuid === indexUuid) === false,
     isRefused: (nodeId, { indexName, shard }) => {
       const untilMs = trackers.get(nodeId)?.refusals.get(shardKey(indexName, shard));
       return untilMs !== undefined && untilMs > nowMs;

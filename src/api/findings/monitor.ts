@@ -298,9 +298,9 @@ export class FindingsMonitor {
 
   #dataNodes({ nodes }: ClusterState): ReadonlyMap<string, DataNodeFacts> {
     const { leaderQueries } = this.#deps;
-    const view = leaderQueries.view();
+    const [view, leaderStats] = [leaderQueries.view(), leaderQueries.leaderStats()];
     const facts = new Map<string, DataNodeFacts>();
-    if (view === undefined) return facts;
+    if (view === undefined || leaderStats === undefined) return facts;
     for (const { nodeId, nodeType } of nodes.values()) {
       const figures = nodeType === "data" ? leaderQueries.nodeFigures(nodeId) : undefined;
       if (figures === undefined) continue;
@@ -308,7 +308,8 @@ export class FindingsMonitor {
       facts.set(nodeId, {
         ...{ lastSeenMs, disk, copiesCount: view.load(nodeId).copies },
         hasLastCopy:
-          view.intentsOf(nodeId).some(isEmptying) && immovableCopies(view, nodeId).length > 0,
+          view.intentsOf(nodeId).some(isEmptying) &&
+          immovableCopies({ view, leaderStats }, nodeId).length > 0,
         access: {
           ...{ isReachable, heartbeatAgeMs },
           hasSentHeartbeat: figures.hasSentHeartbeat === true,

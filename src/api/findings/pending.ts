@@ -2,7 +2,7 @@
 import { counted } from "../../base/counted.js";
 import { compareStrings } from "../../base/sorted.js";
 import type { PendingOperation__Output as PendingOperation } from "../../net/protocol/gen/quidditch/master/PendingOperation.js";
-import type { ClusterState, NodeIntent } from "../../state/model.js";
+import { type ClusterState, intentKey, type NodeIntent } from "../../state/model.js";
 import { parseRollout, recordPrefix } from "../../state/rollout-record.js";
 import { isTransientMark } from "../../state/transient-settings.js";
 
@@ -12,7 +12,7 @@ export type { PendingOperation };
 export function pendingOperations(state: ClusterState, isMoving: boolean): PendingOperation[] {
   return [
     ...rolloutOf(state),
-    ...[...state.intents.values()].map(intentOperation),
+    ...[...state.intents.values()].map((intent) => intentOperation(intent, state)),
     ...expiringSettings(state),
     ...(isMoving && state.backendMove !== undefined ? [moveOperation(state.backendMove)] : []),
   ].sort((a, b) => a.since_ms - b.since_ms || compareStrings(a.text, b.text));
@@ -36,7 +36,7 @@ function rolloutOf({ settings }: ClusterState): PendingOperation[] {
   ];
 }
 
-function intentOperation(intent: NodeIntent): PendingOperation {
+function intentOperation(intent: NodeIntent, { intents }: ClusterState): PendingOperation {
   const { kind, nodeId, replacementId } = intent;
   const texts = {
     drain: `drain of ${nodeId}`,
@@ -45,10 +45,14 @@ function intentOperation(intent: NodeIntent): PendingOperation {
     replace: `replacement of ${nodeId} by ${replacementId}`,
   };
   const isEmptying = kind === "drain" || kind === "replace";
+  const endsBoth =
+    !isEmptying &&
+    intents.has(intentKey("exclude", nodeId)) &&
+    intents.has(intentKey("restart", nodeId));
   return {
     kind,
     subject: nodeId,
-    text: texts[kind],
+    text: `${texts[kind]}${endsBoth ? "; the command cancels both its restart and its exclusion" : ""}`,
     owner: intent.owner,
     since_ms: intent.sinceMs,
     ends_at_ms: intent.expiresAtMs,

@@ -57,7 +57,7 @@ export async function undeleteIndex(
   const warning =
     `several deleted indices had the name [${name}], and the newest one was restored; to list ` +
     "the others: `quidditch-admin index deleted`";
-  const { unavailable_shards_count: count } = index;
+  const { unavailable_shards_count: count = 0 } = index;
   const incomplete =
     `${counted(count, "shard has", "shards have")} no copy on a running node, so the index is red; ` +
     `to see the nodes: \`quidditch-admin shard explain ${name}\``;

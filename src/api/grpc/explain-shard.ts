@@ -105,6 +105,8 @@ export async function safeToRestart(
       why: node.why,
       shards_at_risk: node.shardsAtRisk.map(toAtRisk),
       shards_at_risk_count: node.shardsAtRiskCount,
+      has_replicated_risk: node.hasReplicatedRisk === true,
+      opening_node_id: node.openingNodeId ?? "",
     })),
     already_down: advice.alreadyDown.map(toAtRisk),
     already_down_count: advice.alreadyDownCount,
@@ -206,9 +208,8 @@ function toNode(
   };
 }
 
-function toAtRisk(risk: ShardAtRisk): ShardAtRiskMessage {
-  const { indexName, shard, why, isOtherCopyOpening = false } = risk;
-  return { index_name: indexName, shard_id: shard, why, is_other_copy_opening: isOtherCopyOpening };
+function toAtRisk({ indexName, shard, why }: ShardAtRisk): ShardAtRiskMessage {
+  return { index_name: indexName, shard_id: shard, why };
 }
 
 /**

@@ -219,6 +219,7 @@ async function progressOf(
       index_uuid: copy.indexUuid,
       shard_id: copy.shard,
       is_deleted: copy.isDeleted,
+      is_outdated: copy.isOutdated,
     })),
     last_copies_count: progress.lastCopies.length,
     next: progress.riskOrder.map(toLeaving),

@@ -442,7 +442,7 @@ export async function removeNode(
     throw new MasterError("node_not_found", text, { nodeId });
   }
   requireOffline(node);
-  const lastCopies = lastCopiesOn(leader.view, nodeId, (otherId) =>
+  const lastCopies = lastCopiesOn(leader, nodeId, (otherId) =>
     leader.view.state.nodes.has(otherId),
   );
   requireNoLastCopy(lastCopies, nodeId);
@@ -459,13 +459,7 @@ export async function removeNode(
   const { version } = await deps.writer.write(command, writeOptions(context));
   const fields = { event: "node-removed", nodeId, origin: context.origin };
   deps.log.info(fields, "a node was removed by an operator");
-  const deletedNames = new Set(lastCopies.map(({ indexName }) => indexName));
-  const warnings = [...deletedNames]
-    .slice(0, namedShardsMax)
-    .map(
-      (name) =>
-        `the node had the last copy of a shard of the deleted index [${name}], so a restore of that index would be incomplete`,
-    );
+  const warnings = [...new Set(lastCopies.map(removalWarning))].slice(0, namedShardsMax);
   return { cluster_version: version, warnings };
 }
 
@@ -489,7 +483,7 @@ function stillAliveError(nodeId: string, how: string): MasterError {
  */
 function requireNoLastCopy(lastCopies: readonly LastCopy[], nodeId: string): void {
   const shards = lastCopies
-    .filter(({ isDeleted }) => !isDeleted)
+    .filter(({ isDeleted, isOutdated }) => !isDeleted && !isOutdated)
     .map(({ indexName, shard }) => `[${indexName}][${String(shard)}]`);
   if (shards.length === 0) return;
   const named = shards.sort().slice(0, namedShardsMax).join(", ");
@@ -499,4 +493,10 @@ function requireNoLastCopy(lastCopies: readonly LastCopy[], nodeId: string): voi
     `node [${nodeId}] has the only complete copy of ${named}${more}; start it again, or accept ` +
     "data loss: delete the index, or see 'shard allocate-stale-primary --help'";
   throw new MasterError("wrong_state", text, { nodeId, shardsCount: shards.length });
+}
+
+function removalWarning({ indexName, isDeleted }: LastCopy): string {
+  return isDeleted
+    ? `the node had the last copy of a shard of the deleted index [${indexName}], so a restore of that index would be incomplete`
+    : `the node has an outdated copy of a shard of [${indexName}], which has no complete copy now: keep its disk`;
 }

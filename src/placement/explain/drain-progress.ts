@@ -82,12 +82,12 @@ export function* checkDrainInSteps(
   const { nodeId, copiesAtStart, bytesAtStart } = intent;
   const check = new DrainCheck(view, leaderStats, nodeId);
   const { left, bytesLeft } = check;
-  const lastCopies = immovableCopies(view, nodeId);
+  const lastCopies = immovableCopies({ view, leaderStats }, nodeId);
   for (const held of left) {
     yield* check.judge(held);
     yield;
   }
-  const sizes = { copiesLeft: left.length, bytesLeft };
+  const sizes = { copiesLeft: left.length + lastCopies.length, bytesLeft };
   return {
     nodeId,
     ...sizes,
@@ -102,15 +102,21 @@ export function* checkDrainInSteps(
     unjudgedCount: check.unjudgedCount,
     etaSeconds: check.stuckCount + lastCopies.length > 0 ? undefined : etaSeconds(sizes, rate),
     lastCopies,
-    isEmpty: left.length + lastCopies.length === 0,
+    isEmpty: sizes.copiesLeft === 0,
     riskOrder: left.slice(0, limits.listedShardsCountMax).map(({ leaving }) => leaving),
   };
 }
 
 /** Returns the last complete copies on a node that are not among its assigned copies. */
-export function immovableCopies(view: ClusterView, nodeId: string): LastCopy[] {
+export function immovableCopies(
+  facts: { readonly view: ClusterView; readonly leaderStats: LeaderStats },
+  nodeId: string,
+): LastCopy[] {
+  const { view, leaderStats } = facts;
+  // A node that has not reported its shards may have returned with an empty disk.
+  const stays = (id: string): boolean => staysInCluster(view, id) && leaderStats.isReady(id);
   const { held } = view.load(nodeId);
-  return lastCopiesOn(view, nodeId, (otherId) => staysInCluster(view, otherId)).filter(
+  return lastCopiesOn(facts, nodeId, stays).filter(
     ({ indexName, shard, isDeleted }) => isDeleted || !held.has(shardKey(indexName, shard)),
   );
 }

@@ -4,8 +4,14 @@
  * be restored.
  */
 import { compareStrings } from "../../base/sorted.js";
-import { type ClusterState, type IndexRecord, type ShardRecord } from "../../state/model.js";
+import {
+  type ClusterState,
+  type IndexRecord,
+  isActive,
+  type ShardRecord,
+} from "../../state/model.js";
 import type { ClusterView } from "../view/cluster-view.js";
+import type { LeaderStats } from "../view/leader-stats.js";
 
 export interface LastCopy {
   readonly indexName: string;
@@ -13,23 +19,36 @@ export interface LastCopy {
   readonly shard: number;
   /** True if the index is deleted, and can be restored. */
   readonly isDeleted: boolean;
+  /** True if the copy is not in-sync, but may be all that is left of a shard. */
+  readonly isOutdated: boolean;
+}
+
+export interface LastCopyFacts {
+  readonly view: ClusterView;
+  readonly leaderStats: Pick<LeaderStats, "lacks">;
 }
 
 /**
- * Returns the shards that have a complete copy on `nodeId`, and none on a node that `stays`. Shards
- * of existing indices come first.
+ * Returns the shards that have a copy on `nodeId`, and no complete one on a node that `stays`.
+ * Shards of existing indices come first.
  */
 export function lastCopiesOn(
-  view: ClusterView,
+  { view, leaderStats }: LastCopyFacts,
   nodeId: string,
   stays: (otherId: string) => boolean,
 ): LastCopy[] {
   const { held, returning, deleted } = view.load(nodeId);
   const found: LastCopy[] = [];
   const check = (index: IndexRecord, shard: ShardRecord, isDeleted: boolean): void => {
-    const holders = completeHolders(shard);
-    if (!holders.includes(nodeId) || holders.some((id) => id !== nodeId && stays(id))) return;
-    found.push({ indexName: index.name, indexUuid: index.uuid, shard: shard.number, isDeleted });
+    const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
+    // The state does not record that a node has lost its copy of a deleted index.
+    const holders = completeHolders(shard).filter(
+      (id) => id === nodeId || leaderStats.lacks?.(id, ref) !== true,
+    );
+    if (holders.some((id) => id !== nodeId && stays(id))) return;
+    const isOutdated = !holders.includes(nodeId);
+    if (isOutdated && (isDeleted || !hasOutdatedDataOnly(shard, nodeId))) return;
+    found.push({ ...ref, isDeleted, isOutdated });
   };
   for (const key of new Set([...held, ...returning])) {
     const place = view.place(key);
@@ -57,6 +76,15 @@ function completeHolders({ copies, inSync }: ShardRecord): string[] {
     .filter((copy) => inSync.includes(copy.allocationId))
     .filter((copy) => copy.state !== "UNASSIGNED" || copy.reason !== "copy_missing")
     .map(({ nodeId }) => nodeId);
+}
+
+/** True if the shard has no active copy, and an operator may need the files on this node. */
+function hasOutdatedDataOnly({ copies, everStarted }: ShardRecord, nodeId: string): boolean {
+  if (!everStarted || copies.some(isActive)) return false;
+  return copies.some(
+    (copy) =>
+      copy.nodeId === nodeId && copy.state === "UNASSIGNED" && copy.reason !== "copy_missing",
+  );
 }
 
 function compareLastCopies(a: LastCopy, b: LastCopy): number {

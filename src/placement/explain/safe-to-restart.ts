@@ -18,8 +18,6 @@ export interface ShardAtRisk {
   readonly why:
     /** `last_in_sync_copy`: the other copies are not started, or their nodes are not reliable. */
     "last_in_sync_copy" | "no_replicas" | "already_down";
-  /** Set if another node has an in-sync copy, and is still opening it. */
-  readonly isOtherCopyOpening?: true;
 }
 
 /** Result for one node that restarts alone. */
@@ -30,6 +28,10 @@ export interface NodeRestart {
   /** The first few shards at risk, sorted by index name. */
   readonly shardsAtRisk: readonly ShardAtRisk[];
   readonly shardsAtRiskCount: number;
+  /** Set if any shard at risk has replicas. */
+  readonly hasReplicatedRisk?: true | undefined;
+  /** A node that is still opening its copy of a shard at risk. */
+  readonly openingNodeId?: string | undefined;
 }
 
 export interface RestartAdvice {
@@ -70,6 +72,8 @@ export function* checkRestartInSteps(
 interface Risks {
   readonly first: ShardAtRisk[];
   count: number;
+  hasReplicatedRisk?: true;
+  openingNodeId?: string | undefined;
 }
 
 /**
@@ -129,12 +133,7 @@ class RestartCheck {
       this.#check(nodeIds, opening, at),
     );
     if (atRisk.length === 0) return;
-    const isOtherCopyOpening = opening.length > 0 && usable.length > 1;
-    this.#noteRisks(
-      index,
-      { ...at, ...(isOtherCopyOpening && { isOtherCopyOpening }) },
-      new Set(atRisk),
-    );
+    this.#noteRisks(index, at, new Set(atRisk), usable.length > 1 ? opening[0] : undefined);
   }
 
   /**
@@ -167,11 +166,19 @@ class RestartCheck {
     return [];
   }
 
-  #noteRisks(index: IndexRecord, at: Omit<ShardAtRisk, "why">, positions: Iterable<number>): void {
+  #noteRisks(
+    index: IndexRecord,
+    at: Omit<ShardAtRisk, "why">,
+    positions: Iterable<number>,
+    openingNodeId: string | undefined,
+  ): void {
     const why = index.settings.numberOfReplicas === 0 ? "no_replicas" : "last_in_sync_copy";
     for (const position of positions) {
       const risks = this.#risks[position];
-      if (risks !== undefined) addRisk(risks, { ...at, why });
+      if (risks === undefined) continue;
+      addRisk(risks, { ...at, why });
+      if (why !== "no_replicas") risks.hasReplicatedRisk = true;
+      risks.openingNodeId ??= openingNodeId;
     }
   }
 
@@ -221,7 +228,7 @@ class RestartCheck {
   }
 
   #restartOf(nodeId: string, position: number): NodeRestart {
-    const { first, count } = this.#risks[position] ?? { first: [], count: 0 };
+    const { first, count, ...causes } = this.#risks[position] ?? { first: [], count: 0 };
     const isSafe = count === 0 && this.#known.has(nodeId);
     return {
       nodeId,
@@ -229,6 +236,7 @@ class RestartCheck {
       why: this.#why(nodeId, count, this.#copies[position] ?? 0),
       shardsAtRisk: first,
       shardsAtRiskCount: count,
+      ...causes,
     };
   }
 

@@ -51,6 +51,7 @@ describe("a drained node", () => {
     await operated.cluster.clock.pass(10_000);
     expect(await progressOf(operated)).toMatchObject({
       is_empty: false,
+      copies_left: 1,
       last_copies: [{ index_uuid: uuid, is_deleted: true }],
     });
     const { findings } = await operated.report();
@@ -70,11 +71,42 @@ describe("a drained node", () => {
     await operated.setIntent("drain", "n2");
     expect(await progressOf(operated)).toMatchObject({ is_empty: false });
   });
+
+  it("is not empty if the other node of a deleted index has lost its disk", async () => {
+    const operated = await OperatedCluster.start(2);
+    await operated.createIndex("books", 1, 1);
+    await operated.propose({ kind: "index.delete", name: "books" });
+    await operated.setIntent("drain", "n1");
+    operated.cluster.node("n2").crash();
+    await operated.cluster.clock.pass(40_000);
+    await operated.addNode("n2");
+    await operated.cluster.clock.pass(30_000);
+    expect(operated.cluster.plane.cluster.state.nodes.get("n2")?.status).toBe("healthy");
+    expect(await progressOf(operated)).toMatchObject({ is_empty: false });
+  });
+
+  it("is not empty if its outdated copy is all that is left of a shard", async () => {
+    const operated = await OperatedCluster.start(2);
+    const { cluster } = operated;
+    await operated.createIndex("books", 1, 1);
+    await operated.setIntent("drain", "n1");
+    for (const nodeId of ["n1", "n2"]) {
+      cluster.node(nodeId).crash();
+      await cluster.clock.pass(20_000);
+    }
+    await operated.finish(cluster.node("n1").start());
+    await operated.addNode("n2");
+    await cluster.clock.pass(120_000);
+    expect(await progressOf(operated)).toMatchObject({
+      is_empty: false,
+      last_copies: [{ index_name: "books", is_outdated: true }],
+    });
+  });
 });
 
 it("names a deleted index whose last copy was on a lost node", async () => {
   const operated = await withOneCopy(0);
-  const unavailableCounts = async (): Promise<number[]> => {
+  const unavailableCounts = async (): Promise<(number | undefined)[]> => {
     const { indices } = await operated.call<Deleted>("ListDeletedIndices");
     return indices.map((index) => index.unavailable_shards_count);
   };

@@ -12,7 +12,7 @@ async function rollOut(
   restart?: Restart,
 ): Promise<SimulatedRollout> {
   const rollout = new SimulatedRollout(cluster, line, restart);
-  await cluster.clock.passUntil(() => rollout.exit !== undefined, 600_000);
+  await cluster.clock.passUntil(() => rollout.exit !== undefined, 1_200_000);
   return rollout;
 }
 
@@ -23,10 +23,13 @@ function quickRestart({ cluster }: OperatedCluster): Restart {
   };
 }
 
-it.each([5_000, 60_000])("waits %i ms for a node to open its copies", async (openMs) => {
-  const operated = await OperatedCluster.start(2);
+/** Returns the rollout, and the time between its first two restarts. */
+async function rollOutSlowNodes(
+  operated: OperatedCluster,
+  flags: string,
+  openMs: number,
+): Promise<{ readonly rollout: SimulatedRollout; readonly gapMs: number }> {
   const { nodes, clock } = operated.cluster;
-  await operated.createIndex("logs", 1, 1);
   const restartedAtMs = new Map<string, number>();
   for (const node of nodes.values()) {
     const handle = node.handle.bind(node);
@@ -38,13 +41,35 @@ it.each([5_000, 60_000])("waits %i ms for a node to open its copies", async (ope
       return { ...response, shards: response.shards?.map((shard) => ({ ...shard, ...opening })) };
     };
   }
-  const rollout = await rollOut(operated, command, (nodeId, signal) => {
+  const rollout = await rollOut(operated, `${flags} ${command}`, (nodeId, signal) => {
     restartedAtMs.set(nodeId, clock.monotonicMs());
     return quickRestart(operated)(nodeId, signal);
   });
-  expect(rollout).toMatchObject({ exit: 0, commands: ["n1", "n2"] });
   const [firstMs = 0, secondMs = 0] = restartedAtMs.values();
-  expect(secondMs - firstMs).toBeGreaterThanOrEqual(openMs);
+  return { rollout, gapMs: secondMs - firstMs };
+}
+
+it.each([
+  [5_000, 0],
+  [60_000, 0],
+  [60_000, 2],
+  [60_000, 60],
+])("waits %i ms for opening copies, with %i shards without replicas", async (openMs, soloCount) => {
+  const operated = await OperatedCluster.start(2);
+  await operated.createIndex("logs", 1, 1);
+  if (soloCount > 0) await operated.createIndex("a", soloCount, 0);
+  const flags = soloCount > 0 ? "--allow-downtime" : "";
+  const { rollout, gapMs } = await rollOutSlowNodes(operated, flags, openMs);
+  expect(rollout).toMatchObject({ exit: 0, commands: ["n1", "n2"] });
+  expect(gapMs).toBeGreaterThanOrEqual(openMs);
+});
+
+it("stops at a node that never opens its copies, and names it", async () => {
+  const operated = await OperatedCluster.start(2);
+  await operated.createIndex("logs", 1, 1);
+  const { rollout } = await rollOutSlowNodes(operated, "--allow-downtime", 10 ** 9);
+  expect(rollout).toMatchObject({ exit: 10, commands: ["n1"] });
+  expect(rollout.error).toContain("n1 has not opened its copies");
 });
 
 it("passes a node that was degraded before the rollout", async () => {

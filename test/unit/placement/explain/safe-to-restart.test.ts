@@ -177,6 +177,7 @@ describe("one node", () => {
         why: "1 shard has its only active in-sync copy on this node",
         shardsAtRisk: [{ indexName: "c", shard: 0, why: "last_in_sync_copy" }],
         shardsAtRiskCount: 1,
+        hasReplicatedRisk: true,
       },
       {
         nodeId: "n2",

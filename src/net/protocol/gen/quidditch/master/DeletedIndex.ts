@@ -10,6 +10,7 @@ export interface DeletedIndex {
   'deleted_at_ms'?: (number | string | Long);
   'kept_until_ms'?: (number | string | Long);
   'unavailable_shards_count'?: (number);
+  '_unavailable_shards_count'?: "unavailable_shards_count";
 }
 
 export interface DeletedIndex__Output {
@@ -19,5 +20,6 @@ export interface DeletedIndex__Output {
   'created_at_ms': (number);
   'deleted_at_ms': (number);
   'kept_until_ms': (number);
-  'unavailable_shards_count': (number);
+  'unavailable_shards_count'?: (number);
+  '_unavailable_shards_count'?: "unavailable_shards_count";
 }

@@ -6,6 +6,7 @@ export interface LastCopy {
   'index_uuid'?: (string);
   'shard_id'?: (number);
   'is_deleted'?: (boolean);
+  'is_outdated'?: (boolean);
 }
 
 export interface LastCopy__Output {
@@ -13,4 +14,5 @@ export interface LastCopy__Output {
   'index_uuid': (string);
   'shard_id': (number);
   'is_deleted': (boolean);
+  'is_outdated': (boolean);
 }

@@ -9,6 +9,9 @@ export interface NodeRestart {
   'why'?: (string);
   'shards_at_risk'?: (_quidditch_master_ShardAtRisk)[];
   'shards_at_risk_count'?: (number | string | Long);
+  'has_replicated_risk'?: (boolean);
+  'opening_node_id'?: (string);
+  '_has_replicated_risk'?: "has_replicated_risk";
 }
 
 export interface NodeRestart__Output {
@@ -17,4 +20,7 @@ export interface NodeRestart__Output {
   'why': (string);
   'shards_at_risk': (_quidditch_master_ShardAtRisk__Output)[];
   'shards_at_risk_count': (number);
+  'has_replicated_risk'?: (boolean);
+  'opening_node_id': (string);
+  '_has_replicated_risk'?: "has_replicated_risk";
 }
