@@ -6,6 +6,7 @@
  */
 import { durationText } from "../../base/text.js";
 import type { Finding, Severity } from "../../base/finding.js";
+import { isEmptying } from "../../placement/rules/node-selection.js";
 import { allocationSettings } from "../../state/allocation-settings.js";
 import { massLossDelayMs } from "../../state/mass-loss.js";
 import {
@@ -350,10 +351,9 @@ function intentFinding(facts: ClusterFacts, intent: NodeIntent): Finding {
     node === undefined
       ? `Data node ${nodeId} is ${intentTexts[kind]}${by}${why}, but is not registered`
       : `Data node ${nodeId} is ${intentTexts[kind]}${by}${why}`;
-  const isEmptying = kind === "drain" || kind === "replace";
   const { copiesCount, hasLastCopy = false } = facts.dataNodes.get(nodeId) ?? {};
   // An empty node needs action: the operator must stop it or cancel the intent.
-  const isDone = isEmptying && copiesCount === 0 && !hasLastCopy;
+  const isDone = isEmptying(intent) && copiesCount === 0 && !hasLastCopy;
   const needsAction = ageMs >= forgottenAfterMs[kind] || isDone || hasLastCopy;
   const severity: Severity = needsAction ? "warning" : "info";
   return {
@@ -361,11 +361,14 @@ function intentFinding(facts: ClusterFacts, intent: NodeIntent): Finding {
     subjects: [nodeId],
     severity,
     text,
-    consequences: ["It gets no new copies", ...(isEmptying ? copiesLeftTexts(facts, nodeId) : [])],
+    consequences: [
+      "It gets no new copies",
+      ...(isEmptying(intent) ? copiesLeftTexts(facts, nodeId) : []),
+    ],
     advice: needsAction
       ? `This was requested ${durationText(ageMs)} ago. If the node should stay in the cluster, cancel the intent`
       : "",
-    commands: [isEmptying ? `node undrain ${nodeId}` : `node include ${nodeId}`],
+    commands: [isEmptying(intent) ? `node undrain ${nodeId}` : `node include ${nodeId}`],
     startedMs: sinceMs,
   };
 }

@@ -2,6 +2,7 @@
 import { counted } from "../../base/counted.js";
 import { compareStrings } from "../../base/sorted.js";
 import type { PendingOperation__Output as PendingOperation } from "../../net/protocol/gen/quidditch/master/PendingOperation.js";
+import { isEmptying } from "../../placement/rules/node-selection.js";
 import { type ClusterState, intentKey, type NodeIntent } from "../../state/model.js";
 import { parseRollout, recordPrefix } from "../../state/rollout-record.js";
 import { isTransientMark } from "../../state/transient-settings.js";
@@ -44,9 +45,8 @@ function intentOperation(intent: NodeIntent, { intents }: ClusterState): Pending
     restart: `restart of ${nodeId}`,
     replace: `replacement of ${nodeId} by ${replacementId}`,
   };
-  const isEmptying = kind === "drain" || kind === "replace";
   const endsBoth =
-    !isEmptying &&
+    !isEmptying(intent) &&
     intents.has(intentKey("exclude", nodeId)) &&
     intents.has(intentKey("restart", nodeId));
   return {
@@ -56,7 +56,7 @@ function intentOperation(intent: NodeIntent, { intents }: ClusterState): Pending
     owner: intent.owner,
     since_ms: intent.sinceMs,
     ends_at_ms: intent.expiresAtMs,
-    cancel_command: `node ${isEmptying ? "undrain" : "include"} ${nodeId}`,
+    cancel_command: `node ${isEmptying(intent) ? "undrain" : "include"} ${nodeId}`,
   };
 }
 

@@ -11,7 +11,7 @@ import type { PurgeIndexRequest__Output } from "../../net/protocol/gen/quidditch
 import type { PurgeIndexResponse } from "../../net/protocol/gen/quidditch/master/PurgeIndexResponse.js";
 import type { UndeleteIndexRequest__Output } from "../../net/protocol/gen/quidditch/master/UndeleteIndexRequest.js";
 import type { UndeleteIndexResponse } from "../../net/protocol/gen/quidditch/master/UndeleteIndexResponse.js";
-import { unavailableShards } from "../../placement/explain/last-copies.js";
+import { countUnavailableShards } from "../../placement/explain/last-copies.js";
 import { keepDeletedMs } from "../../state/allocation-settings.js";
 import { laterIndexOf } from "../../state/commands/deleted-indices.js";
 import type { ClusterState } from "../../state/model.js";
@@ -104,7 +104,7 @@ export function deletedIndices(state: ClusterState): DeletedIndex[] {
     created_at_ms: kept.createdAtMs,
     deleted_at_ms: deletedAtMs,
     kept_until_ms: deletedAtMs + keepMs,
-    unavailable_shards_count: unavailableShards(state, kept).length,
+    unavailable_shards_count: countUnavailableShards(state, kept),
   }));
 }
 

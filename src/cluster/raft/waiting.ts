@@ -1,4 +1,4 @@
-/** What a member knows while it waits to take part in a cluster. */
+/** Records why a member waits to take part in a cluster, and which leader it has reached. */
 import { noClusterYetPrefix } from "../member.js";
 import type { FormationStep } from "./recovery/formation.js";
 

@@ -1,4 +1,4 @@
-/** What the Lease of a cluster records about its log, in annotations. */
+/** Reads and writes the annotations of a cluster's Lease: the log position and the Raft marks. */
 import { leaseGroup, leasePath } from "../client/paths.js";
 import type { KubeApi, KubeResponse } from "../client/types.js";
 import { leaseTimeoutMs } from "../limits.js";

@@ -1,4 +1,4 @@
-/** What single objects of the log prove about their neighbours. Pure. */
+/** Checks an object of the log against the position or snapshot before it. Pure. */
 import type { Slot, StoredSlot } from "./log-ring.js";
 import type { Restored } from "./snapshots.js";
 

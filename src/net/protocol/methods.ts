@@ -19,8 +19,8 @@ export interface MethodFacts {
    */
   readonly runsOn: "receiver" | "member" | "leader";
   /**
-   * Who sends the call again when its outcome is unknown: `quidditch-admin` (the client), the master
-   * that forwards it, both, or neither. Both always repeat a call that certainly had no effect.
+   * The senders that repeat a call whose outcome is unknown: `quidditch-admin` (the client), the
+   * master that forwards it, both, or neither. Both repeat a call that certainly had no effect.
    */
   readonly retry: "always" | "by-client" | "by-master" | "never";
   /**

@@ -61,13 +61,13 @@ export function lastCopiesOn(
   return found.sort(compareLastCopies);
 }
 
-/** Returns the numbers of the shards of a deleted index that have no complete copy on a running node. */
-export function unavailableShards({ nodes }: ClusterState, index: IndexRecord): number[] {
+/** Counts the shards of a deleted index that have no complete copy on a running node. */
+export function countUnavailableShards({ nodes }: ClusterState, index: IndexRecord): number {
   const isRunning = (nodeId: string): boolean =>
     (nodes.get(nodeId)?.status ?? "offline") !== "offline";
-  return index.shards
-    .filter((shard) => shard.everStarted && !completeHolders(shard).some(isRunning))
-    .map(({ number }) => number);
+  return index.shards.filter(
+    (shard) => shard.everStarted && !completeHolders(shard).some(isRunning),
+  ).length;
 }
 
 /** An unassigned copy does not count if its node has returned without it. */

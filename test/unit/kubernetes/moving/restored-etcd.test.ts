@@ -32,6 +32,18 @@ async function writeAndRestore(backup: Backup): Promise<void> {
   homes.server.restore(backup);
 }
 
+/** Restores etcd during an outage. Then a master in Kubernetes mode acknowledges a write. */
+async function restoreAndWrite(backup: Backup): Promise<void> {
+  const { server, kubernetes } = homes;
+  server.stop();
+  server.restore(backup, 1000);
+  await homes.pass(20_000);
+  server.start();
+  kubernetes.heal();
+  await homes.pass(12_000);
+  expect(await acknowledges(homes, kubernetes.plane(0), "precious")).toBe(true);
+}
+
 async function foundOnKubernetes(): Promise<void> {
   const identity = { clusterUuid: "own", clusterName: "c", featureVersion: featureVersionMax };
   const leader = homes.kubernetes.plane(await homes.kubernetes.leader());
@@ -118,7 +130,7 @@ describe("a waiting master that was paused during a restore of etcd", () => {
 
 describe("a cancellation", () => {
   it("is not confirmed if a restore of etcd removes its fence before its snapshot", async () => {
-    const { server, kubernetes, raft } = homes;
+    const { server, raft } = homes;
     await closeWithoutLeader(homes);
     await homes.pass(4000);
     const backup = server.backup();
@@ -129,13 +141,7 @@ describe("a cancellation", () => {
     };
     const cancelling = outcomeOf((await leaderMove(homes)).cancel(noDeadline));
     await homes.until("the fence is written", () => isDown);
-    server.stop();
-    server.restore(backup, 1000);
-    await homes.pass(20_000);
-    server.start();
-    kubernetes.heal();
-    await homes.pass(12_000);
-    expect(await acknowledges(homes, kubernetes.plane(0), "precious")).toBe(true);
+    await restoreAndWrite(backup);
     homes.interfere = undefined;
     expect(await raft.settle(cancelling)).toContain("already led by masters in Kubernetes mode");
     expect(await acknowledges(homes, raft.plane(0), "fork")).toBe(false);
@@ -167,13 +173,7 @@ describe("a cancellation", () => {
     isArmed = true;
     const cancelling = outcomeOf((await leaderMove(homes)).cancel(noDeadline));
     await homes.until("the fence is written", () => resume !== undefined);
-    server.stop();
-    server.restore(backup, 1000);
-    await homes.pass(20_000);
-    server.start();
-    kubernetes.heal();
-    await homes.pass(12_000);
-    expect(await acknowledges(homes, kubernetes.plane(0), "precious")).toBe(true);
+    await restoreAndWrite(backup);
     resume?.();
     expect(await raft.settle(cancelling)).not.toBe("done");
     await homes.pass(10_000);
