@@ -19,6 +19,7 @@ import { durationText } from "../config/values.js";
 import { dataPaths, readIdentity } from "../storage/data-directory.js";
 import { createDisk, type Disk, writeFailure } from "../storage/disk.js";
 import type { OpenKeyValue } from "../storage/key-value.js";
+import type { ProcessLock } from "../storage/process-lock.js";
 import { isFromMember, reasonOf } from "./call-failures.js";
 import { type CommandContext, type RunContext, toJson } from "./context.js";
 import type { Connection } from "./connection.js";
@@ -98,19 +99,40 @@ export async function restoreBackup(
   if (!command.isCopy) await requireNoLiveMaster(head, connection, deps);
   const copyUuid = command.isCopy ? newClusterUuid() : undefined;
   const restorer = { memberId: newId(), nodeId: master.nodeId, nowMs: clock.wallMs(), copyUuid };
-  const hasLock = disk.stat(dataPaths(directory).lock) !== undefined;
-  const lock = hasLock ? await lockStopped(directory, openKeyValue) : undefined;
+  const lock = await createAndLock(disk, directory, openKeyValue);
   try {
-    await removeInterrupted(disk, directory);
-    await restoreInto(disk, { file, head, directory }, restorer);
-  } catch (thrown) {
-    await removeIncomplete(disk, directory, restorer.memberId);
-    throw writeError(directory, thrown);
+    // A master or another restore may have used the directory during the checks.
+    requireEmpty(directory, deps);
+    await writeFiles(disk, { file, head, directory }, restorer);
   } finally {
-    await lock?.release();
+    await lock.release();
   }
   report({ file, directory, head, copyUuid }, deps);
 }
+
+function createAndLock(
+  disk: Disk,
+  directory: string,
+  openKeyValue: OpenKeyValue,
+): Promise<ProcessLock> {
+  try {
+    disk.makeDirectory(directory);
+  } catch (thrown) {
+    throw writeError(directory, thrown);
+  }
+  return lockStopped(directory, openKeyValue);
+}
+
+const writeFiles: typeof restoreInto = async (disk, target, restorer) => {
+  const { directory } = target;
+  try {
+    await removeInterrupted(disk, directory);
+    await restoreInto(disk, target, restorer);
+  } catch (thrown) {
+    await removeIncomplete(disk, directory, restorer.memberId);
+    throw writeError(directory, thrown);
+  }
+};
 
 /** The files are only a part of a backup. As below, the identity is removed last. */
 async function removeInterrupted(disk: Disk, directory: string): Promise<void> {

@@ -33,7 +33,9 @@ export async function lockStopped(
     return await acquireProcessLock(dataPaths(directory).lock, openKeyValue);
   } catch (thrown) {
     if (!(thrown instanceof FatalError) || !(thrown.cause instanceof KeyValueLocked)) throw thrown;
-    const text = `the master of ${directory} is running: stop it first`;
+    const text =
+      `the master of ${directory} is running: stop it first. If another command uses this ` +
+      "directory instead, wait for its end";
     throw new FatalError(refusedExit, text, { directory }, thrown);
   }
 }

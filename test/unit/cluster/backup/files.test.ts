@@ -32,6 +32,7 @@ import { ManualClock } from "../../../support/api/manual-clock.js";
 import { indexCreate } from "../../../support/state/commands.js";
 import { TestCluster } from "../../../support/state/test-cluster.js";
 import { MemoryDisk } from "../../../support/storage/memory-disk.js";
+import { memoryKeyValue } from "../../../support/storage/memory-key-value.js";
 
 const folder = "/backups";
 
@@ -257,7 +258,7 @@ describe("backup restore", () => {
       { endpoints: ["m1:9301", "m2:9301"], isLocal: true, timeoutMs: undefined, ...connection },
       {
         disk,
-        openKeyValue: () => Promise.reject(new Error("there is no lock")),
+        openKeyValue: memoryKeyValue(emptyFolder()),
         socketName: "admin.sock",
         clock: new ManualClock(),
         terminal: new RecordedTerminal(),

@@ -153,6 +153,23 @@ describe("a restore that was killed", { timeout }, () => {
   );
 });
 
+describe("two restores at the same time", { timeout }, () => {
+  it("write the directory only once", async () => {
+    const members = await formed(1);
+    await backUp(members, 0);
+    await members.stop(0);
+    members.wipe(0);
+    const outcomes = await Promise.allSettled([restore(members, 0), restore(members, 0)]);
+    expect(outcomes.map((one) => one.status).sort()).toEqual(["fulfilled", "rejected"]);
+    expect(outcomes.find((one) => one.status === "rejected")?.reason).toMatchObject({
+      message: expect.stringMatching(/wait for its end|is not empty/) as string,
+    });
+    await members.restart(0);
+    await members.leader();
+    expect(names(members, 0)).toEqual(["first", "second"]);
+  });
+});
+
 describe("a cluster whose masters all lost their data", { timeout }, () => {
   it("begins again from a backup on one, and the others need nothing but a start", async () => {
     const members = await formed();
