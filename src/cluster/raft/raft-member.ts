@@ -244,13 +244,13 @@ export class RaftMember implements ClusterMember {
     await this.#openedDir.ledger?.close();
     this.#formation = undefined;
     this.#distrustedFormation = recordedCluster(this.#deps.disk, this.#options.dataDir);
-    this.#waiting.because = distrustText(suspicion);
+    this.#waiting.setReason(distrustText(suspicion));
     if (suspicion.newer !== undefined) this.#incarnations.learn(suspicion.newer);
     const damaged = { identity: this.#identity, suspicion, nonce: this.#nonce };
     await healDirectory(damaged, this.#options, {
       ...{ ...this.#deps, ...this.#contact, signal: this.#stopped.signal },
       onWait: (why) => {
-        this.#waiting.because = healingText(suspicion, why);
+        this.#waiting.setReason(healingText(suspicion, why));
       },
     });
     await this.#reopen();
@@ -271,7 +271,7 @@ export class RaftMember implements ClusterMember {
     this.#running = undefined;
     this.#takenOver = undefined;
     this.#openedDir = { ...this.#openedDir, suspicion };
-    this.#waiting.because = distrustText(suspicion);
+    this.#waiting.setReason(distrustText(suspicion));
     for (const part of partsOf(running).reverse()) part.close();
     this.controlPlane.leave();
     this.#rejoin(running, suspicion).catch((thrown: unknown) => {
@@ -305,7 +305,7 @@ export class RaftMember implements ClusterMember {
   async #joinCluster(): Promise<void> {
     const formation = this.#formation ?? (await this.#findOrCreateCluster());
     this.#formation = formation;
-    this.#waiting.because = undefined;
+    this.#waiting.setReason(undefined);
     refuseOtherCluster(this.#options.clusterUuid, formation.clusterUuid);
     if (this.#isStopped()) return;
     const self = { identity: this.#identity, options: this.#options };
