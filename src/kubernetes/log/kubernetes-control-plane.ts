@@ -186,7 +186,7 @@ export class KubernetesControlPlane implements ControlPlane {
     return new Lease(
       {
         ...{ kube, clock, onFatal },
-        position: () => this.follower.position + (this.follower.damage?.isFork === true ? 1 : 0),
+        position: () => this.#positionToRecord(),
         mayHold: () => this.follower.damage === undefined,
         onChecked: () => {
           this.follower.onLeaseRead(this.lease.records);
@@ -199,6 +199,13 @@ export class KubernetesControlPlane implements ControlPlane {
         identity: identityOf(self),
       },
     );
+  }
+
+  /** A master that has found damage may know more than it has applied, and the Lease may be new. */
+  #positionToRecord(): number {
+    const { position, recordedPosition, damage } = this.follower;
+    if (damage === undefined) return position;
+    return Math.max(position + (damage.isFork === true ? 1 : 0), recordedPosition);
   }
 
   /** Reads the log to its end and joins the election. Also resolves if the log is damaged. */

@@ -177,6 +177,17 @@ describe("a log that has lost its end", () => {
     expect(await storedIndices()).toEqual(["first", "precious"]);
   });
 
+  it("is not continued after the Lease and the only master with that end are gone", async () => {
+    const [leader, other] = await start();
+    await startOnRestoredEtcd(leader, other);
+    await untilDamaged(other);
+    await masters.stop(leader);
+    masters.world.server.answer("DELETE", `${leases}/${masters.name}`);
+    await masters.world.pass(2000);
+    await masters.restart(leader);
+    expect(await write(leader, "fork", 15_000)).toBe(false);
+  });
+
   it.each(["cut off", "paused"])(
     "is not continued by a master that was %s since before the backup of etcd",
     async (fault) => {
