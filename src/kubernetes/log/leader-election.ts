@@ -154,11 +154,12 @@ interface LeaseSpec {
   readonly holderIdentity?: string;
   readonly leaseDurationSeconds?: number;
   readonly leaseTransitions?: number;
+  readonly renewTime?: string;
 }
 
 /**
  * A Kubernetes Lease that selects the next leader. No clocks are compared: each candidate measures
- * with its own clock how long the Lease has not changed. Two members may believe for a moment that
+ * with its own clock how long the Lease was not renewed. Two members may believe for a moment that
  * they hold it; the log decides which one leads.
  *
  * The Lease also records the highest log position (log-ring.ts) that its writers have applied. The
@@ -351,10 +352,13 @@ export class Lease {
 
   #record(answer: KubeResponse): void {
     const { metadata, spec } = answer.body;
-    const version = metadata?.resourceVersion ?? "";
-    if (version !== this.#version) this.#changedMs = this.#deps.clock.monotonicMs();
-    this.#version = version;
-    this.#spec = spec ?? {};
+    const next: LeaseSpec = spec ?? {};
+    // The mark of Raft masters changes only an annotation, and is no sign of a living holder.
+    const isRenewed =
+      next.renewTime !== this.#spec.renewTime || next.holderIdentity !== this.#spec.holderIdentity;
+    if (isRenewed) this.#changedMs = this.#deps.clock.monotonicMs();
+    this.#version = metadata?.resourceVersion ?? "";
+    this.#spec = next;
     this.#records = recordsOf(answer);
     if (this.#spec.holderIdentity !== this.#options.identity) {
       this.#renewedMs = Number.NEGATIVE_INFINITY;
