@@ -103,7 +103,7 @@ interface PeerVerdict {
 /**
  * `probed` are the responses of the configured peers, and `existing` are those from the members of
  * a cluster that has probed this member. `existing` counts only if no configured peer has a
- * cluster.
+ * cluster, or if newer masters of the same cluster have added this member.
  */
 export function decideFormation(
   probed: readonly ProbedAddress[],
@@ -115,8 +115,20 @@ export function decideFormation(
   const known = { ...self, addresses };
   const isProbed = existing.length > 0;
   const verdicts = isProbed && self.isAlone === true ? [] : verdictsOf(probed, known);
-  if (verdicts.length > 0) return decideBetween(verdicts, self);
+  const newer = existing.filter((one) => isSuccessorOf(probed, one));
+  const added = verdictsOf(newer, known).find(({ step }) => step.kind === "adopt");
+  if (verdicts.length > 0) return added?.step ?? decideBetween(verdicts, self);
   return isProbed ? decideForProbingCluster(existing, known) : decideWithoutCluster(probed, self);
+}
+
+/** The configured peers may be masters from which the cluster has moved away. */
+function isSuccessorOf(peers: readonly ProbedAddress[], { answer }: ProbedAddress): boolean {
+  return peers.every(
+    ({ answer: peer }) =>
+      peer?.formation === undefined ||
+      (peer.formation.clusterUuid === answer?.formation?.clusterUuid &&
+        (peer.lineage?.logTerm ?? Infinity) < (answer.lineage?.logTerm ?? 0)),
+  );
 }
 
 interface MemberWithAddresses extends FormingMember {

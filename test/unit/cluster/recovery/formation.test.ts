@@ -74,6 +74,22 @@ describe("one round of probes of a member that is told to join", () => {
   const other = { ...current("voter", 7), nodeId: "m7", address: "b:1" };
 
   it.each([
+    ["newer masters of the peers' cluster", "theirs", 9, "adopt"],
+    ["older masters of the peers' cluster", "theirs", 2, "wait"],
+    ["masters of another cluster", "another", 9, "wait"],
+  ])("decides after %s have added it", (_, clusterUuid, logTerm, kind) => {
+    const lineage = { incarnationId: 0, firstTerm: 0, logTerm: 5 };
+    const peer = answer(7, { formation, members: [other], lineage });
+    const adding = answer(20, {
+      formation: { ...formationOf(20), clusterUuid },
+      members: [current("learner")],
+      lineage: { ...lineage, logTerm },
+    });
+    const step = decideFormation(probes(peer), joiner, [{ address: "z:1", answer: adding }]);
+    expect(step.kind).toBe(kind);
+  });
+
+  it.each([
     ["nobody answers", probes(undefined, undefined), "no member of a cluster responds at a:1, b:1"],
     [
       "all peers are former members",
