@@ -64,8 +64,13 @@ export const markerTextLengthMax = 2048;
  */
 export const leaseWitnessMs = 2500;
 /**
- * Shortest time without a response of the API server in which etcd can be restored. It is longer
- * than the wait, so that the wait does not count as the next outage.
+ * Shortest time in which etcd can be restored. A mere restart of etcd and the API server takes over
+ * 2 s. A restore also breaks all connections.
+ */
+export const restoreMinMs = 1500;
+/**
+ * Time without a response that counts as an outage even if no connection has broken yet. It is
+ * longer than the wait, so that the wait does not count as the next outage.
  */
 export const outageMs: number = leaseWitnessMs + 500;
 

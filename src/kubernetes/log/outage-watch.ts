@@ -5,16 +5,23 @@
  * same holds for a master that has just started.
  */
 import type { Clock } from "../../base/clock.js";
-import type { KubeApi } from "../client/types.js";
-import { leaseWitnessMs, outageMs } from "../limits.js";
+import type { KubeApi, KubeResponse } from "../client/types.js";
+import { leaseWitnessMs, outageMs, restoreMinMs } from "../limits.js";
 
 /** Other responses, such as 429 or 503, do not come from etcd. */
 const storedStatuses = new Set([200, 201, 404, 409]);
+/** An API server that has just started rejects watches with this status. */
+const tooManyRequests = 429;
 
 export class OutageWatch {
   readonly #clock: Pick<Clock, "monotonicMs">;
   #contactMs = Number.NEGATIVE_INFINITY;
+  /** Start of the newest request that etcd has answered. Its response may have arrived much later. */
+  #provenMs = Number.NEGATIVE_INFINITY;
+  /** Time at which a request last failed or a watch ended. */
+  #brokenMs = Number.NEGATIVE_INFINITY;
   #witnessedAtMs = Number.NEGATIVE_INFINITY;
+  #hasWatch = false;
 
   constructor(clock: Pick<Clock, "monotonicMs">) {
     this.#clock = clock;
@@ -23,24 +30,50 @@ export class OutageWatch {
   /** Monotonic time from which the position in the Lease shows entries that etcd has lost. */
   get witnessedAtMs(): number {
     const nowMs = this.#clock.monotonicMs();
-    return nowMs - this.#contactMs > outageMs ? nowMs + leaseWitnessMs : this.#witnessedAtMs;
+    const wasBroken = this.#brokenMs >= this.#provenMs && nowMs - this.#provenMs > restoreMinMs;
+    const isOutage = wasBroken || nowMs - this.#contactMs > outageMs;
+    return isOutage ? nowMs + leaseWitnessMs : this.#witnessedAtMs;
   }
 
   /** Wraps a connection. A pause of its requests also counts as an outage. */
   following(kube: KubeApi): KubeApi {
     return {
       call: async (method, path, options) => {
-        const answer = await kube.call(method, path, options);
-        if (storedStatuses.has(answer.status)) {
-          this.#witnessedAtMs = this.witnessedAtMs;
-          this.#contactMs = this.#clock.monotonicMs();
-        }
+        const sentMs = this.#clock.monotonicMs();
+        const answer = await kube.call(method, path, options).catch((thrown: unknown) => {
+          this.#onBroken();
+          throw thrown;
+        });
+        this.#onAnswer(answer, sentMs);
         return answer;
       },
-      watch: (path, resourceVersion, sink) => kube.watch(path, resourceVersion, sink),
+      watch: (path, resourceVersion, sink) => {
+        this.#hasWatch = true;
+        return kube.watch(path, resourceVersion, {
+          onObject: sink.onObject.bind(sink),
+          onEnd: (why, retryAfterMs) => {
+            if (why !== tooManyRequests) this.#onBroken();
+            sink.onEnd(why, retryAfterMs);
+          },
+        });
+      },
       close: () => {
         kube.close();
       },
     };
+  }
+
+  #onAnswer({ status }: KubeResponse, sentMs: number): void {
+    // A load balancer sends such a status while the API server is down. So does an overloaded
+    // server, but its watches stay open.
+    if (status >= 500 && !this.#hasWatch) this.#onBroken();
+    if (!storedStatuses.has(status)) return;
+    this.#witnessedAtMs = this.witnessedAtMs;
+    this.#contactMs = this.#clock.monotonicMs();
+    this.#provenMs = Math.max(this.#provenMs, sentMs);
+  }
+
+  #onBroken(): void {
+    this.#brokenMs = this.#clock.monotonicMs();
   }
 }

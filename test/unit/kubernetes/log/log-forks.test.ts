@@ -188,9 +188,14 @@ describe("a log that has lost its end", () => {
     expect(await write(leader, "fork", 15_000)).toBe(false);
   });
 
-  it.each(["cut off", "paused"])(
-    "is not continued by a master that was %s since before the backup of etcd",
-    async (fault) => {
+  it.each([
+    ["cut off", 4000],
+    ["paused", 4000],
+    ["cut off", 1600],
+    ["paused", 1600],
+  ])(
+    "is not continued by a master that was %s since before a restore of etcd in %i ms",
+    async (fault, downMs) => {
       const [leader, other] = await start();
       const { server } = masters.world;
       masters.cut(other);
@@ -198,7 +203,7 @@ describe("a log that has lost its end", () => {
       const backup = server.backup();
       await write(leader, "precious");
       server.stop();
-      await masters.world.pass(4000);
+      await masters.world.pass(downMs);
       masters.pause(leader);
       server.restore(backup);
       server.start();

@@ -1,0 +1,54 @@
+/** A master waits for witnesses after each possible restore of etcd, but not on a busy API. */
+import { expect, it } from "vitest";
+
+import type { KubeApi, KubeWatchSink } from "../../../../src/kubernetes/client/types.js";
+import { OutageWatch } from "../../../../src/kubernetes/log/outage-watch.js";
+
+type Fault = "nothing" | "503" | "refused" | "watch ends" | "watch gets 429";
+
+/** Returns true if a gap between two responses, with this fault in it, counts as an outage. */
+async function isOutage(fault: Fault, gapMs: number, hasWatch: boolean): Promise<boolean> {
+  let nowMs = 0;
+  let status: number | undefined = 200;
+  let sink: KubeWatchSink | undefined;
+  const api: KubeApi = {
+    call: () =>
+      status === undefined
+        ? Promise.reject(new Error("refused"))
+        : Promise.resolve({ status, body: {}, retryAfterMs: 0, dateMs: undefined }),
+    watch: (_path, _version, given) => {
+      sink = given;
+      return () => undefined;
+    },
+    close: () => undefined,
+  };
+  const outages = new OutageWatch({ monotonicMs: () => nowMs });
+  const kube = outages.following(api);
+  const call = (): Promise<unknown> => kube.call("GET", "/", { timeoutMs: 1 }).catch(() => 0);
+  if (hasWatch) kube.watch("/", "1", { onObject: () => undefined, onEnd: () => undefined });
+  for (; nowMs < 5000; nowMs += 1000) await call();
+  await call();
+  nowMs += 100;
+  if (fault.startsWith("watch")) sink?.onEnd(fault === "watch ends" ? "reset" : 429);
+  else if (fault !== "nothing") {
+    status = fault === "503" ? 503 : undefined;
+    await call();
+  }
+  nowMs += gapMs - 100;
+  status = 200;
+  await call();
+  return outages.witnessedAtMs > nowMs;
+}
+
+it.each([
+  ["nothing", 2900, true, false],
+  ["nothing", 3100, true, true],
+  ["watch ends", 1400, true, false],
+  ["watch ends", 1600, true, true],
+  ["watch gets 429", 2900, true, false],
+  ["refused", 1600, false, true],
+  ["503", 2900, true, false],
+  ["503", 1600, false, true],
+] as const)("%s in a gap of %i ms (watch: %s) is an outage: %s", async (fault, gapMs, has, is) => {
+  expect(await isOutage(fault, gapMs, has)).toBe(is);
+});
