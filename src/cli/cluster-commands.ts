@@ -169,7 +169,7 @@ export const clusterCommands: readonly Command[] = [
       "",
       "--cancel works until the new masters lead the cluster. If objects of the log were deleted",
       "during a move to Kubernetes, it needs --accept-data-loss: changes that masters in Kubernetes",
-      "mode have accepted are then lost.",
+      "mode have accepted are then lost. A cluster with data nodes needs `cluster revive` instead.",
     ],
     read: moveOf,
     run: async (options, context) =>

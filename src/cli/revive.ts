@@ -128,8 +128,8 @@ const setAsideText =
   "and set data_dir to its new path.";
 
 const movedText =
-  "the cluster has moved to Kubernetes, which has newer data. A revived master accepts no changes " +
-  "unless the move is cancelled. If the Kubernetes side is lost, that needs " +
+  "the cluster has moved to Kubernetes, which has newer data. Revive this member only if the masters " +
+  "there and their log are lost. It then cancels the move. If release 0.5 began that move, also run " +
   "`quidditch-admin cluster move --cancel --accept-data-loss`";
 
 /** Describes how much data can be recovered, by reading it as the member will at its next start. */

@@ -145,18 +145,6 @@ export const healingReminderMs = 10_000;
  * alone.
  */
 export const revivalPatienceMs = 10_000;
-/**
- * Minimum jump of the term, the log position and the version of the state in a revival or a restore
- * if the clock is wrong (recovery/lineage.ts). The lost members cannot have used that many numbers.
- */
-export const revivalGapCount = 1_000_000_000;
-/** Two members whose terms differ by this number belong to different incarnations. */
-export const incarnationGapCountMin = 1_000_000;
-/** Range of the random part of an incarnation's first number. It equals 0.1 s on the clock. */
-export const incarnationJitterCount = 100_000;
-/** A clock before the year 2001 or after the year 2191 is wrong. */
-export const plausibleClockMsMin = 1e12;
-export const plausibleClockMsMax = 7e12;
 /** Number of addresses of earlier incarnations that the members keep probing. */
 export const formerAddressesMax = 18;
 /** Time after the last contact for which `status` reports a master of an older incarnation. */

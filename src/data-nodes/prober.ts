@@ -291,7 +291,10 @@ export class Prober {
   #newerEpochProblemOf({ epoch }: NodeAnswer): string {
     if (epoch <= this.#session.epoch) return "";
     const epochs = `leader epoch ${String(epoch)} (current: ${String(this.#session.epoch)})`;
-    return `rejects all orders: it has accepted ${epochs}, so its data is newer than the masters'`;
+    return (
+      `rejects all orders: it has accepted ${epochs}, so its data is newer than the masters'. ` +
+      "See 'A data node is newer than the masters' in docs/troubleshooting.md"
+    );
   }
 
   #nextProbeMs(): number {

@@ -22,6 +22,7 @@
  * except `request` and `cancel` name their move and have one valid phase. So an entry that commits
  * after its timeout cannot undo a later decision.
  */
+import { firstNumberOf } from "../base/unused-numbers.js";
 import type { BackendMove } from "./backend-move-record.js";
 import { type ClusterState, type Home, homeField, homeOf } from "./model.js";
 import { rejection, type Rejection } from "./outcome.js";
@@ -174,7 +175,23 @@ function withMove(move: BackendMove): MoveFields {
   return { ...homeField(isSourceClosed(move) ? move.to : otherHome(move.to)), backendMove: move };
 }
 
-/** Fields of a state that runs on `home` and is not moving, as after a revival or a restore. */
+/**
+ * Number of versions that a cluster skips when it returns to Raft and accepts data loss. So clients
+ * take no new version for a known one, and each log of the lost side is obsolete
+ * (kubernetes/log/raft-mark.ts).
+ */
+export function lostVersionsCount({ version, nowMs }: Omit<MoveContext, "side">): number {
+  return firstNumberOf({ highestKnown: version, wallMs: nowMs, random: 0 }) - version;
+}
+
+/** A revival of closed Raft masters cancels their move, even if the other side has lost its log. */
+export function revivedFields(state: MoveFields): Partial<MoveFields> {
+  const move = moveFrom(state, "raft");
+  if (move === undefined || move.id === unrecordedMoveId || !isSourceClosed(move)) return {};
+  return withMove({ ...move, phase: "cancelling", acceptsDataLoss: true });
+}
+
+/** Fields of a state that runs on `home` and is not moving, as after a rewrite or a restore. */
 export function settledAt(home: Home): Required<MoveFields> {
   return { ...homeField(home), backendMove: undefined };
 }

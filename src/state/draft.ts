@@ -91,6 +91,7 @@ export class Draft {
   readonly #changes = new Map<string, Change>();
   readonly #edited = new Map<string, EditedIndex>();
   #meta: Partial<Meta> = {};
+  #skippedVersionsCount = 0;
   #settings: Readonly<Record<string, string>>;
   #settingsHistory: SettingsHistory;
   #backups: ClusterState["backups"];
@@ -138,6 +139,11 @@ export class Draft {
   setCluster(change: Partial<Meta>): void {
     this.#meta = change;
     this.#changes.set("cluster", { kind: "cluster" });
+  }
+
+  /** Only for a command that changes no record, because records keep {@link version}. */
+  skipVersions(count: number): void {
+    this.#skippedVersionsCount = count;
   }
 
   setSettings(settings: Readonly<Record<string, string>>, history: SettingsHistory): void {
@@ -260,7 +266,7 @@ export class Draft {
     const state: ClusterState = {
       ...this.before,
       ...this.#meta,
-      version: this.version,
+      version: this.version + this.#skippedVersionsCount,
       settings: this.#settings,
       settingsHistory: this.#settingsHistory,
       backups: this.#backups,

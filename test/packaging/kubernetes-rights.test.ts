@@ -63,6 +63,9 @@ const stateRights = neededRights.map(
     `${verb} ${group}/${resource}${isNamed ? `:${cluster}` : ""}`,
 );
 
+/** What Raft masters do to close an old log: src/kubernetes/moving/log-guard.ts. */
+const markRights = ["get", "update"].map((verb) => `${verb} coordination.k8s.io/leases:${cluster}`);
+
 /** Who may create a Lease of any name may create the cluster's. */
 const impliedRight = `create coordination.k8s.io/leases:${cluster}`;
 
@@ -171,7 +174,7 @@ function suite(): void {
 
   it.each([
     ["kubernetes.yaml", [...viewRights, ...stateRights, impliedRight]],
-    ["raft.yaml", viewRights],
+    ["raft.yaml", [...viewRights, ...markRights]],
   ] as const)("lets the account of %s do its work and nothing more", async (file, rights) => {
     const user = `system:serviceaccount:${namespace}:${await createAccount(file)}`;
     const isAllowed = async (verb: string, what: string): Promise<boolean> => {

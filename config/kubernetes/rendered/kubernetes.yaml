@@ -1,6 +1,6 @@
 # Written by test/packaging/render.sh from the Helm chart. Change the chart, not this file.
 # kubectl apply -f config/kubernetes/crds -f config/kubernetes/rendered/kubernetes.yaml
-# sha256 of the chart: 33e44a4c2ebfe10c27bd45dc09d82c2ac5ae2181af62810da314f5b294c888bc
+# sha256 of the chart: 31bd1152d55d048c13ea009a2331c45c166b1062c3907c639bce694ada020a1b
 ---
 # Source: quidditch-master/templates/kubernetes-masters.yaml
 apiVersion: policy/v1
@@ -64,6 +64,7 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
+  # Raft masters use this Lease to close a log that a restore of etcd has brought back.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [quidditch]

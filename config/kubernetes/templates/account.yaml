@@ -40,11 +40,12 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
+  {{- end }}
+  # Raft masters use this Lease to close a log that a restore of etcd has brought back.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [{{ include "quidditch.clusterObjectName" . }}]
     verbs: [get, update]
-  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -37,7 +37,12 @@ export class WatchHub {
 
   publish(delta: StateDelta): void {
     assert(delta.before === this.#state, "deltas follow each other");
-    assert(delta.after.version === delta.before.version + 1, "a delta increases the version by 1");
+    assert(delta.after.version > delta.before.version, "a delta increases the version");
+    // Watchers may know some of the skipped versions, from the lost side of a move.
+    if (delta.after.version > delta.before.version + 1) {
+      this.replace(delta.after);
+      return;
+    }
     this.#state = delta.after;
     this.#history.push(pastOf(delta, this.#history.at(-1)));
     this.#historyBytes += bytesOf(delta);

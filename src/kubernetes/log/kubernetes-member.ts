@@ -121,6 +121,7 @@ export class KubernetesMember implements ClusterMember {
       machine,
       follower,
       logger,
+      nowMs: () => plane.nowMs(),
     });
     this.#move = new MoveToRaft({ controlPlane: plane, machine, clock, logger });
   }

@@ -53,7 +53,7 @@ export async function readLeaseRecords(kube: KubeApi, place: LeasePlace): Promis
 
 /**
  * Adds the mark to the Lease, and keeps its holder and position. Creates a Lease only if `hasLog`
- * finds a log, so that an operator can delete all objects.
+ * finds a log, so that an operator can delete all objects. Returns false if there is no Lease.
  *
  * @throws MasterError `no_leader`.
  */
@@ -62,7 +62,7 @@ export async function keepMark(
   { namespace, cluster: name }: LeasePlace,
   mark: RaftMark,
   hasLog: () => Promise<boolean>,
-): Promise<void> {
+): Promise<boolean> {
   const path = `${leasePath(namespace)}/${name}`;
   const options = { timeoutMs: leaseTimeoutMs, isUrgent: true } as const;
   for (;;) {
@@ -70,8 +70,8 @@ export async function keepMark(
     const isNew = found.status === 404;
     if (!isNew && found.status !== 200) throw failure(found);
     const records = recordsOf(found);
-    if (markedVersion(records.raftMarks, mark) >= mark.version) return;
-    if (isNew && !(await hasLog())) return;
+    if (markedVersion(records.raftMarks, mark) >= mark.version) return true;
+    if (isNew && !(await hasLog())) return false;
     const raftMarks = { ...records.raftMarks, [mark.clusterUuid]: mark.version };
     const annotations = annotationsOf({ ...records, raftMarks });
     const stored = isNew ? { spec: {} } : found.body;
@@ -80,7 +80,7 @@ export async function keepMark(
     const answer = isNew
       ? await kube.call("POST", leasePath(namespace), { ...options, body })
       : await kube.call("PUT", path, { ...options, body });
-    if (answer.status === 200 || answer.status === 201) return;
+    if (answer.status === 200 || answer.status === 201) return true;
     if (answer.status !== 409) throw failure(answer);
   }
 }

@@ -7,6 +7,7 @@
  */
 import type { Logger } from "../../base/log.js";
 import { MasterError } from "../../base/errors.js";
+import { firstNumberOf, isFromClock } from "../../base/unused-numbers.js";
 import type { LogAdmin, RepairOptions, RewrittenLog } from "../../cluster/member.js";
 import type { Machine, MachineState } from "../../cluster/machine/machine.js";
 import { settledAt } from "../../state/backend-move.js";
@@ -24,6 +25,7 @@ export interface LogRewriterDeps {
   readonly machine: Machine;
   readonly follower: LogFollower;
   readonly logger: Logger;
+  readonly nowMs: () => number;
 }
 
 const emptyEntry = new Uint8Array();
@@ -37,7 +39,7 @@ export class LogRewriter implements LogAdmin {
 
   async rewriteLog(options: RepairOptions): Promise<RewrittenLog> {
     const { origin = "unknown", acceptsDataLoss = false } = options;
-    const { store, machine, follower, logger } = this.#deps;
+    const { store, machine, follower, logger, nowMs } = this.#deps;
     await this.#readWhatRemains();
     const { position: after, damage, isMissingSnapshot } = follower;
     const end = { base: follower.base, nextUid: follower.nextUid };
@@ -65,7 +67,8 @@ export class LogRewriter implements LogAdmin {
     if (follower.position !== after) throw logBusy();
     const plan = planNewLog(survey, rewriteGapCount);
     const place = await writeFences(store, plan, { data: encodeBatch([emptyEntry]), cluster });
-    const restored = { ...place, state: withGap(state, place.base - after, survey.raftMarks) };
+    const gap = { gapCount: place.base - after, marks: survey.raftMarks, wallMs: nowMs() };
+    const restored = { ...place, state: withGap(state, gap) };
     await store.snapshots.save(restored);
     // The follower may already have found the snapshot.
     if (place.base > follower.position) follower.restore(restored);
@@ -85,14 +88,20 @@ export class LogRewriter implements LogAdmin {
   }
 }
 
+interface Gap {
+  readonly gapCount: number;
+  readonly marks: RaftMarks | undefined;
+  readonly wallMs: number;
+}
+
 /** The new log is open for changes, even if the old one was closed by a move. */
-function withGap(
-  state: MachineState,
-  gapCount: number,
-  marks: RaftMarks | undefined,
-): MachineState {
+function withGap(state: MachineState, { gapCount, marks, wallMs }: Gap): MachineState {
   const { cluster, leader, logIndex } = state;
-  const version = Math.max(cluster.version, markedVersion(marks, cluster)) + gapCount;
+  const highestKnown = Math.max(cluster.version, markedVersion(marks, cluster));
+  // A version ahead of the clock would be above that of a later revival.
+  const version = isFromClock(highestKnown)
+    ? firstNumberOf({ highestKnown, wallMs, random: 0 })
+    : highestKnown + gapCount;
   const epoch = leader.epoch + rewriteEpochGapCount;
   const isNamed = cluster.clusterUuid !== "";
   return {

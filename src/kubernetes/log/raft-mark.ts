@@ -1,10 +1,12 @@
 /**
  * The mark with which Raft masters declare old logs of their cluster obsolete. A move to Raft and a
- * cancelled move both close the log on the API, but a restore of etcd can open it again. Raft
- * masters therefore keep this mark in the Lease (moving/log-guard.ts). Pure.
+ * cancelled move both close the log on the API, but a restore of etcd can open it again. A revival
+ * or the restore of a backup leaves it open. Raft masters therefore keep this mark in the Lease
+ * (moving/log-guard.ts). Pure.
  */
 import { ownValue } from "../../base/own-value.js";
 import type { EpochLeader } from "../../cluster/machine/machine.js";
+import { isPending, moveFrom, unrecordedMoveId } from "../../state/backend-move.js";
 import { type ClusterState, homeOf } from "../../state/model.js";
 
 export interface RaftMark {
@@ -18,12 +20,16 @@ export type RaftMarks = Readonly<Record<string, number>>;
 
 type MarkedState = Pick<ClusterState, "clusterUuid" | "version" | "home" | "backendMove">;
 
-/** The mark that a Raft master with this state keeps, if its last move has ended on Raft. */
+/**
+ * The mark that a Raft master with this state may write, also at any later time: it is never above
+ * the ID of a pending or future move. After a finished move, the other side has the witnesses.
+ */
 export function markOf(cluster: MarkedState): RaftMark | undefined {
-  const { clusterUuid, backendMove: move } = cluster;
-  if (move === undefined || homeOf(cluster) !== "raft") return undefined;
-  const hasEnded = move.to === "raft" || move.phase === "cancelled";
-  return hasEnded ? { clusterUuid, version: move.id + 1 } : undefined;
+  const { clusterUuid, version } = cluster;
+  const move = moveFrom(cluster, "raft");
+  if (clusterUuid === "" || move?.id === unrecordedMoveId) return undefined;
+  if (isPending(move)) return { clusterUuid, version: move.id };
+  return homeOf(cluster) === "raft" ? { clusterUuid, version: version + 1 } : undefined;
 }
 
 /** True if masters could continue a log with this state, although its cluster runs on Raft. */

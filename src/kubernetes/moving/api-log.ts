@@ -74,11 +74,10 @@ export class ApiLog {
   readonly ring: LogRing;
   readonly snapshots: Snapshots;
   readonly outages: OutageWatch;
-  /** @throws MasterError `no_leader`. */
-  readonly keepMark: (mark: RaftMark) => Promise<void>;
   readonly #deps: ApiLogDeps;
   readonly #masters: MasterList;
   readonly #store: LogStore;
+  readonly #keepMark: (mark: RaftMark, hasLog: () => Promise<boolean>) => Promise<boolean>;
 
   constructor(place: ApiLogPlace, self: Copier, deps: ApiLogDeps) {
     const { ringSize = ringObjectsCount } = place;
@@ -111,7 +110,7 @@ export class ApiLog {
       { ...self, featureVersionMax },
       options,
     );
-    this.keepMark = (mark) => keepMark(kube, options, mark, () => this.#hasLog());
+    this.#keepMark = (mark, hasLog) => keepMark(kube, options, mark, hasLog);
     this.#store = {
       ring: this.ring,
       snapshots: this.snapshots,
@@ -120,9 +119,25 @@ export class ApiLog {
     };
   }
 
+  /**
+   * Creates a missing Lease only if a log exists. With `mayHaveLog: false`, it searches for none.
+   * Returns false if there is no Lease.
+   *
+   * @throws MasterError `no_leader`.
+   */
+  keepMark(mark: RaftMark, { mayHaveLog = true }: { mayHaveLog?: boolean } = {}): Promise<boolean> {
+    return this.#keepMark(mark, async () => mayHaveLog && (await this.#hasLog()));
+  }
+
   async #hasLog(): Promise<boolean> {
-    if ((await this.ring.versionOf(1)) !== undefined) return true;
-    return (await this.snapshots.newest()) !== undefined;
+    try {
+      if ((await this.ring.versionOf(1)) !== undefined) return true;
+      return (await this.snapshots.newest()) !== undefined;
+    } catch (thrown) {
+      // The chart grants the rights to the log only while it has masters that use one.
+      if (thrown instanceof MasterError && thrown.details["status"] === 403) return false;
+      throw thrown;
+    }
   }
 
   follower(

@@ -1,19 +1,26 @@
 /**
- * Keeps the mark of log/raft-mark.ts in the Lease, after a move has ended on Raft. Each Raft master
- * checks it every second. So after a restore of etcd, the mark is back while masters in Kubernetes
- * mode still wait for witnesses (log/outage-watch.ts).
+ * Keeps the mark of log/raft-mark.ts in the Lease. Each Raft master that has a Kubernetes API checks
+ * it every second. So after a restore of etcd, the mark is back while masters in Kubernetes mode
+ * still wait for witnesses (log/outage-watch.ts).
  */
 import type { TimerHandle } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
-import { moveFrom } from "../../state/backend-move.js";
+import type { BackendMove } from "../../state/backend-move-record.js";
 import { leaseRetryMs, unguardedChecksCount } from "../limits.js";
 import { markOf, type RaftMark } from "../log/raft-mark.js";
 import type { MoveRunnerDeps } from "./move-runner.js";
 
+interface Check {
+  readonly mark: RaftMark;
+  readonly move: BackendMove | undefined;
+  /** False if there was neither a Lease nor a log. */
+  readonly hasLease: boolean;
+}
+
 export class LogGuard {
   readonly #deps: MoveRunnerDeps;
-  /** Stays valid when the state records the next move, or forgets a refused one. */
-  #mark: RaftMark | undefined;
+  /** Undefined after a failure. A restore of etcd makes at least one check fail. */
+  #lastCheck: Check | undefined;
   #timer: TimerHandle | undefined;
   #isStopped = false;
   #failuresCount = 0;
@@ -41,23 +48,37 @@ export class LogGuard {
   }
 
   async #check(): Promise<void> {
-    const { side, openLog, logger } = this.#deps;
+    const { side, openLog } = this.#deps;
     const { cluster } = side.state();
-    // After a finished move, the masters of the other side are the witnesses.
-    const hasLeft = moveFrom(cluster, "raft")?.phase === "finished";
-    this.#mark = hasLeft ? undefined : (markOf(cluster) ?? this.#mark);
-    if (this.#mark === undefined) return;
+    const move = cluster.backendMove;
+    const newest = markOf(cluster);
+    const last = this.#lastCheck?.move === move ? this.#lastCheck : undefined;
+    this.#lastCheck = undefined;
+    if (newest === undefined) return;
+    // The mark rises with each version, but a higher one is needed only after a step of a move.
+    const mark = last?.mark ?? newest;
+    // Only a move or a restore of etcd can create a log of this cluster.
+    const mayHaveLog = last?.hasLease !== false || move !== undefined;
     try {
-      await openLog().keepMark(this.#mark);
+      const hasLease = await openLog().keepMark(mark, { mayHaveLog });
+      this.#lastCheck = { mark, move, hasLease };
       this.#failuresCount = 0;
     } catch (thrown) {
       if (!(thrown instanceof MasterError)) throw thrown;
-      // No failure slows the checks down: an API server that starts rejects valid tokens for a
-      // moment, and a restore also brings back the rights that were removed.
-      this.#failuresCount += 1;
-      if (this.#failuresCount !== unguardedChecksCount) return;
-      logger.info({ event: "log-unguarded", reason: thrown.message }, unguardedText);
+      this.#onFailure(thrown, move !== undefined);
     }
+  }
+
+  /**
+   * No failed request slows the checks down: an API server that starts rejects valid tokens for a
+   * moment, and a restore also brings back the rights that were removed.
+   */
+  #onFailure({ code, message }: MasterError, hasMoved: boolean): void {
+    const hasApi = code !== "wrong_state";
+    this.#failuresCount += 1;
+    if (!hasApi) this.stop();
+    const isDue = hasApi ? this.#failuresCount === unguardedChecksCount : hasMoved;
+    if (isDue) this.#deps.logger.info({ event: "log-unguarded", reason: message }, unguardedText);
   }
 }
 

@@ -10,7 +10,7 @@
  *     closed      lacks the entry that closed Raft  handOver: copy the final state
  *     closed      complete                          awaitLeader
  *     cancelling  not led in Kubernetes mode        fence: start a log of an open Raft; reopen
- *     either      led in Kubernetes mode            finish
+ *     either      led in Kubernetes mode, or marked finish
  *     either      damaged, or lacks this move       blocked, until an operator accepts data loss
  *
  * Only one side ever accepts writes. Masters in Kubernetes mode cannot lead before they have read
@@ -59,18 +59,23 @@ export function nextMoveStep(raft: MovingCluster, log: ApiLogSummary): MoveStep 
   const hasContinued = isSameCluster && hasContinuedElsewhere(raft, log, unread);
   const isForeign = !isSameCluster && !isReplaceable(log);
   if (raft.move.phase === "copying") {
-    const isMarked = markedVersion(log.survey.raftMarks, raft) > raft.move.id;
-    if (isMarked) return { kind: "refuse", why: markedText };
+    if (isMarkedByOthers(raft, log)) return { kind: "refuse", why: markedText };
     return hasContinued || isForeign
       ? { kind: "refuse", why: foreignText(log) }
       : copyStep(log, unread);
   }
-  if (hasContinued) return { kind: "finish" };
+  if (hasContinued || isMarkedByOthers(raft, log)) return { kind: "finish" };
   const hasThisMove = isSameCluster && moveIdOf(log) === raft.move.id;
   if (hasThisMove && !unread.isIncomplete) return closedStep(raft, log, unread);
   // Masters in Kubernetes mode may have led the cluster, and the entries that prove it are lost.
   if (raft.move.acceptsDataLoss === true) return { kind: isForeign ? "reopen" : "fence" };
   return { kind: "blocked", why: lostText(isForeign ? foreignText(log) : incompleteText) };
+}
+
+/** True if other Raft masters have served the cluster after this move began (log/raft-mark.ts). */
+function isMarkedByOthers(raft: MovingCluster, { survey }: ApiLogSummary): boolean {
+  const ownMax = raft.move.id === unrecordedMoveId ? raft.version : raft.move.id;
+  return markedVersion(survey.raftMarks, raft) > ownMax;
 }
 
 function copyStep(log: ApiLogSummary, unread: Unread): MoveStep {
@@ -155,10 +160,10 @@ const discardAdvice =
   "set another kubernetes_namespace, or stop its masters in Kubernetes mode and discard the log " +
   "with `kubectl delete quidditchlogs,quidditchsnapshots --all`";
 const damagedText = `the log on the Kubernetes API is damaged, so its content is unknown: ${discardAdvice}`;
+export const unmarkCommand = "`kubectl annotate lease --all quidditch.io/on-raft-`";
 const markedText =
   "other Raft masters have taken over this cluster after these ones, and have marked its Lease: " +
-  "use those masters. Only if they are lost or stopped for good, remove the mark with " +
-  "`kubectl annotate lease --all quidditch.io/on-raft-`";
+  `use those masters. Only if they are lost or stopped for good, remove the mark with ${unmarkCommand}`;
 const incompleteText =
   "objects of the log on the Kubernetes API were deleted, or etcd was restored";
 
@@ -172,7 +177,7 @@ function foreignText({ cluster: { clusterUuid, clusterName, version } }: ApiLogS
 function lostText(what: string): string {
   return (
     `${what}. Masters in Kubernetes mode may have led the cluster. If one of them still runs, run ` +
-    "`quidditch-admin cluster rewrite` there. To return to the Raft masters instead, run " +
-    "`quidditch-admin cluster move --cancel --accept-data-loss`"
+    "`quidditch-admin cluster rewrite` there. Only if no other masters serve the cluster, return " +
+    "to these Raft masters with `quidditch-admin cluster move --cancel --accept-data-loss`"
   );
 }

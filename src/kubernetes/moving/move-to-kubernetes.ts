@@ -25,6 +25,7 @@ import { cancelCheckMs, cancelWaitMs, moveCheckMs } from "../limits.js";
 import { idFieldOf, proposeStep, requireNotCancelled } from "../log/move-requests.js";
 import { LogGuard } from "./log-guard.js";
 import { MoveRunner, type MoveRunnerDeps } from "./move-runner.js";
+import { unmarkCommand } from "./move-steps.js";
 
 const onRaftView: MoveView = { home: "raft", isDone: true, text: "the cluster is on Raft masters" };
 
@@ -108,6 +109,7 @@ export class MoveToKubernetes implements MoveAdmin {
     const { side, clock } = this.#deps;
     const epoch = this.#requireLeadership();
     const deadlineMs = options.deadlineMs ?? clock.monotonicMs() + cancelWaitMs;
+    if (acceptsDataLoss) this.#requireNoDataNodes();
     if (this.#runner.move?.id === unrecordedMoveId) this.#runner.cancelUnrecorded(acceptsDataLoss);
     else if (isEnabled(side.state().cluster, "moveRecord")) {
       // This is also written without a known move, because it must follow any request that timed out.
@@ -115,6 +117,15 @@ export class MoveToKubernetes implements MoveAdmin {
     } else if (!(await side.confirm(epoch, { ...options, deadlineMs }))) throw notLeader();
     this.#runner.wake();
     return this.#awaitCancellation({ ...options, deadlineMs });
+  }
+
+  /** Data nodes may have newer primaries and epochs, which only a revival adopts. */
+  #requireNoDataNodes(): void {
+    const { move } = this.#runner;
+    const isRevived = move?.acceptsDataLoss === true;
+    if (!isSourceClosed(move) || move?.id === unrecordedMoveId || isRevived) return;
+    if (this.#deps.side.state().cluster.nodes.size > 0)
+      throw new MasterError("wrong_state", reviveText);
   }
 
   async #awaitCancellation(options: AdministerOptions): Promise<MoveView> {
@@ -177,10 +188,15 @@ function notLeader(): MasterError {
 const finishedText = "the cluster is led by masters in Kubernetes mode";
 const cancellingText =
   "the move is being cancelled. To wait for the result: `quidditch-admin cluster move --cancel`";
+const reviveText =
+  "the data nodes may have newer primaries than these masters know. Nothing was changed. To return " +
+  "to Raft with these primaries, stop all Raft masters, and run `quidditch-admin cluster revive` on " +
+  "one of them, as docs/members.md describes. The revived master cancels the move";
 const movedAwayText =
   "the cluster is moving to the Kubernetes API or has moved: cancel the move with --cancel, or use " +
   "the masters in Kubernetes mode";
 const alreadyMovedText =
   "the cluster is already led by masters in Kubernetes mode: use those to move it (`--to raft`). " +
   "Only if they and their log are lost, and no other masters serve the cluster, return to the state " +
-  "from before the move with `quidditch-admin cluster move --cancel --accept-data-loss`";
+  "from before the move with `quidditch-admin cluster move --cancel --accept-data-loss`. If the " +
+  `cluster had moved on to other Raft masters that are lost, first remove their mark: ${unmarkCommand}`;

@@ -1,12 +1,12 @@
 /** Commands that initialize, upgrade and move the cluster, and record its backups. */
-import { afterMoveEvent, type MoveEvent } from "../backend-move.js";
+import { afterMoveEvent, lostVersionsCount, type MoveEvent } from "../backend-move.js";
 import { boolean, natural, object, oneOf, optional, string, union, type Codec } from "../codec.js";
 import type { Draft } from "../draft.js";
 import { limits } from "../limits.js";
 import { homeOf, homeField, type Home } from "../model.js";
 import { done, rejected, rejection, type CommandResult } from "../outcome.js";
 import { integerProblem, wordProblem } from "../validation.js";
-import { featureVersionProblem, introducedBy } from "../versions.js";
+import { featureVersionProblem, introducedBy, isEnabled } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 
 /** Sets the cluster's name and UUID, and is proposed by the first leader. */
@@ -144,6 +144,9 @@ function applyMoveStep(draft: Draft, { event }: ClusterMoveStep): CommandResult 
   });
   if ("code" in after) return rejected(after);
   if (after !== before) draft.setCluster(after);
+  const losesData = event.step === "reopen" && before.backendMove?.acceptsDataLoss === true;
+  if (losesData && isEnabled(before, "skippedVersions"))
+    draft.skipVersions(lostVersionsCount({ version, nowMs: context.nowMs }));
   return done();
 }
 

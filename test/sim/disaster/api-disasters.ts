@@ -2,10 +2,10 @@
 import { assertDefined } from "../../../src/base/assert.js";
 import { exitCode } from "../../../src/base/errors.js";
 import type { Random } from "../../../src/base/random.js";
-import { leaseWitnessMs, outageMs } from "../../../src/kubernetes/limits.js";
+import { outageMs, restoreMinMs } from "../../../src/kubernetes/limits.js";
 import type { Backup } from "../../support/kubernetes/model-server.js";
-import { moveTo } from "../move/moves.js";
-import { between, chance, exponential, pick, streamOf, wholeBetween } from "../seeded.js";
+import type { Exit } from "../master.js";
+import { between, chance, exponential, pick, wholeBetween } from "../seeded.js";
 import { drawBurst } from "../site/aimed-faults.js";
 import type { SiteConfig } from "../site/config.js";
 import {
@@ -17,12 +17,16 @@ import {
   type Step,
 } from "../site/part.js";
 import { type Pod, positionOf } from "../site/pod.js";
-import type { Recovery } from "../site/recovery.js";
+import type { SiteMaster } from "../site/site-master.js";
 import type { Site } from "../site/site.js";
 import type { Trigger } from "../site/triggers.js";
 import { ApiLosses } from "./api-losses.js";
 import { ApiRemedies } from "./api-remedies.js";
+import { LastDisasters, lastDisastersRequired } from "./last-disasters.js";
 import { type Plural, type StoredName, StoredObjects } from "./stored-objects.js";
+
+/** The fastest restore, on the slowest clock. */
+const downMinMs = 1.1 * restoreMinMs;
 
 const destructions = [
   "deleteLogObject",
@@ -52,9 +56,10 @@ export const apiDisasters: Part = {
     ),
     "log rolled back",
     "lagging master during a restore",
-    "moved to a lost log",
+    ...lastDisastersRequired,
     "rewrite rejected",
     "remedy: cluster rewrite",
+    "remedy: cluster revive after a move",
     "loss allowed: cluster rewrite",
     "loss allowed: etcd restored while no master ran",
   ],
@@ -97,7 +102,7 @@ function draw(random: Random, { stormMs }: SiteConfig): Omit<Step, "no">[] {
 
 /** The Raft leader stands still between two writes of its fence, until others have led. */
 function drawRestoreInFence(random: Random, atMs: number): Omit<Step, "no">[] {
-  const downMs = between(random, 1.2, 2) * outageMs;
+  const downMs = between(random, 0.5, 2) * outageMs;
   const trigger = { event: "fenceWrite", count: wholeBetween(random, 2, 5), delayMs: 0 } as const;
   const afterClose = (delayMs: number): Trigger => ({ event: "closed", count: 1, delayMs });
   const afterMs = (delayMs: number): Trigger => ({ ...trigger, delayMs });
@@ -116,7 +121,7 @@ function drawRestoreInFence(random: Random, atMs: number): Omit<Step, "no">[] {
 /** The backup has a closed log. Masters that still act on that move meet the restored log. */
 function drawRestoreDuringMove(random: Random, atMs: number): Omit<Step, "no">[] {
   const restoreMs = atMs + between(random, 3000, 6000);
-  const downMs = between(random, 1.2, 2) * outageMs;
+  const downMs = between(random, 0.5, 2) * outageMs;
   const backMs = restoreMs + downMs;
   return [
     ...drawBurst(random, atMs, { event: "closed", count: 1 }, ["backUpEtcd"]),
@@ -131,7 +136,7 @@ function drawRestoreDuringMove(random: Random, atMs: number): Omit<Step, "no">[]
 /** One master misses the entries that the restore removes, and gets writes directly after it. */
 function drawRestoreBehindCut(random: Random, atMs: number): Omit<Step, "no">[] {
   const backupMs = atMs - between(random, 500, 2000);
-  const downMs = between(random, 1.2, 2) * outageMs;
+  const downMs = between(random, 0.5, 2) * outageMs;
   return [
     drawStep(random, "pod.cutOff", backupMs, atMs - backupMs + 1000),
     drawStep(random, "backUpEtcd", backupMs + 1, 0),
@@ -174,63 +179,34 @@ class ApiDisasters {
     }
     return {
       effects,
-      expectsExit: ({ side }, { code, message }) =>
-        site.isApiDamaged &&
-        code === exitCode.dataRefused &&
-        (side === "kubernetes" || message.includes("snapshot")),
+      expectsExit: (master, exit) => site.isApiDamaged && this.#expects(master, exit),
       remedies: this.#remedies.all(),
-      finish: async (recovery) => {
-        await this.#restoreUnderRaft(recovery);
-        await this.#moveToLostLog(recovery);
-      },
+      finish: (recovery) =>
+        new LastDisasters(site, recovery, {
+          losses: this.#losses,
+          remedies: this.#remedies,
+          restore: (backup, step) => {
+            this.#backups.push(backup);
+            this.#inflict("restoreEtcdOffline", { ...step, who: 0 });
+          },
+        }).run(),
     };
   }
 
-  /** After a move to Raft, a restore of etcd brings back the open log and its masters. */
-  async #restoreUnderRaft(recovery: Recovery): Promise<void> {
-    const site = this.#site;
-    const random = streamOf(site.seed, "restore under Raft");
-    if (site.clients.side !== "kubernetes" || !chance(random, 0.25)) return;
-    this.#backups.push(site.server.backup());
-    await moveTo("raft", site, recovery);
-    const downMs = between(random, 1.2, 2) * outageMs;
-    site.world.after(0, () => {
-      this.#inflict("restoreEtcdOffline", { ...drawStep(random, "", 0, downMs), who: 0 });
-    });
-    await site.pass(downMs + leaseWitnessMs);
-    const isMarked = new StoredObjects(site.server).markedVersion() > 0;
-    site.findings.expect(
-      isMarked,
-      "one history",
-      () => "the Raft masters have not marked the old log",
-    );
-    for (let left = 5; left > 0; left -= 1) {
-      site.world.after(0, () => {
-        for (const master of site.reachable()) site.clients.write(master);
-      });
-      await site.pass(outageMs);
-    }
-  }
-
-  /** After a restore on Raft, an operator moves back to a namespace that still has its Lease. */
-  async #moveToLostLog(recovery: Recovery): Promise<void> {
-    const site = this.#site;
-    const leader = site.raftLeader();
-    const isSettled = site.clients.side === "raft" && leader?.moveAdmin?.isMoving === false;
-    if (!isSettled || !chance(streamOf(site.seed, "lost log"), 0.4)) return;
-    site.world.after(0, () => {
-      this.#remedies.discardLog();
-    });
-    await site.pass(1);
-    await moveTo("kubernetes", site, recovery);
-    site.coverage.count("moved to a lost log");
+  #expects({ side }: SiteMaster, { code, message }: Exit): boolean {
+    if (code === exitCode.dataRefused) return side === "kubernetes" || message.includes("snapshot");
+    // After the loss of all objects, a new cluster can use the address of an old peer.
+    const uuids = this.#site.machines.flatMap(({ member }) => member?.clusterUuid ?? []);
+    const hasTwoClusters = new Set(uuids.filter((one) => one !== "")).size > 1;
+    return hasTwoClusters && message.includes("belong to different clusters");
   }
 
   #inflict(kind: Destruction, step: Omit<Step, "no">): void {
     this.#site.isApiDamaged = true;
     this.#site.coverage.count(`disaster: ${kind}`);
-    this.#destroy(kind, step);
-    this.#losses.onDestroyed(kind.startsWith("restoreEtcd") ? step.lastsMs : undefined);
+    const downMs = kind.startsWith("restoreEtcd") ? Math.max(step.lastsMs, downMinMs) : undefined;
+    this.#destroy(kind, { ...step, lastsMs: downMs ?? step.lastsMs });
+    this.#losses.onDestroyed(downMs);
   }
 
   #destroy(kind: Destruction, step: Omit<Step, "no">): void {

@@ -5,11 +5,11 @@
  *
  * A rollback removes the end of the log without a trace, so only a master that has applied the lost
  * entries (a witness) can detect it. Other masters wait for a witness to record its position.
- * Raft masters are witnesses of a move that has ended on Raft, and record their mark instead. If
+ * Raft masters that serve the cluster are witnesses too, and record their mark instead. If
  * none does so in time, the witnesses alone keep running. If no witness remains before that record,
  * the exception of the guarantees applies: etcd was restored while no master ran.
  */
-import { leaseWitnessMs, outageMs } from "../../../src/kubernetes/limits.js";
+import { leaseWitnessMs } from "../../../src/kubernetes/limits.js";
 import { type ClusterState, type Home, homeOf } from "../../../src/state/model.js";
 import { isEnabled } from "../../../src/state/versions.js";
 import { isWaiting } from "../move/operator.js";
@@ -24,8 +24,6 @@ const takeoverMs = 20_000;
 const checkMs = 250;
 /** Shorter than the wait of a master, even with a fast clock. */
 const witnessMs = 0.9 * leaseWitnessMs;
-/** Every master notices an outage of this length, even with a slow clock. */
-const noticedMs = 1.1 * outageMs;
 
 interface Rollback {
   /** End of the log before the rollback. */
@@ -52,11 +50,14 @@ export class ApiLosses {
   #rollback: Rollback | undefined;
   #announced: Announcement[] = [];
   #mayStartEmpty = false;
+  /** True from feature version 12 on. */
+  #reservesObjects = false;
 
   constructor(site: Site) {
     this.#site = site;
     site.server.onStored = ({ path, type, object }) => {
       if (type === "DELETED") return;
+      this.#reservesObjects ||= isReserved(object.spec ?? {});
       if (path.endsWith("/quidditchlogs") && !isReserved(object.spec)) {
         const { position } = object.spec as { readonly position: number };
         this.#endPosition = Math.max(this.#endPosition, position);
@@ -75,7 +76,7 @@ export class ApiLosses {
       if (master !== undefined) this.#rollback?.witnesses.delete(master);
     });
     site.mayStart = (master) =>
-      this.#rollback?.isOverdue !== true || !this.#readsLog(master) || this.#isMarked();
+      this.#rollback?.isOverdue !== true || !this.#readsLog(master) || this.isMarked;
     this.#checkRegularly();
   }
 
@@ -121,14 +122,13 @@ export class ApiLosses {
     const lags = (pod: Pod): boolean => stored.reachFrom(positionOf(pod)) < this.#endPosition;
     const running = site.pods.filter(({ isUp }) => isUp);
     const witnesses = new Set(running.filter((pod) => !lags(pod)));
-    // Without a gap or an outage, a master has no reason to search for a trace before it writes.
-    const isOutage = (downMs ?? 0) > noticedMs;
     for (const pod of running.filter(lags)) {
-      if (isOutage) site.coverage.count("lagging master during a restore");
-      else if (isRestore || !knowsNextObject(pod)) this.#restart(pod);
+      if (isRestore) site.coverage.count("lagging master during a restore");
+      // Before feature version 12, a master that lags takes a deleted object for an unused one.
+      else if (!knowsNextObject(pod)) this.#restart(pod);
     }
     // Before feature version 12, a request from before the deletion could create the object again.
-    if (!hasTrace && !isRestore && !running.some(knowsNextObject)) {
+    if (!hasTrace && !isRestore && !this.#reservesObjects) {
       site.server.losesCreatesBeforeMs = site.world.nowMs;
     }
     if (!hasTrace) this.#beginRollback(reach, witnesses, downMs);
@@ -139,7 +139,7 @@ export class ApiLosses {
     site.note(`the log is rolled back from ${String(this.#endPosition)} to ${String(reach)}`);
     site.coverage.count("log rolled back");
     const atMs = site.world.nowMs;
-    const mayBeMarked = downMs > noticedMs && this.#lastMoveOnRaft() !== undefined;
+    const mayBeMarked = downMs > 0 && this.#neededMark() !== undefined;
     const isOverdue = (witnesses.size === 0 && !mayBeMarked) || this.#rollback?.isOverdue === true;
     const rollback = { lostPosition: this.#endPosition, atMs, witnesses, isOverdue };
     this.#rollback = rollback;
@@ -147,8 +147,7 @@ export class ApiLosses {
       this.#onOverdue();
     });
     if (isOverdue) this.#onOverdue();
-    else if (downMs <= noticedMs) this.#stopRaftReaders();
-    this.#removeLosers();
+    else if (downMs === 0) this.#stopRaftReaders();
   }
 
   /** A master that has lost the race for a takeover would win it in the restored log. */
@@ -168,31 +167,33 @@ export class ApiLosses {
       const isUnaware = machine.moveAdmin?.isMoving !== false;
       if (site.isObsolete(machine) && isUnaware) machine.vacate();
     }
+    this.#removeLosers();
   }
 
   #onOverdue(): void {
     const rollback = this.#rollback;
     if (rollback === undefined) return;
     rollback.isOverdue = true;
-    if (this.#isMarked()) return;
+    if (this.isMarked) return;
     for (const pod of this.#site.pods) if (!rollback.witnesses.has(pod)) pod.kill();
     this.#stopRaftReaders();
   }
 
-  /** ID of the last move, if it has ended on Raft masters that still serve. */
-  #lastMoveOnRaft(): number | undefined {
+  /** Lowest mark that covers each earlier log, if Raft masters serve the cluster. */
+  #neededMark(): number | undefined {
     const site = this.#site;
     const leader = site.raftLeader();
     const state = leader?.member?.running?.machine.state.cluster;
     if (leader === undefined || state === undefined || site.isObsolete(leader)) return undefined;
     const { backendMove: move } = state;
-    const hasEnded = move?.to === "raft" || move?.phase === "cancelled";
-    return hasEnded && homeOf(state) === "raft" ? move.id : undefined;
+    if (homeOf(state) !== "raft") return undefined;
+    if (move?.phase === "copying") return move.id;
+    return Math.max(move?.id ?? 0, site.movedVersion, site.clients.kubernetesVersion) + 1;
   }
 
-  #isMarked(): boolean {
-    const moveId = this.#lastMoveOnRaft();
-    return moveId !== undefined && new StoredObjects(this.#site.server).markedVersion() > moveId;
+  get isMarked(): boolean {
+    const { server, clusterUuid } = this.#site;
+    return new StoredObjects(server).markedVersion(clusterUuid) >= (this.#neededMark() ?? Infinity);
   }
 
   #restart(pod: Pod): void {

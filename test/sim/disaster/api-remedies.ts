@@ -4,11 +4,14 @@
  */
 import { homeOf } from "../../../src/state/model.js";
 import { isWaiting } from "../move/operator.js";
+import { streamOf } from "../seeded.js";
 import { type Pod, positionOf } from "../site/pod.js";
+import type { RaftMachine } from "../site/raft-machine.js";
 import type { Remedy } from "../site/recovery.js";
 import type { SiteMaster } from "../site/site-master.js";
 import type { Site } from "../site/site.js";
 import type { ApiLosses } from "./api-losses.js";
+import { reviveAlone } from "./restarted-master.js";
 import { StoredObjects } from "./stored-objects.js";
 
 const budgetMs = 10_000;
@@ -41,8 +44,8 @@ export class ApiRemedies {
       remedy(
         "cluster move --cancel --accept-data-loss",
         /--cancel --accept-data-loss/,
-        (master) => {
-          this.#cancelWithLoss(master);
+        (master, text) => {
+          this.cancelWithLoss(master, text);
         },
       ),
       remedy("restart damaged masters", /Restart masters that report damage/, ({ member }) => {
@@ -115,7 +118,7 @@ export class ApiRemedies {
   }
 
   /** Conditions: no pod has a newer state, and no other Raft master has taken the cluster over. */
-  #cancelWithLoss(master: SiteMaster): void {
+  cancelWithLoss(master: SiteMaster, advice: string): void {
     const site = this.#site;
     const machine = site.machines.find((one) => one === master);
     const { moveAdmin } = master;
@@ -128,12 +131,24 @@ export class ApiRemedies {
     if (this.#losses.mayHaveReopenedRaft && this.#cancelledLineage !== machine.lineage) return;
     this.#cancelledLineage = machine.lineage;
     for (const other of others) if (isWaiting(other)) other.vacate();
+    if (advice.includes("first remove their mark")) this.#removeMark();
     const withdraw = this.#losses.announce("cluster move --cancel", master);
     site.call(master, budgetMs, {
       send: (_, options) => moveAdmin.cancel({ ...options, acceptsDataLoss: true }),
-      onFailed: ({ code }) => {
-        if (code === "wrong_state") withdraw();
+      onFailed: ({ code, message }) => {
+        if (message.includes("cluster revive")) this.#revive(machine);
+        else if (code === "wrong_state") withdraw();
       },
+    });
+  }
+
+  #revive(machine: RaftMachine): void {
+    const site = this.#site;
+    site.world.after(0, () => {
+      if (machine.member?.running === undefined) return;
+      site.note(`cluster revive on ${machine.name}`);
+      site.coverage.count("remedy: cluster revive after a move");
+      reviveAlone(site, machine, streamOf(site.seed, `revival at ${String(site.world.nowMs)}`));
     });
   }
 

@@ -4,7 +4,6 @@
  */
 import { exitCode } from "../../../src/base/errors.js";
 import type { Random } from "../../../src/base/random.js";
-import { reconcileRestoredCluster } from "../../../src/data-nodes/restored-cluster.js";
 import { MemoryDisk } from "../../support/storage/memory-disk.js";
 import type { Exit } from "../master.js";
 import { between, chance, pick, streamOf } from "../seeded.js";
@@ -34,6 +33,7 @@ import { FencingChecker } from "./raft-fencing.js";
 import { Incarnations } from "./raft-incarnations.js";
 import { LateOrders } from "./raft-late-orders.js";
 import { RaftOperator } from "./raft-operator.js";
+import { connectDataNodes } from "./restarted-master.js";
 
 const firstNewHost = 20;
 /** Time in which a probe reaches an old master, once the faults have ended. */
@@ -84,7 +84,11 @@ class RaftDisasters {
     this.#operator = new RaftOperator(site, this.#incarnations);
     this.#lateOrders = new LateOrders(site);
     new FencingChecker(site, this.#incarnations).start();
-    for (const machine of site.machines) this.#connectDataNodes(machine);
+    for (const machine of site.machines) {
+      connectDataNodes(site, machine, (epoch) => {
+        this.#incarnations.onChosen(machine, epoch);
+      });
+    }
   }
 
   part(): ActivePart {
@@ -119,19 +123,6 @@ class RaftDisasters {
     };
   }
 
-  #connectDataNodes(machine: RaftMachine): void {
-    const { nodes } = this.#site;
-    machine.extraDeps = ({ lane, log }) => ({
-      compareWithDataNodes: (cluster, leader, waiting) => {
-        this.#incarnations.onChosen(machine, leader.epoch);
-        return reconcileRestoredCluster(cluster, leader, waiting, {
-          ...{ clock: lane.clock, log, arrivals: { all: () => [] } },
-          dialDataNode: (address) => nodes.dial(machine.place, lane, address),
-        });
-      },
-    });
-  }
-
   #machineOf({ who }: Step): RaftMachine | undefined {
     const { installed } = this.#operator;
     const leader = who < 0 ? this.#operator.leader() : undefined;
@@ -141,7 +132,12 @@ class RaftDisasters {
   #expects({ code, message }: Exit): boolean {
     if (!this.#site.isDiskDamaged) return false;
     if (code === exitCode.dataRefused) return true;
-    if (code === exitCode.config) return message.includes("belong to different clusters");
+    if (code === exitCode.config) {
+      // A backup can be restored under the name of a lost master, which later returns.
+      const names = this.#operator.installed.map(({ options }) => options.nodeId);
+      const hasTwins = new Set(names).size < names.length && message.includes("both have node id");
+      return hasTwins || message.includes("belong to different clusters");
+    }
     if (code === exitCode.temporary && message.includes("is not trusted")) return true;
     return code === exitCode.bug && this.#copies.isAnyAffected;
   }

@@ -1,5 +1,7 @@
-/** Reads the disk of a Raft machine as an operator can, without changing it. */
+/** Reads and prepares the disk of a stopped Raft machine, as an operator can. */
 import { FatalError, MasterError } from "../../../src/base/errors.js";
+import { openBackup } from "../../../src/cluster/backup/backup-reader.js";
+import { restoreInto } from "../../../src/cluster/backup/restoration.js";
 import type { MachineState } from "../../../src/cluster/machine/machine.js";
 import { readRestartState } from "../../../src/cluster/raft/recovery/revival.js";
 import type { DurablePosition } from "../../../src/net/peers/types.js";
@@ -12,6 +14,7 @@ import {
 import type { Incarnation } from "../../../src/storage/incarnation.js";
 import {
   finishIdentityReplacement,
+  planRevival,
   readOfflineMemberData,
 } from "../../../src/storage/set-aside.js";
 import { verifyWal } from "../../../src/storage/inspect.js";
@@ -99,6 +102,27 @@ export async function revivableState(disk: MemoryDisk): Promise<MachineState | u
     if (thrown instanceof FatalError || thrown instanceof MasterError) return undefined;
     throw thrown;
   }
+}
+
+/** Does what `cluster revive --accept-data-loss` does. */
+export function prepareRevival(disk: MemoryDisk, nowMs: number, newId: () => number): void {
+  finishIdentityReplacement(disk, dataDir);
+  freeSetAside(disk);
+  const newMemberId = newId();
+  planRevival(disk, dataDir, { ...readOfflineMemberData(disk, dataDir), newMemberId, nowMs });
+}
+
+/** Does what `backup restore` does on an empty disk. */
+export async function prepareRestore(
+  disk: MemoryDisk,
+  backup: Uint8Array,
+  restorer: { readonly memberId: number; readonly nodeId: string; readonly nowMs: number },
+): Promise<void> {
+  const file = "/backups/cluster.backup";
+  disk.plant(file, backup);
+  const { head, pages } = await openBackup(disk, file);
+  while ((await pages.next()).done !== true);
+  await restoreInto(disk, { file, head, directory: dataDir }, { ...restorer, copyUuid: undefined });
 }
 
 /** Removes the oldest data in `set-aside/` if there is no space for another identity. */

@@ -1,30 +1,28 @@
 /** An operator who creates backups, revives and restores the cluster, and follows advice. */
 import { MasterError } from "../../../src/base/errors.js";
 import type { Random } from "../../../src/base/random.js";
-import { openBackup } from "../../../src/cluster/backup/backup-reader.js";
-import { restoreInto } from "../../../src/cluster/backup/restoration.js";
 import type { MachineState } from "../../../src/cluster/machine/machine.js";
 import type { MemberRecord } from "../../../src/cluster/machine/member-directory.js";
 import type { MemberOperation } from "../../../src/cluster/member.js";
 import { noMember } from "../../../src/raft/types.js";
-import {
-  finishIdentityReplacement,
-  planRevival,
-  readOfflineMemberData,
-} from "../../../src/storage/set-aside.js";
 import { MemoryDisk } from "../../support/storage/memory-disk.js";
-import { epochWallMs } from "../lane.js";
 import { streamOf } from "../seeded.js";
-import { dataDir } from "../member-options.js";
 import type { RaftMachine } from "../site/raft-machine.js";
 import { type Remedy, waitsForForeignNode } from "../site/recovery.js";
 import type { SiteMaster } from "../site/site-master.js";
 import type { Site } from "../site/site.js";
-import { copyOf, freeSetAside, incarnationOn, revivableState } from "./raft-disks.js";
+import {
+  copyOf,
+  freeSetAside,
+  incarnationOn,
+  prepareRestore,
+  prepareRevival,
+  revivableState,
+} from "./raft-disks.js";
 import type { Incarnations, Restart } from "./raft-incarnations.js";
+import { newMemberId, nowMsOf } from "./restarted-master.js";
 
 const budgetMs = 5000;
-const backupFile = "/backups/cluster.backup";
 /** Time without a leader before the operator accepts data loss. A revival takes more than 10 s. */
 const patienceMs = 20_000;
 
@@ -83,15 +81,9 @@ export class RaftOperator {
     const { disk } = machine;
     const state = await revivableState(disk);
     if (state?.cluster.clusterUuid !== this.#site.clusterUuid) return false;
-    finishIdentityReplacement(disk, dataDir);
-    freeSetAside(disk);
-    const memberId = this.#announce(machine, "cluster revive", state);
-    const plan = {
-      ...readOfflineMemberData(disk, dataDir),
-      newMemberId: memberId,
-      nowMs: this.#nowMs,
-    };
-    planRevival(disk, dataDir, plan);
+    prepareRevival(disk, nowMsOf(this.#site), () =>
+      this.#announce(machine, "cluster revive", state),
+    );
     return true;
   }
 
@@ -100,17 +92,12 @@ export class RaftOperator {
     const disk = new MemoryDisk();
     machine.replaceDisk(disk);
     this.#incarnations.onDiskChanged();
-    disk.plant(backupFile, bytes);
-    const { head, pages } = await openBackup(disk, backupFile);
-    while ((await pages.next()).done !== true);
     const memberId = this.#announce(machine, "backup restore", state);
-    const restorer = {
+    await prepareRestore(disk, bytes, {
       memberId,
       nodeId: machine.options.nodeId,
-      nowMs: this.#nowMs,
-      copyUuid: undefined,
-    };
-    await restoreInto(disk, { file: backupFile, head, directory: dataDir }, restorer);
+      nowMs: nowMsOf(this.#site),
+    });
   }
 
   /** Runs offline commands, which use only microtasks, so no other event comes between. */
@@ -289,17 +276,13 @@ export class RaftOperator {
   }
 
   #announce(machine: RaftMachine, command: Restart["command"], state: MachineState): number {
-    const memberId = this.#random.uint32() * 1024 + 1;
+    const memberId = newMemberId(this.#random);
     const addresses = state.directory.members.map(({ address }) => address);
     this.#incarnations.announce(memberId, { command, state: state.cluster, addresses });
     this.#incarnations.onDiskChanged();
     this.#waitingSinceMs = this.#site.world.nowMs;
     this.#site.note(`${command} on ${machine.name}, version ${String(state.cluster.version)}`);
     return memberId;
-  }
-
-  get #nowMs(): number {
-    return epochWallMs + Math.floor(this.#site.world.nowMs);
   }
 }
 

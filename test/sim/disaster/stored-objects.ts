@@ -9,8 +9,9 @@ export interface StoredName {
   readonly name: string;
   /** Log position that the object holds or reports. */
   readonly position: number;
-  /** True for a log object that names the object of the next position. */
-  readonly namesNext: boolean;
+  readonly uid: string;
+  /** UID of the log object for the next position, if this object names one. */
+  readonly nextUid: string | undefined;
 }
 
 interface Content {
@@ -32,11 +33,11 @@ export class StoredObjects {
     const [path = "", objects] = [...this.#objects].find(([key]) => key.endsWith(plural)) ?? [];
     const all = [...(objects?.values() ?? [])].map(({ metadata, spec, status }) => {
       const content = { ...(spec as Content), ...(status as Content | undefined) };
-      const { name, annotations } = metadata;
+      const { name, uid, annotations } = metadata;
       const stored = content.position ?? Number(annotations?.["quidditch.io/position"] ?? 0);
       const position = isReserved(content) ? 0 : stored;
-      const namesNext = annotations?.["quidditch.io/next"] !== undefined;
-      return { ...content, path: `${path}/${name}`, name, position, namesNext };
+      const [nextUid] = annotations?.["quidditch.io/next"]?.split(" ") ?? [];
+      return { ...content, path: `${path}/${name}`, name, position, uid, nextUid };
     });
     return all.sort((a, b) => a.position - b.position);
   }
@@ -55,7 +56,10 @@ export class StoredObjects {
     const reach = this.reachFrom(0);
     const startsLog = (one: StoredName): boolean => one.position === reach && isFirstSnapshot(one);
     if (this.of("quidditchsnapshots").some(startsLog)) return true;
-    return this.of("quidditchlogs").some((one) => one.position === reach && one.namesNext);
+    const objects = this.of("quidditchlogs");
+    const nextUid = objects.find(({ position }) => position === reach)?.nextUid;
+    const next = objects.find(({ uid }) => uid === nextUid);
+    return nextUid !== undefined && next?.position !== 0;
   }
 
   /** Highest position that the Lease or the snapshot records. */
@@ -65,10 +69,11 @@ export class StoredObjects {
   }
 
   /** Version in the mark of the Raft masters, or 0. */
-  markedVersion(): number {
+  markedVersion(clusterUuid: string): number {
     const [, leases] = [...this.#objects].find(([key]) => key.endsWith("leases")) ?? [];
     const [lease] = leases?.values() ?? [];
-    return Number.parseInt(lease?.metadata.annotations?.["quidditch.io/on-raft"] ?? "0", 10);
+    const marks = lease?.metadata.annotations?.["quidditch.io/on-raft"]?.split(",") ?? [];
+    return Number.parseInt(marks.find((one) => one.endsWith(` ${clusterUuid}`)) ?? "0", 10);
   }
 
   /** Highest position that the log, the Lease or the snapshot has. */

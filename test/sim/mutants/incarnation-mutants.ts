@@ -16,7 +16,7 @@ export const incarnationMutants: readonly Mutant[] = [
   {
     ...shared,
     name: "second-revival-reuses-terms",
-    file: "cluster/raft/recovery/lineage.ts",
+    file: "base/unused-numbers.ts",
     find: "const micros = Math.floor(wallMs) * 1000;",
     replace: "const micros = 0; return highestKnown + revivalGapCount;",
     seedsMax: 300,

@@ -60,6 +60,8 @@ export class Site implements SiteContext {
   /** True after a fault has changed stored objects. Until then, no master may report damage. */
   isApiDamaged = false;
   lastTakeoverMs = 0;
+  /** Version of the state in which the home of the cluster last changed. */
+  movedVersion = 0;
   expectsExit: (master: SiteMaster, exit: Exit) => boolean = () => false;
   mayStart: (master: SiteMaster) => boolean = () => true;
   faultOfWrite: (master: SiteMaster, kind: WriteKind) => RequestFault = () => ({});
@@ -315,6 +317,7 @@ export class Site implements SiteContext {
     const hasChanged = home !== this.#newest.home;
     this.#newest = { version: state.version, home };
     if (!hasChanged) return;
+    this.movedVersion = state.version;
     this.note(`${master.name} has the home ${home} at version ${String(state.version)}`);
     this.triggers.fire("closed", master);
   }

@@ -78,8 +78,13 @@ function checkBackups({ backups, version }: ClusterState): string[] {
 /** Everything that does not hold of a step; empty when all is well. */
 export function checkDelta({ before, after, changes }: StateDelta): string[] {
   if (before === after) return unless(changes.length === 0, "no step", "has changes");
+  const mayHaveLostVersions =
+    before.backendMove?.acceptsDataLoss === true && after.backendMove?.phase === "cancelled";
+  const isNext = mayHaveLostVersions
+    ? after.version > before.version
+    : after.version === before.version + 1;
   const problems = [
-    ...unless(after.version === before.version + 1, "version", "did not grow by one"),
+    ...unless(isNext, "version", "did not grow by one"),
     ...unless(changes.length > 0, "a step", "has no changes"),
   ];
   const isMoved = before.clusterUuid !== "" && homeOf(before) !== homeOf(after);

@@ -14,9 +14,10 @@ import type { Clock } from "../../../base/clock.js";
 import { pause } from "../../../host/pause.js";
 import { exitCode, FatalError, MasterError } from "../../../base/errors.js";
 import type { Logger } from "../../../base/log.js";
+import { firstNumberOf, revivalGapCount } from "../../../base/unused-numbers.js";
 import { voteResult } from "../../../raft/quorum.js";
 import type { MemberId } from "../../../raft/types.js";
-import { settledAt } from "../../../state/backend-move.js";
+import { revivedFields, settledAt } from "../../../state/backend-move.js";
 import { homeField, homeOf } from "../../../state/model.js";
 import type { Disk } from "../../../storage/disk.js";
 import {
@@ -52,12 +53,11 @@ import {
 } from "./leader-support.js";
 import { probeAll, type ProbedAddress } from "./probe-peers.js";
 import type { IncarnationWatch } from "./incarnation-watch.js";
-import { firstNumberOf, highestTermOf, lineageOf } from "./lineage.js";
+import { highestTermOf, lineageOf } from "./lineage.js";
 import {
   formerAddressesMax,
   healingProbeIntervalMs,
   healingReminderMs,
-  revivalGapCount,
   revivalPatienceMs,
 } from "../../limits.js";
 import { Machine, type MachineState } from "../../machine/machine.js";
@@ -212,7 +212,11 @@ async function restartCluster(
   }
   const next = isBackup
     ? restoredState(state, own)
-    : { ...state, directory: revivedDirectory(state.directory, { ...own, formerId }) };
+    : {
+        ...state,
+        directory: revivedDirectory(state.directory, { ...own, formerId }),
+        cluster: { ...state.cluster, ...revivedFields(state.cluster) },
+      };
   const usedTerm = Math.max(termMax, interrupted?.incarnation?.firstTerm ?? 0);
   const revived = await reconcileWithDataNodes(skipAhead(next, usedTerm, deps), deps);
   const addresses = new Set([...probed, ...(formation.incarnation?.formerAddresses ?? [])]);

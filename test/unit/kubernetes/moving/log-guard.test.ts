@@ -1,17 +1,22 @@
 /** A restore of etcd does not reopen the log of a cluster that runs on Raft masters. */
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 
+import { assertDefined } from "../../../../src/base/assert.js";
 import { leasePath } from "../../../../src/kubernetes/client/paths.js";
+import { createDisk } from "../../../../src/storage/disk.js";
+import { planRevival, readOfflineMemberData } from "../../../../src/storage/set-aside.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import type { Backup } from "../../../support/kubernetes/model-server.js";
 import {
   acknowledges,
   closeWithoutLeader,
+  deleteObjects,
   leaderMove,
   noDeadline,
   outcomeOf,
 } from "../../../support/kubernetes/moving/move-scenes.js";
 import { TwoHomes } from "../../../support/kubernetes/moving/two-homes.js";
+import { nodeRegister } from "../../../support/state/commands.js";
 
 let homes: TwoHomes;
 
@@ -35,17 +40,52 @@ async function cancelMove(): Promise<Backup> {
 
 /** Returns a backup from before the move. The masters in Kubernetes mode are stopped. */
 async function moveToRaft(): Promise<Backup> {
-  const { kubernetes, raft } = homes;
+  const { kubernetes } = homes;
   const identity = { clusterUuid: "own", clusterName: "c", featureVersion: featureVersionMax };
   const leader = kubernetes.plane(await kubernetes.leader());
   await homes.change(leader, { kind: "cluster.init", ...identity });
   const backup = homes.server.backup();
+  await takeOver();
+  return backup;
+}
+
+async function takeOver(): Promise<void> {
+  const { kubernetes, raft } = homes;
   await homes.startArriving(4);
   await raft.settle(kubernetes.member(0).move.move("raft", noDeadline));
   await raft.leader([4]);
   homes.openMove(4);
   for (const at of kubernetes.places) await kubernetes.stop(at);
-  return backup;
+}
+
+async function stopRaft(places: readonly number[]): Promise<void> {
+  for (const at of places) {
+    homes.moves[at]?.close();
+    await homes.raft.stop(at);
+  }
+}
+
+async function startRaft(places: readonly number[]): Promise<void> {
+  const { raft } = homes;
+  for (const at of places) await raft.restart(at);
+  for (const at of places) {
+    await raft.settle(raft.joined(at));
+    homes.openMove(at);
+  }
+}
+
+async function revive(at: number): Promise<void> {
+  await stopRaft([at]);
+  const disk = createDisk();
+  const { directory } = homes.raft.paths(at);
+  const next = { newMemberId: 1_000_001, nowMs: Math.floor(homes.clock.wallMs()) };
+  planRevival(disk, directory, { ...readOfflineMemberData(disk, directory), ...next });
+  await startRaft([at]);
+}
+
+async function cancel(acceptsDataLoss: boolean): Promise<string> {
+  const move = await leaderMove(homes);
+  return homes.raft.settle(outcomeOf(move.cancel({ ...noDeadline, acceptsDataLoss })));
 }
 
 async function restore(backup: Backup, downMs: number): Promise<void> {
@@ -60,8 +100,12 @@ function rewrite(acceptsDataLoss: boolean): Promise<string> {
   return homes.raft.settle(outcomeOf(log.rewriteLog({ ...noDeadline, acceptsDataLoss })));
 }
 
+function leaseName(): string {
+  return `${leasePath("default")}/${homes.kubernetes.name}`;
+}
+
 function lease(): ReturnType<TwoHomes["server"]["answer"]> {
-  return homes.server.answer("GET", `${leasePath("default")}/${homes.kubernetes.name}`);
+  return homes.server.answer("GET", leaseName());
 }
 
 describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (downMs) => {
@@ -83,7 +127,154 @@ describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (d
   });
 });
 
+describe("a restore of etcd does not undo a move to Raft", () => {
+  const requestMove = (): Promise<string> =>
+    outcomeOf(assertDefined(homes.moves[4], "the master runs").move("kubernetes"));
+
+  it.each([
+    ["a revival", () => revive(4)],
+    ["the request of a later move", requestMove],
+    [
+      "a later move that was refused",
+      async () => {
+        const logs = "/apis/quidditch.io/v1/namespaces/default/quidditchlogs";
+        homes.server.answer("DELETE", `${logs}/${homes.kubernetes.name}-0001`);
+        await requestMove();
+        await homes.pass(5000);
+        expect(await requestMove()).toContain("discard the log");
+      },
+    ],
+  ])("after %s and a restart", async (_, disturb) => {
+    const { kubernetes, raft } = homes;
+    const backup = await moveToRaft();
+    await disturb();
+    await stopRaft([4]);
+    await startRaft([4]);
+    await restore(backup, 10_000);
+    await kubernetes.restart(0);
+    expect(await acknowledges(homes, kubernetes.plane(0), "fork")).toBe(false);
+    expect(await acknowledges(homes, raft.plane(4), "open")).toBe(true);
+  });
+});
+
+describe("a return to Raft with data nodes", () => {
+  it("needs a revival, which cancels the move with an epoch above that of the lost side", async () => {
+    const { kubernetes, raft, server } = homes;
+    await homes.change(await homes.raftPlane(), nodeRegister("n1"));
+    await homes.moveOut();
+    const lostEpoch = kubernetes.plane(await kubernetes.leader()).leader().epoch;
+    for (const at of kubernetes.places) await kubernetes.stop(at);
+    deleteObjects(server, "quidditchlogs", "quidditchsnapshots");
+    expect(await cancel(true)).toContain("run `quidditch-admin cluster revive`");
+    await stopRaft([1, 2]);
+    await revive(0);
+    await homes.pass(10_000);
+    expect(await acknowledges(homes, raft.plane(0), "open")).toBe(true);
+    expect(raft.plane(0).leader().epoch).toBeGreaterThan(lostEpoch);
+  });
+
+  it("does not happen in a revival while the log on the API is intact", async () => {
+    await homes.moveOut();
+    await stopRaft([1, 2]);
+    await revive(0);
+    await homes.pass(10_000);
+    expect(await acknowledges(homes, homes.raft.plane(0), "fork")).toBe(false);
+    expect(await acknowledges(homes, homes.kubernetes.plane(0), "open")).toBe(true);
+  });
+});
+
+describe("a cancellation that accepts the loss of a rewritten log", () => {
+  /** Returns a backup of that log, and its last version. */
+  async function loseRewrittenLog(): Promise<{ backup: Backup; version: number }> {
+    const { kubernetes, server } = homes;
+    await homes.moveOut();
+    deleteObjects(server, "quidditchlogs");
+    await homes.pass(12_000);
+    expect(await rewrite(true)).toBe("done");
+    expect(await acknowledges(homes, kubernetes.plane(0), "lost")).toBe(true);
+    const { version } = kubernetes.plane(0).local().state;
+    const backup = server.backup();
+    for (const at of kubernetes.places) await kubernetes.stop(at);
+    deleteObjects(server, "quidditchlogs", "quidditchsnapshots", "quidditchmasters");
+    return { backup, version };
+  }
+
+  it("is not undone by a restore of etcd", async () => {
+    const { backup } = await loseRewrittenLog();
+    expect(await cancel(true)).toBe("done");
+    await restore(backup, 10_000);
+    await homes.kubernetes.restart(0);
+    expect(await acknowledges(homes, homes.kubernetes.plane(0), "fork")).toBe(false);
+    expect(await acknowledges(homes, homes.raft.plane(0), "open")).toBe(true);
+  });
+
+  it("gives the whole state to a watcher that knows a lost version", async () => {
+    const { version } = await loseRewrittenLog();
+    const sink = {
+      onDelta: vi.fn<() => void>(),
+      onSnapshot: vi.fn<() => void>(),
+      onEnd: vi.fn<() => void>(),
+    };
+    homes.raft.plane(0).watch(version, sink);
+    expect(await cancel(true)).toBe("done");
+    expect(await acknowledges(homes, homes.raft.plane(0), "next")).toBe(true);
+    expect(sink.onSnapshot).toHaveBeenCalledOnce();
+    expect(sink.onDelta).toHaveBeenCalledOnce();
+  });
+});
+
+describe.each(["restored", "deleted"])("closed Raft masters that find a %s log", (fault) => {
+  /** The first Raft masters miss the end of their move, and the move to master 4. */
+  beforeEach(async () => {
+    const { kubernetes, server } = homes;
+    await closeWithoutLeader(homes);
+    await homes.pass(4000);
+    const backup = server.backup();
+    await stopRaft([0, 1, 2]);
+    kubernetes.heal();
+    await kubernetes.leader();
+    await takeOver();
+    if (fault === "restored") await restore(backup, 10_000);
+    else deleteObjects(server, "quidditchlogs", "quidditchsnapshots");
+    await homes.pass(5000);
+    await startRaft([0, 1, 2]);
+    await homes.pass(10_000);
+  });
+
+  it.each([false, true])("stay closed beside newer ones (accepts data loss: %s)", async (loses) => {
+    expect(await cancel(loses)).toContain("first remove their mark");
+    await homes.pass(30_000);
+    expect(await acknowledges(homes, homes.raft.plane(0), "fork")).toBe(false);
+    expect(await acknowledges(homes, homes.raft.plane(4), "open")).toBe(true);
+  });
+
+  it("reopen after the operator has removed the mark of lost masters", async () => {
+    await stopRaft([4]);
+    const patch = { metadata: { annotations: { "quidditch.io/on-raft": null } } };
+    homes.server.answer("PATCH", leaseName(), JSON.stringify(patch));
+    expect(await cancel(true)).toBe("done");
+    expect(await acknowledges(homes, homes.raft.plane(0), "open")).toBe(true);
+  });
+});
+
 describe("an obsolete log", () => {
+  it("is marked again if the Lease is deleted, even without a recorded move", async () => {
+    const { kubernetes, raft, server } = homes;
+    const identity = { clusterUuid: "moving", clusterName: "c", featureVersion: featureVersionMax };
+    await homes.change(kubernetes.plane(await kubernetes.leader()), {
+      kind: "cluster.init",
+      ...identity,
+    });
+    for (const at of kubernetes.places) await kubernetes.stop(at);
+    await stopRaft([1, 2]);
+    await revive(0);
+    await homes.pass(3000);
+    server.answer("DELETE", leaseName());
+    await kubernetes.restart(0);
+    expect(await acknowledges(homes, kubernetes.plane(0), "fork")).toBe(false);
+    expect(await acknowledges(homes, raft.plane(0), "open")).toBe(true);
+  });
+
   it("stops at the first contact if the Raft masters reach the API too late", async () => {
     const { kubernetes } = homes;
     const backup = await moveToRaft();
@@ -109,6 +300,25 @@ describe("an obsolete log", () => {
 });
 
 describe("the mark of the Raft masters", () => {
+  it("stays below the clock after a revival, a move, a rewrite and a return", async () => {
+    const { kubernetes, raft, server } = homes;
+    await stopRaft([1, 2]);
+    await revive(0);
+    await homes.moveOut();
+    deleteObjects(server, "quidditchlogs");
+    await homes.pass(12_000);
+    expect(await rewrite(true)).toBe("done");
+    const lostVersion = kubernetes.plane(0).local().state.version;
+    for (const at of kubernetes.places) await kubernetes.stop(at);
+    deleteObjects(server, "quidditchlogs", "quidditchsnapshots", "quidditchmasters");
+    await homes.pass(3000);
+    expect(await cancel(true)).toBe("done");
+    await homes.pass(3000);
+    const { version } = raft.plane(0).local().state;
+    expect(version).toBeGreaterThan(lostVersion);
+    expect(version).toBeLessThan(homes.clock.wallMs() * 1000);
+  });
+
   it.each([401, 403, 429, 503])(
     "is back in time if the API first responds with %i",
     async (status) => {
@@ -136,7 +346,7 @@ describe("the mark of the Raft masters", () => {
     const before = lease().body;
     await homes.pass(5000);
     expect(lease().body).toEqual(before);
-    expect(JSON.stringify(before)).toMatch(/"\d+ own,7 other"/);
+    expect(JSON.stringify(before)).toMatch(/[",]\d+ own,7 other"/);
   });
 
   it("keeps earlier Raft masters open, and refuses their move", async () => {
@@ -155,6 +365,32 @@ describe("the mark of the Raft masters", () => {
     await homes.pass(6000);
     await homes.moveOut();
     expect(await acknowledges(homes, homes.kubernetes.plane(0), "moved")).toBe(true);
+  });
+
+  it("costs one request per second without a Lease and a right to the log", async () => {
+    const { kubernetes, server, raft } = homes;
+    for (const at of kubernetes.places) await kubernetes.stop(at);
+    server.answer("DELETE", leaseName());
+    const paths: string[] = [];
+    const openLog = homes.openLog.bind(homes);
+    const forbidden = { status: 403, body: {}, retryAfterMs: 0, dateMs: undefined };
+    homes.openLog = (at) =>
+      openLog(at, (api) => ({
+        call: (method, path, options) => {
+          paths.push(path);
+          return path === leaseName()
+            ? api.call(method, path, options)
+            : Promise.resolve(forbidden);
+        },
+        watch: api.watch.bind(api),
+        close: api.close.bind(api),
+      }));
+    for (const at of raft.members) homes.moves[at]?.close();
+    homes.openMove(0);
+    await homes.pass(10_000);
+    expect(paths.filter((path) => path !== leaseName())).toHaveLength(1);
+    expect(paths.length).toBeGreaterThanOrEqual(10);
+    expect(paths.length).toBeLessThanOrEqual(12);
   });
 
   it("does not bring back the Lease after all objects were deleted", async () => {

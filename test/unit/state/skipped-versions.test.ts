@@ -1,0 +1,39 @@
+/** A cluster that returns to Raft and accepts data loss never reuses a version of the lost side. */
+import { expect, it } from "vitest";
+
+import type { MoveEvent } from "../../../src/state/backend-move.js";
+import { featureVersions } from "../../../src/state/versions.js";
+import { TestCluster } from "../../support/state/test-cluster.js";
+
+const { skippedVersions } = featureVersions;
+const nowMs = 1_800_000_000_000;
+
+/** Returns the number by which the entry that reopens Raft raises the version. */
+function riseAtReopening(featureVersion: number, acceptsDataLoss: boolean, atMs: number): number {
+  const cluster = new TestCluster();
+  const send = (event: MoveEvent): unknown => cluster.ok({ kind: "cluster.moveStep", event });
+  cluster.ok({ kind: "cluster.init", clusterUuid: "u", clusterName: "c", featureVersion });
+  send({ step: "request" });
+  const id = cluster.state.version;
+  send({ step: "close", id });
+  send({ step: "cancel", acceptsDataLoss });
+  const { version } = cluster.state;
+  cluster.nowMs = atMs;
+  send({ step: "reopen", id });
+  return cluster.state.version - version;
+}
+
+it("skips to the time in microseconds, above an earlier revival of the lost side", () => {
+  const aheadCount = riseAtReopening(skippedVersions, true, nowMs) - nowMs * 1000;
+  expect(aheadCount).toBeGreaterThan(0);
+  expect(aheadCount).toBeLessThan(1_000_000);
+});
+
+it.each([2000, 9e15])("skips a fixed number if the clock shows %d", (atMs) => {
+  expect(riseAtReopening(skippedVersions, true, atMs)).toBe(1_000_000_001);
+});
+
+it("skips nothing without data loss, or while older members may apply the entry", () => {
+  expect(riseAtReopening(skippedVersions, false, nowMs)).toBe(1);
+  expect(riseAtReopening(skippedVersions - 1, true, nowMs)).toBe(1);
+});
