@@ -51,6 +51,9 @@ export class ApiRemedies {
       remedy("restart damaged masters", /Restart masters that report damage/, ({ member }) => {
         if (member?.waitsBecause !== undefined) return;
         for (const pod of pods) if (pod.member?.waitsBecause !== undefined) restart(pod);
+        for (const one of this.#site.machines) {
+          if (one.member?.waitsBecause?.includes("cannot follow the log") === true) restart(one);
+        }
       }),
       remedy(
         "stop the master with an old state",
@@ -187,9 +190,9 @@ function remedy(name: string, advice: RegExp, run: Remedy["run"]): Remedy {
   return { name, advice, run };
 }
 
-function restart(pod: Pod | undefined): void {
-  pod?.kill();
-  pod?.start();
+function restart(master: Pod | RaftMachine | undefined): void {
+  master?.kill();
+  master?.start();
 }
 
 function versionOf({ member }: SiteMaster): number {
