@@ -144,6 +144,7 @@ export const clusterCommands: readonly Command[] = [
       "Changes that no running master has are lost. If the remaining objects show such changes, or",
       "if the cluster has moved to Raft, the command fails without --accept-data-loss. Stop all",
       "Raft masters for good before you use this flag, or there will be two clusters.",
+      "After a loss, follow 'A data node is newer than the masters' in docs/troubleshooting.md.",
     ],
     read: dataLossOf,
     run: async (options, context) => (await import("./kubernetes.js")).rewriteLog(options, context),

@@ -129,7 +129,8 @@ const setAsideText =
 
 const movedText =
   "the cluster has moved to Kubernetes, which has newer data. Revive this member only if the masters " +
-  "there and their log are lost. It then cancels the move. If release 0.5 began that move, also run " +
+  "there and their log are lost, because the data nodes will no longer obey them. It then cancels " +
+  "the move. If release 0.5 began that move, also run " +
   "`quidditch-admin cluster move --cancel --accept-data-loss`";
 
 /** Describes how much data can be recovered, by reading it as the member will at its next start. */

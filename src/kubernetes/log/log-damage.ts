@@ -57,7 +57,9 @@ export const damage = {
   }),
   obsolete: (): Damage => ({
     event: "log-obsolete",
-    text: `${obsoleteText}: stop this master, and use the Raft masters`,
+    text:
+      `${obsoleteText}: stop this master, and use the Raft masters. If they cannot serve the ` +
+      "cluster again, run `quidditch-admin cluster rewrite`",
   }),
   /** A restore of etcd has removed the fences of a new log, but its writer has still saved this. */
   noClaim: (position: number): Damage => {

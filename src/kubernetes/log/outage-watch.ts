@@ -21,6 +21,7 @@ export class OutageWatch {
   /** Time at which a request last failed or a watch ended. */
   #brokenMs = Number.NEGATIVE_INFINITY;
   #witnessedAtMs = Number.NEGATIVE_INFINITY;
+  /** Stays true between two watches, because the end of the first has counted as a break. */
   #hasWatch = false;
 
   constructor(clock: Pick<Clock, "monotonicMs">) {

@@ -56,20 +56,28 @@ export interface ApiLogSummary {
 export function nextMoveStep(raft: MovingCluster, log: ApiLogSummary): MoveStep {
   const unread = unreadOf(log);
   const isSameCluster = log.cluster.clusterUuid === raft.clusterUuid;
-  const hasContinued = isSameCluster && hasContinuedElsewhere(raft, log, unread);
   const isForeign = !isSameCluster && !isReplaceable(log);
   if (raft.move.phase === "copying") {
     if (isMarkedByOthers(raft, log)) return { kind: "refuse", why: markedText };
+    const hasContinued = isSameCluster && hasContinuedElsewhere(raft, log, unread);
     return hasContinued || isForeign
       ? { kind: "refuse", why: foreignText(log) }
       : copyStep(log, unread);
   }
-  if (hasContinued || isMarkedByOthers(raft, log)) return { kind: "finish" };
+  if (isFinished(raft, log)) return { kind: "finish" };
   const hasThisMove = isSameCluster && moveIdOf(log) === raft.move.id;
   if (hasThisMove && !unread.isIncomplete) return closedStep(raft, log, unread);
   // Masters in Kubernetes mode may have led the cluster, and the entries that prove it are lost.
   if (raft.move.acceptsDataLoss === true) return { kind: isForeign ? "reopen" : "fence" };
   return { kind: "blocked", why: lostText(isForeign ? foreignText(log) : incompleteText) };
+}
+
+/** True if the log or the Lease proves that other masters have continued the closed cluster. */
+export function isFinished(raft: MovingCluster, log: ApiLogSummary): boolean {
+  const unread = unreadOf(log);
+  const isSameCluster = log.cluster.clusterUuid === raft.clusterUuid;
+  const hasContinued = isSameCluster && hasContinuedElsewhere(raft, log, unread);
+  return (hasContinued && !isFromBeforeMove(raft, log, unread)) || isMarkedByOthers(raft, log);
 }
 
 /** True if other Raft masters have served the cluster after this move began (log/raft-mark.ts). */
@@ -141,9 +149,17 @@ export function unreadOf({ position, isDamaged, survey }: ApiLogSummary): Unread
 
 /** True if the cluster was led in Kubernetes mode, even if it has moved on to other Raft masters. */
 function hasContinuedElsewhere(raft: MovingCluster, log: ApiLogSummary, unread: Unread): boolean {
-  const newestMoveId = Math.max(moveIdOf(log), unread.claimedMoveId ?? unrecordedMoveId);
-  const isNewer = newestMoveId > raft.move.id || log.cluster.version > raft.version;
+  const isNewer = newestMoveIdOf(log, unread) > raft.move.id || log.cluster.version > raft.version;
   return isNewer || homeOf(log.leader) === "kubernetes";
+}
+
+/** True if a restore of etcd has brought back the log of an earlier time in Kubernetes mode. */
+function isFromBeforeMove({ move }: MovingCluster, log: ApiLogSummary, unread: Unread): boolean {
+  return Math.max(newestMoveIdOf(log, unread), log.cluster.version) < move.id;
+}
+
+function newestMoveIdOf(log: ApiLogSummary, unread: Unread): number {
+  return Math.max(moveIdOf(log), unread.claimedMoveId ?? unrecordedMoveId);
 }
 
 function moveIdOf({ cluster }: ApiLogSummary): number {

@@ -25,7 +25,7 @@ import { cancelCheckMs, cancelWaitMs, moveCheckMs } from "../limits.js";
 import { idFieldOf, proposeStep, requireNotCancelled } from "../log/move-requests.js";
 import { LogGuard } from "./log-guard.js";
 import { MoveRunner, type MoveRunnerDeps } from "./move-runner.js";
-import { unmarkCommand } from "./move-steps.js";
+import { isFinished, unmarkCommand } from "./move-steps.js";
 
 const onRaftView: MoveView = { home: "raft", isDone: true, text: "the cluster is on Raft masters" };
 
@@ -109,7 +109,7 @@ export class MoveToKubernetes implements MoveAdmin {
     const { side, clock } = this.#deps;
     const epoch = this.#requireLeadership();
     const deadlineMs = options.deadlineMs ?? clock.monotonicMs() + cancelWaitMs;
-    if (acceptsDataLoss) this.#requireNoDataNodes();
+    if (acceptsDataLoss) await this.#requireNoDataNodes();
     if (this.#runner.move?.id === unrecordedMoveId) this.#runner.cancelUnrecorded(acceptsDataLoss);
     else if (isEnabled(side.state().cluster, "moveRecord")) {
       // This is also written without a known move, because it must follow any request that timed out.
@@ -120,12 +120,18 @@ export class MoveToKubernetes implements MoveAdmin {
   }
 
   /** Data nodes may have newer primaries and epochs, which only a revival adopts. */
-  #requireNoDataNodes(): void {
+  async #requireNoDataNodes(): Promise<void> {
     const { move } = this.#runner;
-    const isRevived = move?.acceptsDataLoss === true;
-    if (!isSourceClosed(move) || move?.id === unrecordedMoveId || isRevived) return;
-    if (this.#deps.side.state().cluster.nodes.size > 0)
-      throw new MasterError("wrong_state", reviveText);
+    const { clusterUuid, version, nodes } = this.#deps.side.state().cluster;
+    if (move === undefined || !isSourceClosed(move) || nodes.size === 0) return;
+    const isRevived = move.acceptsDataLoss === true;
+    if (isRevived || move.id === unrecordedMoveId) return;
+    // A revival would take the data nodes away from masters that still serve the cluster.
+    const hasMoved = isFinished(
+      { clusterUuid, version, move },
+      await this.#runner.openLog().read(),
+    );
+    throw new MasterError("wrong_state", hasMoved ? alreadyMovedText : reviveText);
   }
 
   async #awaitCancellation(options: AdministerOptions): Promise<MoveView> {
@@ -189,9 +195,9 @@ const finishedText = "the cluster is led by masters in Kubernetes mode";
 const cancellingText =
   "the move is being cancelled. To wait for the result: `quidditch-admin cluster move --cancel`";
 const reviveText =
-  "the data nodes may have newer primaries than these masters know. Nothing was changed. To return " +
-  "to Raft with these primaries, stop all Raft masters, and run `quidditch-admin cluster revive` on " +
-  "one of them, as docs/members.md describes. The revived master cancels the move";
+  "the data nodes may have newer primaries than these masters know. Nothing was changed. Only if no " +
+  "master in Kubernetes mode can continue the cluster, stop all masters, and run `quidditch-admin " +
+  "cluster revive` on one Raft master, as docs/members.md describes. It then cancels the move";
 const movedAwayText =
   "the cluster is moving to the Kubernetes API or has moved: cancel the move with --cancel, or use " +
   "the masters in Kubernetes mode";

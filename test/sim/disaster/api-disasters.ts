@@ -198,7 +198,9 @@ class ApiDisasters {
     // After the loss of all objects, a new cluster can use the address of an old peer.
     const uuids = this.#site.machines.flatMap(({ member }) => member?.clusterUuid ?? []);
     const hasTwoClusters = new Set(uuids.filter((one) => one !== "")).size > 1;
-    return hasTwoClusters && message.includes("belong to different clusters");
+    return (
+      hasTwoClusters && code === exitCode.config && message.includes("belong to different clusters")
+    );
   }
 
   #inflict(kind: Destruction, step: Omit<Step, "no">): void {

@@ -15,6 +15,8 @@ import { reviveAlone } from "./restarted-master.js";
 import { StoredObjects } from "./stored-objects.js";
 
 const budgetMs = 10_000;
+const rewriteMs = 3000;
+const revivalMs = 20_000;
 
 export class ApiRemedies {
   readonly #site: Site;
@@ -145,10 +147,19 @@ export class ApiRemedies {
     });
   }
 
+  /** Condition: no pod can continue the cluster, not even after a rewrite that is under way. */
   #revive(machine: RaftMachine): void {
     const site = this.#site;
-    site.world.after(0, () => {
-      if (machine.member?.running === undefined) return;
+    const { lane } = machine;
+    site.world.after(rewriteMs, () => {
+      const canContinue = site
+        .reachable("kubernetes")
+        .some((pod) => pod.member?.waitsBecause === undefined);
+      if (canContinue || machine.lane !== lane || machine.member?.running === undefined) return;
+      for (const pod of site.pods) pod.kill();
+      site.world.after(revivalMs, () => {
+        for (const pod of site.pods) pod.start();
+      });
       site.note(`cluster revive on ${machine.name}`);
       site.coverage.count("remedy: cluster revive after a move");
       reviveAlone(site, machine, streamOf(site.seed, `revival at ${String(site.world.nowMs)}`));

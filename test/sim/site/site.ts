@@ -215,6 +215,7 @@ export class Site implements SiteContext {
       if (version < this.clients.kubernetesVersion) this.#firstVersions.set(lineage, -1);
     }
     this.clients.kubernetesVersion = 0;
+    this.movedVersion = 0;
     this.#newest = { version: 0, home: "kubernetes" };
   }
 

@@ -562,7 +562,9 @@ export async function findCluster(
     requests.push(send({ transport, clock, log, signal }));
   };
   const rejoin = (place: PreviousIdentity): void => {
-    const self = { memberId, nodeId, peerAddress, replaces: place };
+    // The recorded addresses of the members may be outdated.
+    const addresses = [...new Set([...peers, ...place.addresses])];
+    const self = { memberId, nodeId, peerAddress, replaces: { ...place, addresses } };
     request(`place of ${String(place.memberId)}`, (shared) => requestRejoin(self, shared));
   };
   if (replaces !== undefined) rejoin(replaces);

@@ -328,6 +328,19 @@ describe("a restored cluster", { timeout }, () => {
     await untilAllVote(members, [5, 6]);
     expect(names(members, 6)).toEqual(["first", "second"]);
   });
+
+  it("adds a master although the leader has left its recorded address", async () => {
+    const members = await formed();
+    await backUp(members, 0);
+    for (const at of members.members) await members.stop(at);
+    await restoreElsewhere(members);
+    await members.stop(5);
+    const peers = [members.addressOf(6), members.addressOf(7)];
+    await members.restart(7, { nodeId: "m1", dataDir: members.paths(5).directory, peers });
+    await members.restart(6, { nodeId: "m2", peers });
+    await members.settle(members.joined(6));
+    expect(members.member(6).clusterUuid).toBe(members.member(7).clusterUuid);
+  });
 });
 
 describe("a backup of a cluster on the Kubernetes API", { timeout }, () => {

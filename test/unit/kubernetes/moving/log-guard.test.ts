@@ -16,7 +16,7 @@ import {
   outcomeOf,
 } from "../../../support/kubernetes/moving/move-scenes.js";
 import { TwoHomes } from "../../../support/kubernetes/moving/two-homes.js";
-import { nodeRegister } from "../../../support/state/commands.js";
+import { indexCreate, nodeRegister } from "../../../support/state/commands.js";
 
 let homes: TwoHomes;
 
@@ -157,6 +157,31 @@ describe("a restore of etcd does not undo a move to Raft", () => {
   });
 });
 
+describe("closed Raft masters that find a log from before their move", () => {
+  it("do not take it for the end of that move, and can return to their newer state", async () => {
+    const { kubernetes, raft } = homes;
+    const backup = await moveToRaft();
+    await stopRaft([0, 1, 2]);
+    await homes.change(raft.plane(4), indexCreate("newer"));
+    const closing = raft.plane(4).onLeaderChange(({ movedTo }) => {
+      if (movedTo !== undefined) kubernetes.cut(0);
+    });
+    await kubernetes.restart(0);
+    await (await leaderMove(homes)).move("kubernetes");
+    await homes.until("Raft is closed", () => raft.plane(4).leader().movedTo !== undefined);
+    closing.close();
+    await kubernetes.stop(0);
+    kubernetes.heal();
+    await restore(backup, 10_000);
+    await kubernetes.restart(0);
+    await homes.pass(35_000);
+    expect(await cancel(false)).toContain("objects of the log on the Kubernetes API were deleted");
+    expect(await cancel(true)).toBe("done");
+    expect(await acknowledges(homes, kubernetes.plane(0), "fork")).toBe(false);
+    expect(await acknowledges(homes, raft.plane(4), "open")).toBe(true);
+  });
+});
+
 describe("a return to Raft with data nodes", () => {
   it("needs a revival, which cancels the move with an epoch above that of the lost side", async () => {
     const { kubernetes, raft, server } = homes;
@@ -171,6 +196,14 @@ describe("a return to Raft with data nodes", () => {
     await homes.pass(10_000);
     expect(await acknowledges(homes, raft.plane(0), "open")).toBe(true);
     expect(raft.plane(0).leader().epoch).toBeGreaterThan(lostEpoch);
+  });
+
+  it("is not advised while the log on the API is intact", async () => {
+    await homes.change(await homes.raftPlane(), nodeRegister("n1"));
+    await homes.moveOut();
+    const message = await cancel(true);
+    expect(message).toContain("already led by masters in Kubernetes mode");
+    expect(message).not.toContain("revive");
   });
 
   it("does not happen in a revival while the log on the API is intact", async () => {
