@@ -36,6 +36,11 @@ export class OutageWatch {
     return isOutage ? nowMs + leaseWitnessMs : this.#witnessedAtMs;
   }
 
+  /** True if a request has ever failed, or a watch has ended. */
+  get hasBroken(): boolean {
+    return this.#brokenMs > Number.NEGATIVE_INFINITY;
+  }
+
   /** Wraps a connection. A pause of its requests also counts as an outage. */
   following(kube: KubeApi): KubeApi {
     return {

@@ -134,7 +134,7 @@ export class MoveRunner {
       const { clusterUuid, version } = side.state().cluster;
       const step = nextMoveStep({ clusterUuid, version, move }, found);
       this.#blockedMove = step.kind === "blocked" ? move : undefined;
-      const waitMs = needsWitnesses(step) ? log.witnessWaitMs(found) : undefined;
+      const waitMs = needsWitnesses(step, log) ? log.witnessWaitMs(found) : undefined;
       if (waitMs === undefined) await this.#attempt(step, { log, found, move, epoch });
       else await pause(clock, waitMs);
     }
@@ -310,8 +310,12 @@ export class MoveRunner {
   }
 }
 
-/** These steps rely on the log to show that no master in Kubernetes mode has led the cluster. */
-function needsWitnesses({ kind }: MoveStep): boolean {
+/**
+ * A handover and a fence rely on the log to show that no master in Kubernetes mode has led the
+ * cluster. A copy only avoids the positions that etcd has lost, so it does not wait at the start.
+ */
+function needsWitnesses({ kind }: MoveStep, { outages }: ApiLog): boolean {
+  if (kind === "copy") return outages.hasBroken;
   return kind === "handOver" || kind === "fence";
 }
 

@@ -182,6 +182,18 @@ describe("closed Raft masters that find a log from before their move", () => {
   });
 });
 
+describe("a move directly after a restore of etcd", () => {
+  it("copies nothing until other masters had the time to record their position", async () => {
+    const { server, kubernetes } = homes;
+    for (const at of kubernetes.places) await kubernetes.stop(at);
+    await restore({ ...server.backup(), objects: new Map() }, 10_000);
+    await (await leaderMove(homes)).move("kubernetes");
+    await homes.pass(1500);
+    const snapshots = "/apis/quidditch.io/v1/namespaces/default/quidditchsnapshots";
+    expect(server.answer("GET", snapshots).body.items).toEqual([]);
+  });
+});
+
 describe("a return to Raft with data nodes", () => {
   it("needs a revival, which cancels the move with an epoch above that of the lost side", async () => {
     const { kubernetes, raft, server } = homes;
