@@ -1,6 +1,7 @@
 /**
- * Chooses the number with which a cluster continues after it has lost data: in a revival, a restore,
- * or a return to the source of a move. The state machine uses it, so the result must never change.
+ * Chooses the number with which a cluster continues after it has lost data: in a revival, a
+ * restore, or a return to the source of a move. The state machine uses it, so the result must never
+ * change.
  *
  * Two revivals from different disks know nothing of each other, so that number is the time in
  * microseconds. No cluster uses a million numbers per second. A wrong clock can reverse the order
