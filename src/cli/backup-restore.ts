@@ -120,7 +120,8 @@ function createAndLock(
   } catch (thrown) {
     throw writeError(directory, thrown);
   }
-  return lockStopped(directory, openKeyValue);
+  const hint = ". If another restore uses this directory instead, wait for its end";
+  return lockStopped(directory, openKeyValue, hint);
 }
 
 const writeFiles: typeof restoreInto = async (disk, target, restorer) => {

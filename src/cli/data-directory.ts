@@ -23,19 +23,18 @@ export function newMemberId(): number {
 /**
  * Locks a data directory, so that no master can start there.
  *
- * @throws FatalError if a master is running there.
+ * @throws FatalError if a master is running there. Its message ends with `hint`.
  */
 export async function lockStopped(
   directory: string,
   openKeyValue: OpenKeyValue,
+  hint = "",
 ): Promise<ProcessLock> {
   try {
     return await acquireProcessLock(dataPaths(directory).lock, openKeyValue);
   } catch (thrown) {
     if (!(thrown instanceof FatalError) || !(thrown.cause instanceof KeyValueLocked)) throw thrown;
-    const text =
-      `the master of ${directory} is running: stop it first. If another command uses this ` +
-      "directory instead, wait for its end";
+    const text = `the master of ${directory} is running: stop it first${hint}`;
     throw new FatalError(refusedExit, text, { directory }, thrown);
   }
 }
