@@ -59,8 +59,8 @@ export function nextMoveStep(raft: MovingCluster, log: ApiLogSummary): MoveStep 
   const isForeign = !isSameCluster && !isReplaceable(log);
   if (raft.move.phase === "copying") {
     if (isMarkedByOthers(raft, log)) return { kind: "refuse", why: markedText };
-    const hasContinued = isSameCluster && hasContinuedElsewhere(raft, log, unread);
-    return hasContinued || isForeign
+    const hasOwnData = homeOf(log.leader) === "kubernetes" || isNewer(raft, log);
+    return (isSameCluster && hasOwnData) || isForeign
       ? { kind: "refuse", why: foreignText(log) }
       : copyStep(log, unread);
   }
@@ -74,10 +74,11 @@ export function nextMoveStep(raft: MovingCluster, log: ApiLogSummary): MoveStep 
 
 /** True if the log or the Lease proves that other masters have continued the closed cluster. */
 export function isFinished(raft: MovingCluster, log: ApiLogSummary): boolean {
-  const unread = unreadOf(log);
-  const isSameCluster = log.cluster.clusterUuid === raft.clusterUuid;
-  const hasContinued = isSameCluster && hasContinuedElsewhere(raft, log, unread);
-  return (hasContinued && !isFromBeforeMove(raft, log, unread)) || isMarkedByOthers(raft, log);
+  if (isMarkedByOthers(raft, log)) return true;
+  if (log.cluster.clusterUuid !== raft.clusterUuid) return false;
+  // A restore of etcd can bring back a log that was led in Kubernetes mode before this move.
+  const wasLed = homeOf(log.leader) === "kubernetes" && log.cluster.version >= raft.move.id;
+  return wasLed || isNewer(raft, log);
 }
 
 /** True if other Raft masters have served the cluster after this move began (log/raft-mark.ts). */
@@ -147,19 +148,10 @@ export function unreadOf({ position, isDamaged, survey }: ApiLogSummary): Unread
   return { claimedMoveId, explainedPosition, hasObjects, isIncomplete };
 }
 
-/** True if the cluster was led in Kubernetes mode, even if it has moved on to other Raft masters. */
-function hasContinuedElsewhere(raft: MovingCluster, log: ApiLogSummary, unread: Unread): boolean {
-  const isNewer = newestMoveIdOf(log, unread) > raft.move.id || log.cluster.version > raft.version;
-  return isNewer || homeOf(log.leader) === "kubernetes";
-}
-
-/** True if a restore of etcd has brought back the log of an earlier time in Kubernetes mode. */
-function isFromBeforeMove({ move }: MovingCluster, log: ApiLogSummary, unread: Unread): boolean {
-  return Math.max(newestMoveIdOf(log, unread), log.cluster.version) < move.id;
-}
-
-function newestMoveIdOf(log: ApiLogSummary, unread: Unread): number {
-  return Math.max(moveIdOf(log), unread.claimedMoveId ?? unrecordedMoveId);
+/** True if the log has a later move or a later version than the Raft masters. */
+function isNewer(raft: MovingCluster, log: ApiLogSummary): boolean {
+  const newestMoveId = Math.max(moveIdOf(log), unreadOf(log).claimedMoveId ?? unrecordedMoveId);
+  return newestMoveId > raft.move.id || log.cluster.version > raft.version;
 }
 
 function moveIdOf({ cluster }: ApiLogSummary): number {

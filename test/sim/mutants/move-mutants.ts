@@ -167,8 +167,8 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
     name: "closed-masters-ignore-the-mark",
     mode: "disaster",
     file: "kubernetes/moving/move-steps.ts",
-    find: ") || isMarkedByOthers(raft, log);",
-    replace: ");",
+    find: "if (isMarkedByOthers(raft, log)) return true;",
+    replace: "",
     seedsMax: 400,
   },
   {

@@ -158,7 +158,7 @@ describe("a restore of etcd does not undo a move to Raft", () => {
 });
 
 describe("closed Raft masters that find a log from before their move", () => {
-  it("do not take it for the end of that move, and can return to their newer state", async () => {
+  beforeEach(async () => {
     const { kubernetes, raft } = homes;
     const backup = await moveToRaft();
     await stopRaft([0, 1, 2]);
@@ -175,6 +175,33 @@ describe("closed Raft masters that find a log from before their move", () => {
     await restore(backup, 10_000);
     await kubernetes.restart(0);
     await homes.pass(35_000);
+  });
+
+  it("complete a cancellation whose fence was interrupted", async () => {
+    const { kubernetes, raft } = homes;
+    let failuresCount = 0;
+    homes.interfere = (method, path) => {
+      if (method === "GET" || !path.includes("quidditchsnapshots")) return undefined;
+      failuresCount += 1;
+      return "fail";
+    };
+    await homes.change(raft.plane(4), {
+      kind: "cluster.moveStep",
+      event: { step: "cancel", acceptsDataLoss: true },
+    });
+    await homes.until("the fence lacks only its snapshot", () => failuresCount > 0);
+    await stopRaft([4]);
+    // The stopped master may repeat its last request once.
+    await homes.pass(5000);
+    homes.interfere = undefined;
+    await startRaft([4]);
+    await homes.pass(10_000);
+    expect(await acknowledges(homes, raft.plane(4), "open")).toBe(true);
+    expect(await acknowledges(homes, kubernetes.plane(0), "fork")).toBe(false);
+  });
+
+  it("do not take it for the end of that move, and can return to their newer state", async () => {
+    const { kubernetes, raft } = homes;
     expect(await cancel(false)).toContain("objects of the log on the Kubernetes API were deleted");
     expect(await cancel(true)).toBe("done");
     expect(await acknowledges(homes, kubernetes.plane(0), "fork")).toBe(false);
