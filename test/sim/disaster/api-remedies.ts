@@ -141,21 +141,24 @@ export class ApiRemedies {
     site.call(master, budgetMs, {
       send: (_, options) => moveAdmin.cancel({ ...options, acceptsDataLoss: true }),
       onFailed: ({ code, message }) => {
-        if (message.includes("cluster revive")) this.#revive(machine);
+        if (message.includes("cluster revive")) this.#revive(machine, withdraw);
         else if (code === "wrong_state") withdraw();
       },
     });
   }
 
   /** Condition: no pod can continue the cluster, not even after a rewrite that is under way. */
-  #revive(machine: RaftMachine): void {
+  #revive(machine: RaftMachine, withdraw: () => void): void {
     const site = this.#site;
     const { lane } = machine;
     site.world.after(rewriteMs, () => {
       const canContinue = site
         .reachable("kubernetes")
         .some((pod) => pod.member?.waitsBecause === undefined);
-      if (canContinue || machine.lane !== lane || machine.member?.running === undefined) return;
+      if (canContinue || machine.lane !== lane || machine.member?.running === undefined) {
+        withdraw();
+        return;
+      }
       for (const pod of site.pods) pod.kill();
       site.world.after(revivalMs, () => {
         for (const pod of site.pods) pod.start();

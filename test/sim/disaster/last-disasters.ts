@@ -149,10 +149,11 @@ export class LastDisasters {
     const site = this.#site;
     let acceptedEpoch = 0;
     site.nodes.observeCalls((_, { method }) => (response) => {
-      if (method === "GetNodeStats") acceptedEpoch = Number((response as DataNodeStats).epoch ?? 0);
+      if (method !== "GetNodeStats") return;
+      acceptedEpoch = Math.max(acceptedEpoch, Number((response as DataNodeStats).epoch ?? 0));
     });
     await site.pass(outageMs);
-    const epoch = site.raftLeader()?.member?.controlPlane.leader().epoch ?? Infinity;
+    const epoch = site.raftLeader()?.member?.controlPlane.leader().epoch ?? 0;
     site.findings.expect(acceptedEpoch <= epoch, "fencing", () => {
       return `a data node has accepted epoch ${String(acceptedEpoch)}, and rejects ${name}`;
     });

@@ -2,6 +2,8 @@
  * What must hold of every state, and of every step from one to the next, written down apart from
  * the code that keeps it. Tests ask after every command; a list of sentences is the answer.
  */
+import { incarnationGapCountMin } from "../../../src/base/unused-numbers.js";
+import { isEnabled } from "../../../src/state/versions.js";
 import { compareStrings } from "../../../src/base/sorted.js";
 import { compareDangling } from "../../../src/state/commands/nodes.js";
 import type { StateDelta } from "../../../src/state/changes.js";
@@ -75,16 +77,21 @@ function checkBackups({ backups, version }: ClusterState): string[] {
   ];
 }
 
+function isNextVersion(before: ClusterState, after: ClusterState): boolean {
+  const skipsVersions =
+    isEnabled(before, "skippedVersions") &&
+    before.backendMove?.acceptsDataLoss === true &&
+    after.backendMove?.phase === "cancelled";
+  return skipsVersions
+    ? after.version > before.version + incarnationGapCountMin
+    : after.version === before.version + 1;
+}
+
 /** Everything that does not hold of a step; empty when all is well. */
 export function checkDelta({ before, after, changes }: StateDelta): string[] {
   if (before === after) return unless(changes.length === 0, "no step", "has changes");
-  const mayHaveLostVersions =
-    before.backendMove?.acceptsDataLoss === true && after.backendMove?.phase === "cancelled";
-  const isNext = mayHaveLostVersions
-    ? after.version > before.version
-    : after.version === before.version + 1;
   const problems = [
-    ...unless(isNext, "version", "did not grow by one"),
+    ...unless(isNextVersion(before, after), "version", "did not grow by one"),
     ...unless(changes.length > 0, "a step", "has no changes"),
   ];
   const isMoved = before.clusterUuid !== "" && homeOf(before) !== homeOf(after);
