@@ -111,11 +111,23 @@ export class OrderSender {
       if (this.#session.signal.aborted) return;
       tracker.noteOrderEnd(key, this.#session.clock.monotonicMs());
       this.#handleOutcome(tracker, { key, order }, outcome);
+      this.#informSuccessor(tracker, key);
     } finally {
       tracker.inFlight.delete(key);
       tracker.mark(key);
       this.#session.wake();
     }
+  }
+
+  /** A node that has registered again has a new tracker, whose report may predate this order. */
+  #informSuccessor(tracker: NodeTracker, key: string): void {
+    const { trackers, clock } = this.#session;
+    const successor = trackers.get(tracker.nodeId);
+    if (successor === undefined || successor === tracker) return;
+    const nowMs = clock.monotonicMs();
+    successor.noteOrderEnd(key, nowMs);
+    successor.held?.doubt(key);
+    successor.requestReport(nowMs);
   }
 
   #currentOrder(tracker: NodeTracker, key: string): Order | undefined {

@@ -11,7 +11,6 @@ import {
   formerPrimaries,
   hasCapability,
   isActive,
-  moveKey,
   type ClusterState,
   type DanglingShard,
   type IndexRecord,
@@ -23,6 +22,7 @@ import {
 } from "../state/model.js";
 import type { ReportedShard } from "./data-node.js";
 import type { HeldView } from "./held-shards.js";
+import { hasEnded, isOfPurgedIndex } from "./late-copies.js";
 
 export interface NodeContext {
   readonly state: ClusterState;
@@ -83,10 +83,8 @@ export function shardDispositionOf(context: NodeContext, entry: ReportedShard): 
         candidate.nodeId === node.nodeId && fits(entry.allocationId, candidate.allocationId),
     );
     if (old !== undefined) return supersededFate(context, { index, shard }, old);
-    if (wasCancelled(context, entry, shard)) {
-      const cancelled = { nodeId: node.nodeId, allocationId: entry.allocationId };
-      return supersededFate(context, { index, shard }, cancelled);
-    }
+    const late = { nodeId: node.nodeId, allocationId: entry.allocationId };
+    if (hasEnded(state, shard, late)) return supersededFate(context, { index, shard }, late);
   }
   if (mayBeDangling(node, entry)) return { kind: "dangling" };
   const deletion = context
@@ -96,9 +94,15 @@ export function shardDispositionOf(context: NodeContext, entry: ReportedShard): 
         fits(entry.indexUuid, tombstone.indexUuid) &&
         ownValue(tombstone.holders, node.nodeId)?.includes(entry.shard) === true,
     );
-  if (deletion === undefined) return { kind: "dangling" };
+  if (deletion === undefined) return unlistedFate(context, entry);
   if (deletion.kept !== undefined) return { kind: "restorable", index: deletion.kept };
   return { kind: "delete", indexUuid: deletion.indexUuid, allocationId: entry.allocationId };
+}
+
+function unlistedFate({ state, node }: NodeContext, entry: ReportedShard): ShardDisposition {
+  const { indexUuid, allocationId } = entry;
+  const isLate = isOfPurgedIndex(state, node.nodeId, entry);
+  return isLate ? { kind: "delete", indexUuid, allocationId } : { kind: "dangling" };
 }
 
 export function danglingOf(
@@ -173,36 +177,6 @@ function isFormerPrimary({ node }: NodeContext, entry: ReportedShard, shard: Sha
   return formerPrimaries(shard).some(
     (former) => former.nodeId === node.nodeId && fits(entry.allocationId, former.allocationId),
   );
-}
-
-/**
- * Returns true if the shard's history (`state.moves`, read newest first) shows that the copy was
- * assigned to this node and then cancelled. A late order can create the copy after the state has
- * removed it from `superseded`. As a dangling shard, the copy would keep all copies of its index
- * away from the node.
- *
- * Returns false if a stale primary was forced on the node since the assignment. Its files may then
- * have the only copy of some documents.
- */
-function wasCancelled(
-  { state, node }: NodeContext,
-  { allocationId }: ReportedShard,
-  shard: ShardRecord,
-): boolean {
-  if (allocationId === "" || shard.inSync.includes(allocationId)) return false;
-  // Expects two events of this copy: first its cancellation, then (older) its assignment.
-  let isCancelled = false;
-  for (let seq = shard.lastMoveSeq; ;) {
-    const move = state.moves.get(moveKey(seq));
-    if (move?.seq !== seq) return false;
-    if (move.event === "stale_primary" && move.toNode === node.nodeId) return false;
-    if (move.allocationId === allocationId) {
-      if (isCancelled) return ["assigned", "relocating", "empty_primary"].includes(move.event);
-      if (move.event !== "cancelled" || move.fromNode !== node.nodeId) return false;
-      isCancelled = true;
-    }
-    seq = move.previous;
-  }
 }
 
 /**
