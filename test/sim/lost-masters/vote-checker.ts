@@ -182,7 +182,10 @@ export class VoteChecker {
       return `m${String(place)} leaves ${String(after.length)} voters`;
     });
     if (removed.length > 0) return;
-    const [was, is] = [before, after].map((voters) => this.#survivedLosses(place, watched, voters));
+    const isAway = (id: MemberId): boolean =>
+      id !== this.#idAt(place) &&
+      this.#isAway(watched, id, gained.includes(id) ? 1 / clockFactor : clockFactor);
+    const [was, is] = [before, after].map((voters) => survivedLosses(voters, isAway));
     findings.expect((is ?? 0) >= (was ?? 0), "enough voters", () => {
       const votes = `${before.join(" ")} to ${after.join(" ")}`;
       return `${votes}: the cluster survived ${String(was)} losses, now ${String(is)}`;
@@ -252,15 +255,11 @@ export class VoteChecker {
     return record === undefined ? undefined : this.#deps.zoneOf(Number(record.nodeId.slice(1)));
   }
 
-  #survivedLosses(place: number, watched: Watched, voters: readonly MemberId[]): number {
-    const there = voters.filter((id) => id === this.#idAt(place) || !this.#isAway(watched, id));
-    return there.length - (Math.floor(voters.length / 2) + 1);
-  }
-
-  #isAway({ contacts, lane }: Watched, id: MemberId): boolean {
+  /** By default, true if the fastest clock shows a timeout. `factor` selects another clock. */
+  #isAway({ contacts, lane }: Watched, id: MemberId, factor = clockFactor): boolean {
     const contact = contacts.get(id);
     if (contact === undefined || contact.isGone) return true;
-    return lane.runningMs - contact.lastMs >= this.#deps.electionTimeoutMs * clockFactor;
+    return lane.runningMs - contact.lastMs >= this.#deps.electionTimeoutMs * factor;
   }
 
   #absenceOf({ contacts, lane, termStartMs, changedMs }: Watched, id: MemberId): Absence {
@@ -292,6 +291,10 @@ export class VoteChecker {
     this.#watched.set(place, watched);
     return watched;
   }
+}
+
+function survivedLosses(voters: readonly MemberId[], isAway: (id: MemberId) => boolean): number {
+  return voters.filter((id) => !isAway(id)).length - (Math.floor(voters.length / 2) + 1);
 }
 
 function startTerm(watched: Watched): void {

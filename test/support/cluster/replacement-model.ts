@@ -252,7 +252,12 @@ export class ReplacementModel {
       isJoining: promotes && spare !== true,
     }));
     const { voters } = membership;
-    this.#watch.check(observed, { lastLogIndex, voters, lostAfterChecks: this.#lostAfterChecks });
+    this.#watch.check(observed, {
+      term: 1,
+      lastLogIndex,
+      voters,
+      lostAfterChecks: this.#lostAfterChecks,
+    });
     const members = [...this.#watch.members].map(
       ([id, counts]) =>
         [

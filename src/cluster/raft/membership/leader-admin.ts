@@ -418,10 +418,10 @@ export class LeaderAdmin {
       const isJoining = promotes && spare !== true;
       return { memberId, isJoining, ...this.#progressOf(memberId) };
     });
-    const { lastLogIndex } = replica.view();
+    const { term, lastLogIndex } = replica.view();
     const { voters } = membership;
     const lostAfterChecks = this.#lostAfterChecks();
-    this.#watch.check(observed, { lastLogIndex, voters, lostAfterChecks });
+    this.#watch.check(observed, { term, lastLogIndex, voters, lostAfterChecks });
     const withReports = [...this.#watch.members].map(
       ([memberId, counts]): [MemberId, ObservedMember] => {
         const isDiskLow = disks.diskOf(memberId).diskLow === true;

@@ -27,6 +27,7 @@ export class MemberWatch {
   /** Last log position of the leader at the previous check, or undefined before the first. */
   #lastLogIndex: number | undefined;
   #previousVoters: string | undefined;
+  #term = 0;
   #checksSinceChange = 0;
 
   get checksSinceChange(): number {
@@ -41,12 +42,16 @@ export class MemberWatch {
   check(
     observed: readonly Observation[],
     cluster: {
+      readonly term: number;
       readonly lastLogIndex: number;
       readonly voters: readonly MemberId[];
       readonly lostAfterChecks: number;
     },
   ): void {
-    const { lastLogIndex, lostAfterChecks } = cluster;
+    const { term, lastLogIndex, lostAfterChecks } = cluster;
+    // A member can lose and regain leadership between two checks.
+    if (term !== this.#term) this.forget();
+    this.#term = term;
     const previousLogIndex = this.#lastLogIndex ?? lastLogIndex;
     this.#lastLogIndex = lastLogIndex;
     const voters = cluster.voters.join();

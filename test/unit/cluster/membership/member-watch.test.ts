@@ -26,7 +26,7 @@ function steadyAt(
   const watch = new MemberWatch();
   for (let check = 0; check < 20; check += 1) {
     const lastLogIndex = lastLogIndexAt(check);
-    watch.check([observe(4, stateAt(check))], { lastLogIndex, voters, lostAfterChecks });
+    watch.check([observe(4, stateAt(check))], { term: 1, lastLogIndex, voters, lostAfterChecks });
     if ((watch.members.get(4)?.steadyChecks ?? 0) >= steadyChecksMin) return check;
   }
   return -1;
@@ -57,7 +57,7 @@ describe("a learner", () => {
 });
 
 describe("counts", () => {
-  const leader = { lastLogIndex: 10, voters, lostAfterChecks };
+  const leader = { term: 1, lastLogIndex: 10, voters, lostAfterChecks };
   const seen = (watch: MemberWatch): unknown => watch.members.get(4);
 
   it("of absences rise while a member is away, and fall while it keeps up", () => {
@@ -68,6 +68,18 @@ describe("counts", () => {
     });
     expect(absences).toEqual([0, 1, 2, 3, 2, 2, 1, 0, 0]);
     expect(seen(watch)).toMatchObject({ interruptionsCount: 2, steadyChecks: 2 });
+  });
+
+  it.each([
+    ["an absent member", silent],
+    ["a member that keeps up", {}],
+  ])("of %s restart in a new term, also without a check in between", (_, state) => {
+    const [reelected, fresh] = [new MemberWatch(), new MemberWatch()];
+    for (let check = 0; check < 20; check += 1) reelected.check([observe(4, state)], leader);
+    for (const watch of [reelected, fresh])
+      watch.check([observe(4, state)], { ...leader, term: 3 });
+    expect(seen(reelected)).toEqual(seen(fresh));
+    expect(reelected.checksSinceChange).toBe(0);
   });
 
   it.each([
