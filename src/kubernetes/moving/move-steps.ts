@@ -59,7 +59,7 @@ export function nextMoveStep(raft: MovingCluster, log: ApiLogSummary): MoveStep 
   const isForeign = !isSameCluster && !isReplaceable(log);
   if (raft.move.phase === "copying") {
     if (isMarkedByOthers(raft, log)) return { kind: "refuse", why: markedText };
-    const hasOwnData = homeOf(log.leader) === "kubernetes" || isNewer(raft, log);
+    const hasOwnData = isLedToItsEnd(log, unread) || isNewer(raft, log);
     return (isSameCluster && hasOwnData) || isForeign
       ? { kind: "refuse", why: foreignText(log) }
       : copyStep(log, unread);
@@ -79,6 +79,14 @@ export function isFinished(raft: MovingCluster, log: ApiLogSummary): boolean {
   // A restore of etcd can bring back a log that was led in Kubernetes mode before this move.
   const wasLed = homeOf(log.leader) === "kubernetes" && log.cluster.version >= raft.move.id;
   return wasLed || isNewer(raft, log);
+}
+
+/**
+ * True if a master in Kubernetes mode was the last leader. In a full ring, a claim overwrites the
+ * first position after the snapshot, so the reader does not reach the entry of the takeover.
+ */
+function isLedToItsEnd({ leader, cluster }: ApiLogSummary, { claimedMoveId }: Unread): boolean {
+  return homeOf(leader) === "kubernetes" && (claimedMoveId ?? 0) <= cluster.version;
 }
 
 /** True if other Raft masters have served the cluster after this move began (log/raft-mark.ts). */

@@ -48,6 +48,19 @@ describe("the simulator", () => {
     expect((await modes.raft.simulate(424, new Set())).violation).toBeUndefined();
   });
 
+  it.each([
+    ["raft", 435269507, "a copy of a deleted index is created late"],
+    ["raft", 435269292, "a failed copy is created after its node has registered again"],
+    ["lost-masters", 51180654, "a leader is elected again between two checks"],
+    ["move", 471230514, "a claim in a full ring gets no snapshot"],
+  ] as const)(
+    "finds nothing in the mode %s with seed %i, where %s",
+    async (name, seed, _) => {
+      expect((await modes[name].simulate(seed, new Set())).violation).toBeUndefined();
+    },
+    60_000,
+  );
+
   // 971: an empty disk meets only a member without spares. 983: members change on a full disk.
   it.each([971, 983])("finds nothing in seed %i with lost masters", async (seed) => {
     const { violation } = await modes["lost-masters"].simulate(seed, new Set());
