@@ -60,6 +60,10 @@ export class ApiLosses {
       this.#reservesObjects ||= isReserved(object.spec ?? {});
       if (path.endsWith("/quidditchlogs") && !isReserved(object.spec)) {
         const { position } = object.spec as { readonly position: number };
+        // Before feature version 12, a late request can create a deleted object again. A reader
+        // applies that entry, and stops at the next position, which is linked to the deleted one.
+        const isRecreated = type === "ADDED" && position < this.#endPosition;
+        if (isRecreated && !this.#reservesObjects) site.entries.forgetApiPosition(position);
         this.#endPosition = Math.max(this.#endPosition, position);
         const isStray = site.isApiDamaged && new StoredObjects(site.server).reachFrom(0) < position;
         if (isStray) this.#strays.add(position);

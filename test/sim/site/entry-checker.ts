@@ -67,6 +67,13 @@ export class EntryChecker {
     this.#podHashes.clear();
   }
 
+  /** Ends the comparison of one position, which has two different entries. */
+  forgetApiPosition(position: number): void {
+    for (const key of this.#podHashes.keys()) {
+      if (key.endsWith(`/${String(position)}`)) this.#podHashes.delete(key);
+    }
+  }
+
   #hasAdvanced({ place }: { readonly place: number }, position: number): boolean {
     if (this.#compared.get(place) === position) return false;
     this.#compared.set(place, position);
