@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 
 import type { ReportedShard } from "../../../src/data-nodes/data-node.js";
 import { shardDispositionOf } from "../../../src/data-nodes/shard-fate.js";
+import { Harness } from "../../support/data-nodes/harness.js";
 import { createIndex, pictureOf, reported } from "../../support/data-nodes/pictures.js";
 import { nodeOffline } from "../../support/state/commands.js";
 import { TestCluster } from "../../support/state/test-cluster.js";
@@ -112,6 +113,21 @@ describe("a copy of a deleted index", () => {
     const { cluster, late } = afterPurge();
     expect(kindOn(cluster, nodeId, { ...late, ...differences })).toBe("dangling");
   });
+});
+
+it("requests a report after an order that was sent before the node registered again", async () => {
+  const harness = await Harness.leading({ capable: 1 });
+  const node = harness.node("n1");
+  await harness.clock.advance(5_000);
+  node.answerMs = 400;
+  await harness.createIndex("logs", { numberOfReplicas: 0 });
+  await harness.clock.advance(10);
+  node.answerMs = 0;
+  await harness.propose({ kind: "index.delete", name: "logs" });
+  await harness.join(node);
+  await harness.clock.advance(600);
+  expect(node.orders).toEqual(["create logs/0", "delete logs/0"]);
+  expect(node.shards).toEqual([]);
 });
 
 describe("files on a node that was forced to open an old copy", () => {
