@@ -139,6 +139,23 @@ describe("words", () => {
   });
 });
 
+describe("property tests", () => {
+  it("have a fixed seed", () => {
+    const unseeded: string[] = [];
+    for (const file of ours.filter((one) => read(one).includes('from "fast-check"'))) {
+      const source = ts.createSourceFile(file, read(file), ts.ScriptTarget.Latest, true);
+      const visit = (node: ts.Node): void => {
+        if (ts.isCallExpression(node) && /^fc\.(assert|sample)$/.test(node.expression.getText())) {
+          if (!/\bseed\b/.test(node.arguments[1]?.getText() ?? "")) unseeded.push(file);
+        }
+        ts.forEachChild(node, visit);
+      };
+      visit(source);
+    }
+    expect(unseeded).toEqual([]);
+  });
+});
+
 describe("generated code", () => {
   it("is what the generator writes today", () => {
     const parsed: unknown = JSON.parse(read("package.json"));

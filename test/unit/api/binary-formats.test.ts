@@ -19,6 +19,7 @@ describe.each(formats)("%s", (format, toJson) => {
         const text = toJson(encodedWhole(value, format, false));
         expect(JSON.parse(text)).toEqual(JSON.parse(JSON.stringify(value)));
       }),
+      { seed: 1 },
     );
   });
 

@@ -34,6 +34,7 @@ describe("numbers", () => {
         const isPlain = JSON.stringify(Number(number)) === number;
         expect(exactNumberIn(`{"a":${number}}`)?.text).toBe(isPlain ? undefined : number);
       }),
+      { seed: 1 },
     );
   });
 
@@ -71,7 +72,7 @@ describe("a fault", () => {
           expect([text, fault === undefined]).toEqual([text, isJson(text)]);
         }
       }),
-      { numRuns: 1_000 },
+      { seed: 1, numRuns: 1_000 },
     );
   });
 

@@ -23,7 +23,7 @@ describe("a plan of faults", () => {
           expect(fault.startMs).toBeGreaterThanOrEqual(plan[position - 1]?.startMs ?? 0);
         }
       }),
-      { numRuns: 200 },
+      { seed: 1, numRuns: 200 },
     );
   });
 

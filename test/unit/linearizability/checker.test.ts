@@ -163,7 +163,7 @@ describe("the checker judges", () => {
         expect(history).toHaveLength(shape.operationsCount);
         expect(checkLinearizable(registerModel, history).verdict).toBe("linearizable");
       }),
-      { numRuns: 300 },
+      { seed: 1, numRuns: 300 },
     );
   });
 
@@ -182,7 +182,7 @@ describe("the checker judges", () => {
         const expected = isLinearizableByForce(registerModel, history);
         expect(verdict).toBe(expected ? "linearizable" : "not-linearizable");
       }),
-      { numRuns: 2000 },
+      { seed: 1, numRuns: 2000 },
     );
     expect(verdicts["linearizable"]).toBeGreaterThan(200);
     expect(verdicts["not-linearizable"]).toBeGreaterThan(200);

@@ -91,6 +91,7 @@ describe("the position where two logs may agree", () => {
         const start = Math.min(from, log.lastLogIndex);
         expect(log.findConflictByTerm(start, term).logIndex).toBe(expected);
       }),
+      { seed: 1 },
     );
   });
 });

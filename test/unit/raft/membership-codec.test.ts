@@ -29,6 +29,7 @@ describe("a membership change", () => {
       fc.property(change, (value) => {
         expect(decodeMembershipChange(encodeMembershipChange(value))).toEqual(value);
       }),
+      { seed: 1 },
     );
   });
 
@@ -39,6 +40,7 @@ describe("a membership change", () => {
         expect(decodeMembershipChange(bytes.slice(0, at % bytes.length))).toBeUndefined();
         expect(decodeMembershipChange(Uint8Array.from([...bytes, 0]))).toBeUndefined();
       }),
+      { seed: 1 },
     );
   });
 
@@ -51,7 +53,7 @@ describe("a membership change", () => {
         const decoded = decodeMembershipChange(bytes);
         if (decoded !== undefined) expect(encodeMembershipChange(decoded)).toEqual(bytes);
       }),
-      { numRuns: 1000 },
+      { seed: 1, numRuns: 1000 },
     );
   });
 
@@ -61,7 +63,7 @@ describe("a membership change", () => {
         const decoded = decodeMembershipChange(bytes);
         if (decoded !== undefined) expect(isEncodable(decoded)).toBe(true);
       }),
-      { numRuns: 1000 },
+      { seed: 1, numRuns: 1000 },
     );
   });
 

@@ -113,6 +113,7 @@ describe("changeMembership", () => {
           expect(allMembers(membership).length).toBe(voting.length + membership.learners.length);
         }
       }),
+      { seed: 1 },
     );
   });
 
@@ -133,6 +134,7 @@ describe("changeMembership", () => {
         const left = entered.ok ? changer.leaveJoint(entered.membership) : entered;
         expect(left).toEqual({ ok: true, membership: single });
       }),
+      { seed: 1 },
     );
   });
 });

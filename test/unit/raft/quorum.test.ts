@@ -36,7 +36,7 @@ describe("committedIndex", () => {
         const naive = Math.min(naiveCommitted(voters, of), naiveCommitted(outgoing, of));
         expect(committedIndex(voters, outgoing, of)).toBe(naive);
       }),
-      { numRuns: 2000 },
+      { seed: 1, numRuns: 2000 },
     );
   });
 });
@@ -88,7 +88,7 @@ describe("voteResult", () => {
         const expected = won ? "won" : open ? "pending" : "lost";
         expect(voteResult(voters, outgoing, of)).toBe(expected);
       }),
-      { numRuns: 2000 },
+      { seed: 1, numRuns: 2000 },
     );
   });
 });

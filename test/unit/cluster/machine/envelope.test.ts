@@ -39,6 +39,7 @@ describe("envelope", () => {
         moved.set(bytes, shift);
         expect(plain(decoded(moved.subarray(shift)))).toEqual(plain(envelope));
       }),
+      { seed: 1 },
     );
   });
 
@@ -48,6 +49,7 @@ describe("envelope", () => {
         const bytes = encodeEnvelope(envelope);
         expect(bytes.buffer.byteLength).toBe(bytes.length);
       }),
+      { seed: 1 },
     );
   });
 
@@ -60,6 +62,7 @@ describe("envelope", () => {
           expect(decodeEnvelope(bytes.subarray(0, cut))).toBeTypeOf("string");
         }
       }),
+      { seed: 1 },
     );
   });
 
@@ -74,6 +77,7 @@ describe("envelope", () => {
         if (Buffer.from(found.origin, "utf8").includes("\ufffd")) return;
         expect([...encodeEnvelope(found)]).toEqual([...bytes]);
       }),
+      { seed: 1 },
     );
   });
 

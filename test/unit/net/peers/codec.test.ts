@@ -36,7 +36,7 @@ describe("peer messages", () => {
       fc.property(fc.array(anyMessage, { maxLength: 20 }), (messages) => {
         expect(comparable(throughWire(messages))).toEqual(comparable(messages));
       }),
-      { numRuns: 300 },
+      { seed: 1, numRuns: 300 },
     );
   });
 

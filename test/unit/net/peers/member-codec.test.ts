@@ -142,6 +142,7 @@ describe("what members say about members", () => {
         fc.property(arbitrary, (value) => {
           expect(back(value)).toEqual(value);
         }),
+        { seed: 1 },
       );
     };
     same(probe, probeBack);
@@ -153,6 +154,7 @@ describe("what members say about members", () => {
         const frame = Stream.requestDeserialize(bytes);
         expect(frame.report === null ? undefined : decodeReport(frame.report)).toEqual(value);
       }),
+      { seed: 1 },
     );
   });
 
