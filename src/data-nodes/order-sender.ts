@@ -17,6 +17,7 @@ import { assert } from "../base/assert.js";
 import { shardKey } from "../placement/view/cluster-view.js";
 import { ownValue } from "../base/own-value.js";
 import type { Change } from "../state/changes.js";
+import { CleanedCopies } from "./cleaned-copies.js";
 import type { HeldShards } from "./held-shards.js";
 import { fits, type NodeContext } from "./shard-fate.js";
 
@@ -361,6 +362,7 @@ export class OrderQueue {
  * Creates the input of `reconcileShard` from the state, the report of a node, and earlier orders.
  */
 export class NodeContexts {
+  readonly cleaned: CleanedCopies = new CleanedCopies();
   readonly #session: Pick<Session, "view" | "clock">;
   /** Allocation IDs of copies that this or an earlier leader may have ordered a node to create. */
   readonly #maybeOrdered: Set<string>;
@@ -413,6 +415,7 @@ export class NodeContexts {
           tracker.deleted.has(shardKey(indexName, number)),
         ),
       isIdle: (allocationId) => tracker.growth.isIdle(allocationId, nowMs),
+      wasCleaned: (id) => this.cleaned.has(tracker.nodeId, id),
       isFullOfDeleted: () => this.#isFullOfDeleted(tracker),
     };
   }

@@ -11,6 +11,7 @@ import {
   formerPrimaries,
   hasCapability,
   isActive,
+  moveKey,
   type ClusterState,
   type DanglingShard,
   type IndexRecord,
@@ -22,7 +23,6 @@ import {
 } from "../state/model.js";
 import type { ReportedShard } from "./data-node.js";
 import type { HeldView } from "./held-shards.js";
-import { hasEnded, isOfPurgedIndex } from "./late-copies.js";
 
 export interface NodeContext {
   readonly state: ClusterState;
@@ -49,6 +49,11 @@ export interface NodeContext {
    * Returns true if the node would exceed its shard limit while it has copies of deleted indices.
    */
   readonly isFullOfDeleted: () => boolean;
+  /**
+   * Returns true if this leader has removed the obsolete copy or purged index with this allocation
+   * ID or UUID from the state, for this node (see cleaned-copies.ts).
+   */
+  readonly wasCleaned: (id: string) => boolean;
 }
 
 export type ShardDisposition =
@@ -83,8 +88,10 @@ export function shardDispositionOf(context: NodeContext, entry: ReportedShard): 
         candidate.nodeId === node.nodeId && fits(entry.allocationId, candidate.allocationId),
     );
     if (old !== undefined) return supersededFate(context, { index, shard }, old);
-    const late = { nodeId: node.nodeId, allocationId: entry.allocationId };
-    if (hasEnded(state, shard, late)) return supersededFate(context, { index, shard }, late);
+    if (isLateCopy(context, entry, shard)) {
+      const late = { nodeId: node.nodeId, allocationId: entry.allocationId };
+      return supersededFate(context, { index, shard }, late);
+    }
   }
   if (mayBeDangling(node, entry)) return { kind: "dangling" };
   const deletion = context
@@ -99,9 +106,13 @@ export function shardDispositionOf(context: NodeContext, entry: ReportedShard): 
   return { kind: "delete", indexUuid: deletion.indexUuid, allocationId: entry.allocationId };
 }
 
-function unlistedFate({ state, node }: NodeContext, entry: ReportedShard): ShardDisposition {
-  const { indexUuid, allocationId } = entry;
-  const isLate = isOfPurgedIndex(state, node.nodeId, entry);
+/** An operator can adopt the files of a purged index, which puts its UUID into use again. */
+function unlistedFate(context: NodeContext, entry: ReportedShard): ShardDisposition {
+  const { indices, tombstones } = context.state;
+  const { indexName, indexUuid, allocationId } = entry;
+  const isInUse =
+    indices.get(indexName)?.uuid === indexUuid || tombstones.get(indexUuid)?.kept !== undefined;
+  const isLate = !isInUse && context.wasCleaned(indexUuid);
   return isLate ? { kind: "delete", indexUuid, allocationId } : { kind: "dangling" };
 }
 
@@ -177,6 +188,41 @@ function isFormerPrimary({ node }: NodeContext, entry: ReportedShard, shard: Sha
   return formerPrimaries(shard).some(
     (former) => former.nodeId === node.nodeId && fits(entry.allocationId, former.allocationId),
   );
+}
+
+function isLateCopy(context: NodeContext, entry: ReportedShard, shard: ShardRecord): boolean {
+  const { allocationId } = entry;
+  if (allocationId === "" || shard.inSync.includes(allocationId)) return false;
+  return context.wasCleaned(allocationId) || wasCancelled(context, entry, shard);
+}
+
+/**
+ * Returns true if the shard's history (`state.moves`, read newest first) shows that the copy was
+ * assigned to this node and then cancelled. A late order can create the copy after the state has
+ * removed it from `superseded`. As a dangling shard, the copy would keep all copies of its index
+ * away from the node.
+ *
+ * Returns false if a stale primary was forced on the node since the assignment. Its files may then
+ * have the only copy of some documents.
+ */
+function wasCancelled(
+  { state, node }: NodeContext,
+  { allocationId }: ReportedShard,
+  shard: ShardRecord,
+): boolean {
+  // Expects two events of this copy: first its cancellation, then (older) its assignment.
+  let isCancelled = false;
+  for (let seq = shard.lastMoveSeq; ;) {
+    const move = state.moves.get(moveKey(seq));
+    if (move?.seq !== seq) return false;
+    if (move.event === "stale_primary" && move.toNode === node.nodeId) return false;
+    if (move.allocationId === allocationId) {
+      if (isCancelled) return ["assigned", "relocating", "empty_primary"].includes(move.event);
+      if (move.event !== "cancelled" || move.fromNode !== node.nodeId) return false;
+      isCancelled = true;
+    }
+    seq = move.previous;
+  }
 }
 
 /**
