@@ -55,7 +55,7 @@ export const tokenMsMin: number = 1_000;
 export const tokenMsMax: number = 315_360_000_000;
 /** Default time for which the old secret of a token stays valid after the token gets a new one. */
 export const overlapMsDefault: number = 3_600_000;
-/** `cluster rewrite` lists all objects of the log twice, and writes a snapshot. */
+/** `cluster rewrite` lists all objects of the log three times, and writes a snapshot. */
 export const rewriteTimeoutDefaultMs: number = 300_000;
 export const backupTimeoutDefaultMs: number = 900_000;
 /** Maximum time between two parts of a backup. */

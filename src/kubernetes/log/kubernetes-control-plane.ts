@@ -75,6 +75,8 @@ export interface ControlPlaneDeps {
 export class KubernetesControlPlane implements ControlPlane {
   readonly machine: Machine = new Machine(emptyMachineState([]), hashText);
   readonly follower: LogFollower;
+  /** See `OutageWatch.witnessedAtMs`. */
+  readonly witnessedAtMs: () => number;
   readonly writer: LogWriter;
   readonly lease: Lease;
   readonly kube: KubeApi;
@@ -129,9 +131,9 @@ export class KubernetesControlPlane implements ControlPlane {
     this.#hub = new WatchHub(machine.state.cluster);
     this.#time = new ClusterTime(serverTime, machine);
     const leaseRecords = (): Promise<LeaseRecords> => readLeaseRecords(kube, options);
-    const witnessedAtMs = (): number => outages.witnessedAtMs;
+    this.witnessedAtMs = () => outages.witnessedAtMs;
     this.follower = new LogFollower(
-      { machine, ring, snapshots, leaseRecords, witnessedAtMs, clock, onFatal },
+      { machine, ring, snapshots, leaseRecords, witnessedAtMs: this.witnessedAtMs, clock, onFatal },
       this.#sink(),
     );
     this.lease = this.#createLease(kube);

@@ -121,7 +121,9 @@ export class KubernetesMember implements ClusterMember {
       machine,
       follower,
       logger,
+      clock,
       nowMs: () => plane.nowMs(),
+      witnessedAtMs: plane.witnessedAtMs,
     });
     this.#move = new MoveToRaft({ controlPlane: plane, machine, clock, logger });
   }

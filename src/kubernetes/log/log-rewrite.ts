@@ -5,15 +5,17 @@
  * beyond every known position, entry index, state version and epoch, so that it reuses no number
  * that the lost data had.
  */
+import type { Clock } from "../../base/clock.js";
 import type { Logger } from "../../base/log.js";
 import { MasterError } from "../../base/errors.js";
 import { firstNumberOf, isFromClock } from "../../base/unused-numbers.js";
 import type { LogAdmin, RepairOptions, RewrittenLog } from "../../cluster/member.js";
 import type { Machine, MachineState } from "../../cluster/machine/machine.js";
+import { pause } from "../../host/pause.js";
 import { settledAt } from "../../state/backend-move.js";
-import { rewriteEpochGapCount, rewriteGapCount } from "../limits.js";
+import { leaseWitnessMs, rewriteEpochGapCount, rewriteGapCount } from "../limits.js";
 import { withClusterFields } from "./edited-state.js";
-import { planNewLog } from "./log-fences.js";
+import { type LogSurvey, planNewLog } from "./log-fences.js";
 import type { LogFollower } from "./log-follower.js";
 import { encodeBatch } from "./log-ring.js";
 import { logBusy, type LogStore, surveyLog, writeFences } from "./log-survey.js";
@@ -25,7 +27,17 @@ export interface LogRewriterDeps {
   readonly machine: Machine;
   readonly follower: LogFollower;
   readonly logger: Logger;
+  readonly clock: Clock;
   readonly nowMs: () => number;
+  /** See `OutageWatch.witnessedAtMs`. */
+  readonly witnessedAtMs: () => number;
+}
+
+interface RewriteBasis {
+  readonly state: MachineState;
+  /** Last position that `state` contains. */
+  readonly after: number;
+  readonly survey: LogSurvey;
 }
 
 const emptyEntry = new Uint8Array();
@@ -40,6 +52,40 @@ export class LogRewriter implements LogAdmin {
   async rewriteLog(options: RepairOptions): Promise<RewrittenLog> {
     const { origin = "unknown", acceptsDataLoss = false } = options;
     const { store, machine, follower, logger, nowMs } = this.#deps;
+    const { state, after, survey } = await this.#checkWithWitnesses(acceptsDataLoss);
+    if (follower.position !== after) throw logBusy();
+    const { cluster } = state;
+    const plan = planNewLog(survey, rewriteGapCount);
+    const place = await writeFences(store, plan, { data: encodeBatch([emptyEntry]), cluster });
+    const gap = { gapCount: place.base - after, marks: survey.raftMarks, wallMs: nowMs() };
+    const restored = { ...place, state: withGap(state, gap) };
+    await store.snapshots.save(restored);
+    // The follower may already have found the snapshot.
+    if (place.base > follower.position) follower.restore(restored);
+    const { position } = follower;
+    const { version } = machine.state.cluster;
+    logger.warn({ event: "log-rewritten", origin, position, version }, "rewrote the log");
+    return { position, version };
+  }
+
+  /**
+   * Checks twice, because the damage may just have removed the record of a master with a newer
+   * state. That master writes its record again during the pause.
+   */
+  async #checkWithWitnesses(acceptsDataLoss: boolean): Promise<RewriteBasis> {
+    const { clock, witnessedAtMs } = this.#deps;
+    await this.#check(acceptsDataLoss);
+    await pause(clock, leaseWitnessMs);
+    const startMs = clock.monotonicMs();
+    const basis = await this.#check(acceptsDataLoss);
+    if (startMs >= witnessedAtMs()) return basis;
+    const text =
+      "the Kubernetes API was unreachable during the check. Nothing was changed; try again";
+    throw new MasterError("no_leader", text);
+  }
+
+  async #check(acceptsDataLoss: boolean): Promise<RewriteBasis> {
+    const { store, machine, follower } = this.#deps;
     await this.#readWhatRemains();
     const { position: after, damage, isMissingSnapshot } = follower;
     const end = { base: follower.base, nextUid: follower.nextUid };
@@ -64,18 +110,7 @@ export class LogRewriter implements LogAdmin {
     const problem = rewriteProblem({ ...self, ...known }, survey);
     if (problem !== undefined)
       throw new MasterError(problem.code, problem.message, problem.details);
-    if (follower.position !== after) throw logBusy();
-    const plan = planNewLog(survey, rewriteGapCount);
-    const place = await writeFences(store, plan, { data: encodeBatch([emptyEntry]), cluster });
-    const gap = { gapCount: place.base - after, marks: survey.raftMarks, wallMs: nowMs() };
-    const restored = { ...place, state: withGap(state, gap) };
-    await store.snapshots.save(restored);
-    // The follower may already have found the snapshot.
-    if (place.base > follower.position) follower.restore(restored);
-    const { position } = follower;
-    const { version } = machine.state.cluster;
-    logger.warn({ event: "log-rewritten", origin, position, version }, "rewrote the log");
-    return { position, version };
+    return { state, after, survey };
   }
 
   async #readWhatRemains(): Promise<void> {

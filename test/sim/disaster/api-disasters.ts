@@ -97,7 +97,24 @@ function draw(random: Random, { stormMs }: SiteConfig): Omit<Step, "no">[] {
     steps.push(...drawRestoreBehindCut(random, between(random, 6000, stormMs)));
   if (chance(random, 0.1))
     steps.push(...drawRestoreInFence(random, between(random, 3000, stormMs)));
+  if (chance(random, 0.15))
+    steps.push(...drawRewriteBehindCut(random, between(random, 6000, stormMs)));
   return steps;
+}
+
+/** A master that has missed the last entries gets a rewrite directly after a restore. */
+function drawRewriteBehindCut(random: Random, atMs: number): Omit<Step, "no">[] {
+  const cutMs = atMs - between(random, 200, 1500);
+  const downMs = between(random, 1, 2) * downMinMs;
+  const who = random.below(3);
+  return [
+    drawStep(random, "backUpEtcd", cutMs - between(random, 500, 2500), 0),
+    drawStep(random, "writeEverywhere", cutMs - 300, 0),
+    { ...drawStep(random, "pod.cutOff", cutMs, atMs - cutMs + 100), who },
+    drawStep(random, "writeEverywhere", cutMs + 100, 0),
+    { ...drawStep(random, "restoreEtcd", atMs, downMs), who: 0 },
+    { ...drawStep(random, "rewrite", atMs + downMs + between(random, 0, 300), 0), who },
+  ];
 }
 
 /** The Raft leader stands still between two writes of its fence, until others have led. */

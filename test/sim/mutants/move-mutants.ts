@@ -155,6 +155,15 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
     seedsMax: 400,
   },
   {
+    name: "rewrite-waits-for-no-witness",
+    mode: "disaster",
+    file: "kubernetes/log/log-rewrite.ts",
+    find: "await this.#checkWithWitnesses(",
+    replace: "await this.#check(",
+    foundBy: "one history",
+    seedsMax: 400,
+  },
+  {
     name: "restored-log-ignores-the-raft-masters",
     mode: "disaster",
     file: "kubernetes/log/log-follower.ts",

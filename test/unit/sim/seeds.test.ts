@@ -52,6 +52,8 @@ describe("the simulator", () => {
     ["raft", 435269507, "a copy of a deleted index is created late"],
     ["raft", 435269292, "a failed copy is created after its node has registered again"],
     ["lost-masters", 51180654, "a leader is elected again between two checks"],
+    ["disaster", 142826166, "a master that lags rewrites the log directly after a restore"],
+    ["disaster", 142826252, "a master that lags rewrites the log directly after a deletion"],
     ["move", 471230514, "a claim in a full ring gets no snapshot"],
   ] as const)(
     "finds nothing in the mode %s with seed %i, where %s",

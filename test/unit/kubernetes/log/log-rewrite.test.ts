@@ -103,6 +103,29 @@ describe("a damaged log", () => {
     );
   });
 
+  it.each([0, 300, 900])(
+    "is refused to a master that lags, %i ms after a restore",
+    async (delayMs) => {
+      const masters = await start(64);
+      const { server } = masters.world;
+      const backup = server.backup();
+      await create(masters, 0, "one");
+      await masters.agreement();
+      masters.cut(2);
+      await create(masters, 0, "two");
+      server.stop();
+      server.restore(backup);
+      await masters.world.pass(2000);
+      masters.heal();
+      server.start();
+      await masters.world.pass(delayMs);
+      expect(await codeOf(rewrite(masters, 2))).toBe("wrong_state");
+      await masters.world.pass(3000);
+      await rewrite(masters, 0);
+      expect(masters.plane(0).local().state.indices.sortedKeys()).toEqual(["one", "two"]);
+    },
+  );
+
   it("is written anew once, whoever else is asked to, and nothing written since is lost", async () => {
     const masters = await start(64);
     await create(masters, 0, "before");
