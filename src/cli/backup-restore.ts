@@ -120,7 +120,7 @@ function createAndLock(
   } catch (thrown) {
     throw writeError(directory, thrown);
   }
-  const hint = ". If another restore uses this directory instead, wait for its end";
+  const hint = ". If another restore uses this directory instead, wait until it finishes";
   return lockStopped(directory, openKeyValue, hint);
 }
 

@@ -82,8 +82,9 @@ export function isFinished(raft: MovingCluster, log: ApiLogSummary): boolean {
 }
 
 /**
- * True if a master in Kubernetes mode was the last leader. In a full ring, a claim overwrites the
- * first position after the snapshot, so the reader does not reach the entry of the takeover.
+ * True if a master in Kubernetes mode was the last leader, and no later move has claimed the log.
+ * In a full ring, a claim overwrites the first position after the snapshot, so the reader does not
+ * reach the entry of the takeover.
  */
 function isLedToItsEnd({ leader, cluster }: ApiLogSummary, { claimedMoveId }: Unread): boolean {
   return homeOf(leader) === "kubernetes" && (claimedMoveId ?? 0) <= cluster.version;

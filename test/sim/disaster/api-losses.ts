@@ -47,6 +47,8 @@ export class ApiLosses {
   #endPosition = 0;
   /** Positions of late writes that were stored behind a gap. */
   readonly #strays = new Set<number>();
+  /** Deleted positions that the stored log continued. */
+  readonly #deleted = new Set<number>();
   #rollback: Rollback | undefined;
   #announced: Announcement[] = [];
   #mayStartEmpty = false;
@@ -56,13 +58,16 @@ export class ApiLosses {
   constructor(site: Site) {
     this.#site = site;
     site.server.onStored = ({ path, type, object }) => {
-      if (type === "DELETED") return;
+      if (type === "DELETED") {
+        if (path.endsWith("/quidditchlogs")) this.#noteDeleted(object.spec);
+        return;
+      }
       this.#reservesObjects ||= isReserved(object.spec ?? {});
       if (path.endsWith("/quidditchlogs") && !isReserved(object.spec)) {
         const { position } = object.spec as { readonly position: number };
         // Before feature version 12, a late request can create a deleted object again. A reader
         // applies that entry, and stops at the next position, which is linked to the deleted one.
-        const isRecreated = type === "ADDED" && position < this.#endPosition;
+        const isRecreated = type === "ADDED" && this.#deleted.delete(position);
         if (isRecreated && !this.#reservesObjects) site.entries.forgetApiPosition(position);
         this.#endPosition = Math.max(this.#endPosition, position);
         const isStray = site.isApiDamaged && new StoredObjects(site.server).reachFrom(0) < position;
@@ -136,6 +141,11 @@ export class ApiLosses {
       site.server.losesCreatesBeforeMs = site.world.nowMs;
     }
     if (!hasTrace) this.#beginRollback(reach, witnesses, downMs);
+  }
+
+  #noteDeleted(spec: unknown): void {
+    const { position } = spec as { readonly position: number };
+    if (position < this.#endPosition) this.#deleted.add(position);
   }
 
   #beginRollback(reach: number, witnesses: Set<SiteMaster>, downMs = 0): void {

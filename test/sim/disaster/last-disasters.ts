@@ -154,7 +154,7 @@ export class LastDisasters {
     });
     await site.pass(outageMs);
     const epoch = site.raftLeader()?.member?.controlPlane.leader().epoch ?? 0;
-    site.findings.expect(acceptedEpoch <= epoch, "fencing", () => {
+    site.findings.expect(epoch > 0 && acceptedEpoch <= epoch, "fencing", () => {
       return `a data node has accepted epoch ${String(acceptedEpoch)}, and rejects ${name}`;
     });
   }

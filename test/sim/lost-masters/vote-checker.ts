@@ -255,7 +255,7 @@ export class VoteChecker {
     return record === undefined ? undefined : this.#deps.zoneOf(Number(record.nodeId.slice(1)));
   }
 
-  /** By default, true if the fastest clock shows a timeout. `factor` selects another clock. */
+  /** `factor` scales the timeout. The default is the timeout on the fastest clock. */
   #isAway({ contacts, lane }: Watched, id: MemberId, factor = clockFactor): boolean {
     const contact = contacts.get(id);
     if (contact === undefined || contact.isGone) return true;

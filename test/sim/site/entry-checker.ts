@@ -67,7 +67,7 @@ export class EntryChecker {
     this.#podHashes.clear();
   }
 
-  /** Ends the comparison of one position, which has two different entries. */
+  /** Call this when the object of a position is replaced. Later readers must agree again. */
   forgetApiPosition(position: number): void {
     for (const key of this.#podHashes.keys()) {
       if (key.endsWith(`/${String(position)}`)) this.#podHashes.delete(key);

@@ -162,7 +162,7 @@ describe("two restores at the same time", { timeout }, () => {
     const outcomes = await Promise.allSettled([restore(members, 0), restore(members, 0)]);
     expect(outcomes.map((one) => one.status).sort()).toEqual(["fulfilled", "rejected"]);
     expect(outcomes.find((one) => one.status === "rejected")?.reason).toMatchObject({
-      message: expect.stringMatching(/wait for its end|is not empty/) as string,
+      message: expect.stringMatching(/wait until it finishes|is not empty/) as string,
     });
     await members.restart(0);
     await members.leader();
