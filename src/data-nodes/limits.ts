@@ -253,7 +253,7 @@ export const limits = {
   answerBytesMax: 67_108_864,
   detailLengthMax: 512,
   problemsPerNodeCountMax: 64,
-  cleanedCopiesCount: 10_000,
+  abandonedCopiesCount: 10_000,
 };
 
 assert(limits.suspectAfterMs < limits.lostAfterMs, "a node is unhealthy before it is lost");

@@ -132,7 +132,7 @@ export class OrderDriver {
     // because a late order of an earlier leader could recreate a shard.
     const mayRecord = !hasCapability(tracker.record, "fencing") || tracker.heldEpoch >= epoch;
     if (marks.hasDue) {
-      if (mayRecord) this.#recordCleaned(nodeId, cleaned);
+      if (mayRecord) this.#events.cleaned(nodeId, cleaned);
       return keys.length;
     }
     const hasCheckedAll = marks.takeFullCheckEnded();
@@ -142,14 +142,9 @@ export class OrderDriver {
     if (hasCheckedAll || hasCapability(tracker.record, "peer_recovery")) {
       cleaned.tombstones.push(...this.#finishedTombstones(tracker, context, mayRecord));
     }
-    if (mayRecord) this.#recordCleaned(nodeId, cleaned);
+    if (mayRecord) this.#events.cleaned(nodeId, cleaned);
     this.#syncDangling(tracker, context);
     return keys.length + reviewedCount;
-  }
-
-  #recordCleaned(nodeId: string, cleaned: CleanedItems): void {
-    this.#contexts.cleaned.note(nodeId, cleaned);
-    this.#events.cleaned(nodeId, cleaned);
   }
 
   #checkShard(

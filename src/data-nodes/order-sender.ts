@@ -6,7 +6,7 @@
  * identified by a `key` (index name and number).
  */
 import { hasCapability, type ShardRecord } from "../state/model.js";
-import type { Order, OrderAuthority } from "./data-node.js";
+import type { CreateOrder, Order, OrderAuthority } from "./data-node.js";
 import type { ControllerOptions, Session } from "./session.js";
 import { limits } from "./limits.js";
 import type { NodeTracker } from "./node-tracker.js";
@@ -17,7 +17,7 @@ import { assert } from "../base/assert.js";
 import { shardKey } from "../placement/view/cluster-view.js";
 import { ownValue } from "../base/own-value.js";
 import type { Change } from "../state/changes.js";
-import { CleanedCopies } from "./cleaned-copies.js";
+import { AbandonedCopies } from "./abandoned-copies.js";
 import type { HeldShards } from "./held-shards.js";
 import { fits, type NodeContext } from "./shard-fate.js";
 
@@ -112,7 +112,7 @@ export class OrderSender {
       if (this.#session.signal.aborted) return;
       tracker.noteOrderEnd(key, this.#session.clock.monotonicMs());
       this.#handleOutcome(tracker, { key, order }, outcome);
-      this.#informSuccessor(tracker, key);
+      this.#invalidateNewTracker(tracker, key);
     } finally {
       tracker.inFlight.delete(key);
       tracker.mark(key);
@@ -121,7 +121,7 @@ export class OrderSender {
   }
 
   /** A node that has registered again has a new tracker, whose report may predate this order. */
-  #informSuccessor(tracker: NodeTracker, key: string): void {
+  #invalidateNewTracker(tracker: NodeTracker, key: string): void {
     const { trackers, clock } = this.#session;
     const successor = trackers.get(tracker.nodeId);
     if (successor === undefined || successor === tracker) return;
@@ -150,7 +150,7 @@ export class OrderSender {
       const isSame = recomputed?.kind === "delete" && orderIdOf(recomputed) === orderIdOf(order);
       if (!isSame) return { kind: "dropped" };
     }
-    if (order.kind === "create") this.#contexts.noteOrdered(order.allocationId);
+    if (order.kind === "create") this.#contexts.noteOrdered(order);
     const peerRecovery = hasCapability(tracker.record, "peer_recovery");
     if (order.kind === "delete" && !peerRecovery) tracker.deleted.add(key);
     const { processUuid } = tracker.record;
@@ -362,7 +362,7 @@ export class OrderQueue {
  * Creates the input of `reconcileShard` from the state, the report of a node, and earlier orders.
  */
 export class NodeContexts {
-  readonly cleaned: CleanedCopies = new CleanedCopies();
+  readonly #abandoned = new AbandonedCopies();
   readonly #session: Pick<Session, "view" | "clock">;
   /** Allocation IDs of copies that this or an earlier leader may have ordered a node to create. */
   readonly #maybeOrdered: Set<string>;
@@ -387,7 +387,9 @@ export class NodeContexts {
   }
 
   /** Records that the copy may exist, and must be called before an order to create it is sent. */
-  noteOrdered(allocationId: string): void {
+  noteOrdered({ allocationId, source }: CreateOrder): void {
+    const isFirst = source !== "stale" && !this.#maybeOrdered.has(allocationId);
+    if (isFirst) this.#abandoned.noteFirstOrder(allocationId);
     this.#maybeOrdered.add(allocationId);
   }
 
@@ -415,7 +417,7 @@ export class NodeContexts {
           tracker.deleted.has(shardKey(indexName, number)),
         ),
       isIdle: (allocationId) => tracker.growth.isIdle(allocationId, nowMs),
-      wasCleaned: (id) => this.cleaned.has(tracker.nodeId, id),
+      wasAbandoned: (allocationId) => this.#abandoned.has(allocationId),
       isFullOfDeleted: () => this.#isFullOfDeleted(tracker),
     };
   }
@@ -457,7 +459,13 @@ export class NodeContexts {
       const isStillInitializing = after?.copies.some(
         (other) => other.state === "INITIALIZING" && other.allocationId === allocationId,
       );
-      if (isStillInitializing !== true) this.#maybeOrdered.delete(allocationId);
+      if (isStillInitializing === true) continue;
+      this.#maybeOrdered.delete(allocationId);
+      this.#abandoned.noteEnd(allocationId, after);
     }
+    const isForced = after?.copies.some(
+      (copy) => copy.state === "INITIALIZING" && copy.source === "stale",
+    );
+    if (isForced === true) this.#abandoned.clear();
   }
 }

@@ -49,11 +49,8 @@ export interface NodeContext {
    * Returns true if the node would exceed its shard limit while it has copies of deleted indices.
    */
   readonly isFullOfDeleted: () => boolean;
-  /**
-   * Returns true if this leader has removed the obsolete copy or purged index with this allocation
-   * ID or UUID from the state, for this node (see cleaned-copies.ts).
-   */
-  readonly wasCleaned: (id: string) => boolean;
+  /** Returns true if this leader has ordered the copy, and it ended before it started. */
+  readonly wasAbandoned: (allocationId: string) => boolean;
 }
 
 export type ShardDisposition =
@@ -93,7 +90,12 @@ export function shardDispositionOf(context: NodeContext, entry: ReportedShard): 
       return supersededFate(context, { index, shard }, late);
     }
   }
-  if (mayBeDangling(node, entry)) return { kind: "dangling" };
+  return mayBeDangling(node, entry) ? { kind: "dangling" } : deletedFate(context, entry);
+}
+
+/** Decides about a shard that is no known copy of an existing index. */
+function deletedFate(context: NodeContext, entry: ReportedShard): ShardDisposition {
+  const { state, node } = context;
   const deletion = context
     .tombstonesOf(entry.indexName)
     .find(
@@ -101,19 +103,16 @@ export function shardDispositionOf(context: NodeContext, entry: ReportedShard): 
         fits(entry.indexUuid, tombstone.indexUuid) &&
         ownValue(tombstone.holders, node.nodeId)?.includes(entry.shard) === true,
     );
-  if (deletion === undefined) return unlistedFate(context, entry);
+  if (deletion === undefined) {
+    const { indexUuid, allocationId } = entry;
+    const isInUse =
+      state.indices.get(entry.indexName)?.uuid === indexUuid ||
+      state.tombstones.get(indexUuid)?.kept !== undefined;
+    const isLate = !isInUse && context.wasAbandoned(allocationId);
+    return isLate ? { kind: "delete", indexUuid, allocationId } : { kind: "dangling" };
+  }
   if (deletion.kept !== undefined) return { kind: "restorable", index: deletion.kept };
   return { kind: "delete", indexUuid: deletion.indexUuid, allocationId: entry.allocationId };
-}
-
-/** An operator can adopt the files of a purged index, which puts its UUID into use again. */
-function unlistedFate(context: NodeContext, entry: ReportedShard): ShardDisposition {
-  const { indices, tombstones } = context.state;
-  const { indexName, indexUuid, allocationId } = entry;
-  const isInUse =
-    indices.get(indexName)?.uuid === indexUuid || tombstones.get(indexUuid)?.kept !== undefined;
-  const isLate = !isInUse && context.wasCleaned(indexUuid);
-  return isLate ? { kind: "delete", indexUuid, allocationId } : { kind: "dangling" };
 }
 
 export function danglingOf(
@@ -193,7 +192,7 @@ function isFormerPrimary({ node }: NodeContext, entry: ReportedShard, shard: Sha
 function isLateCopy(context: NodeContext, entry: ReportedShard, shard: ShardRecord): boolean {
   const { allocationId } = entry;
   if (allocationId === "" || shard.inSync.includes(allocationId)) return false;
-  return context.wasCleaned(allocationId) || wasCancelled(context, entry, shard);
+  return context.wasAbandoned(allocationId) || wasCancelled(context, entry, shard);
 }
 
 /**

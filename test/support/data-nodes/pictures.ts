@@ -156,6 +156,6 @@ export function pictureOf(
     showsFilesOf: () => more.showsFiles ?? false,
     isIdle: (allocationId) => more.idle?.includes(allocationId) === true,
     isFullOfDeleted: () => false,
-    wasCleaned: () => false,
+    wasAbandoned: () => false,
   };
 }

@@ -1,0 +1,98 @@
+/** Files appear on a node after the leader has recorded that the node has no such copy. */
+import { describe, expect, it } from "vitest";
+
+import { assertDefined } from "../../../src/base/assert.js";
+import { AbandonedCopies } from "../../../src/data-nodes/abandoned-copies.js";
+import { limits } from "../../../src/data-nodes/limits.js";
+import type { Command } from "../../../src/state/commands.js";
+import type { FakeDataNode } from "../../support/data-nodes/fake-data-node.js";
+import { Harness } from "../../support/data-nodes/harness.js";
+
+type Received = FakeDataNode["received"][number];
+
+interface Scene {
+  readonly harness: Harness;
+  readonly node: FakeDataNode;
+  /** The first order to create the replica. */
+  readonly order: Received;
+}
+
+function replicas(numberOfReplicas: number): Command {
+  return { kind: "index.settings", name: "logs", patch: { numberOfReplicas } };
+}
+
+/** Orders a replica, and ends it with `ending`. */
+async function afterEnd(ending: Command, { starts }: { starts: boolean }): Promise<Scene> {
+  const harness = await Harness.leading({ capable: 2 });
+  await harness.createIndex("logs", { numberOfReplicas: 0 });
+  await harness.clock.advance(5_000);
+  const node = harness.node(harness.copies("logs")[0]?.nodeId === "n1" ? "n2" : "n1");
+  node.forgetsRecoveries = !starts;
+  await harness.propose(replicas(1));
+  await harness.clock.advance(starts ? 5_000 : 20);
+  expect(harness.copies("logs")[1]?.state).toBe(starts ? "STARTED" : "INITIALIZING");
+  await harness.propose(ending);
+  await harness.clock.advance(10_000);
+  node.forgetsRecoveries = false;
+  expect(node.shards).toEqual([]);
+  const { state } = harness.plane.cluster;
+  expect(state.tombstones.size).toBe(0);
+  expect(state.indices.get("logs")?.shards[0]?.superseded ?? []).toEqual([]);
+  return { harness, node, order: assertDefined(node.received[0], "the replica was ordered") };
+}
+
+/** Creates the copy on the node, and returns true if it is still there later. */
+async function isKept({ harness, node, order }: Scene): Promise<boolean> {
+  const { signal } = new AbortController();
+  await node.client().send(order, order, { deadlineMs: 1000, signal });
+  expect(node.shards).toHaveLength(1);
+  await harness.clock.advance(10_000);
+  const dangling = harness.plane.cluster.state.nodes.get(node.nodeId)?.dangling;
+  expect(dangling).toHaveLength(node.shards.length);
+  return node.shards.length > 0;
+}
+
+describe.each<[string, Command]>([
+  ["that was removed", replicas(0)],
+  ["of a purged index", { kind: "index.delete", name: "logs" }],
+])("a copy %s", (_, ending) => {
+  it("is deleted if it never started", async () => {
+    expect(await isKept(await afterEnd(ending, { starts: false }))).toBe(false);
+  });
+
+  it("stays if it had started, because an operator may have brought its files back", async () => {
+    expect(await isKept(await afterEnd(ending, { starts: true }))).toBe(true);
+  });
+
+  it("does not cause the deletion of another copy of its shard", async () => {
+    const scene = await afterEnd(ending, { starts: false });
+    expect(await isKept({ ...scene, order: { ...scene.order, allocationId: "other" } })).toBe(true);
+  });
+});
+
+it("requests a report after an order that was sent before the node registered again", async () => {
+  const harness = await Harness.leading({ capable: 1 });
+  const node = harness.node("n1");
+  await harness.clock.advance(5_000);
+  node.answerMs = 400;
+  await harness.createIndex("logs", { numberOfReplicas: 0 });
+  await harness.clock.advance(10);
+  node.answerMs = 0;
+  await harness.propose({ kind: "index.delete", name: "logs" });
+  await harness.join(node);
+  await harness.clock.advance(600);
+  expect(node.orders).toEqual(["create logs/0", "delete logs/0"]);
+  expect(node.shards).toEqual([]);
+});
+
+it("remembers only the newest copies, and only those that this leader has ordered", () => {
+  const abandoned = new AbandonedCopies();
+  const count = limits.abandonedCopiesCount;
+  for (let n = 0; n <= 2 * count; n += 1) {
+    abandoned.noteFirstOrder(String(n));
+    abandoned.noteEnd(String(n), undefined);
+  }
+  abandoned.noteEnd("inherited", undefined);
+  const known = [0, count, count + 1, 2 * count, "inherited"].map((n) => abandoned.has(String(n)));
+  expect(known).toEqual([false, false, true, true, false]);
+});
