@@ -124,6 +124,7 @@ export class KubernetesMember implements ClusterMember {
       clock,
       nowMs: () => plane.nowMs(),
       witnessedAtMs: plane.witnessedAtMs,
+      isStopping: () => this.#isStopped,
     });
     this.#move = new MoveToRaft({ controlPlane: plane, machine, clock, logger });
   }

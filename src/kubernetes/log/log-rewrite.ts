@@ -5,6 +5,7 @@
  * beyond every known position, entry index, state version and epoch, so that it reuses no number
  * that the lost data had.
  */
+import type { CancelSignal } from "../../base/cancel-signal.js";
 import type { Clock } from "../../base/clock.js";
 import type { Logger } from "../../base/log.js";
 import { MasterError } from "../../base/errors.js";
@@ -19,6 +20,7 @@ import { type LogSurvey, planNewLog } from "./log-fences.js";
 import type { LogFollower } from "./log-follower.js";
 import { encodeBatch } from "./log-ring.js";
 import { logBusy, type LogStore, surveyLog, writeFences } from "./log-survey.js";
+import { stoppingError } from "./log-writer.js";
 import { isObsolete, markedVersion, type RaftMarks } from "./raft-mark.js";
 import { rewriteProblem } from "./rewrite-rules.js";
 
@@ -31,6 +33,7 @@ export interface LogRewriterDeps {
   readonly nowMs: () => number;
   /** See `OutageWatch.witnessedAtMs`. */
   readonly witnessedAtMs: () => number;
+  readonly isStopping: () => boolean;
 }
 
 interface RewriteBasis {
@@ -52,7 +55,10 @@ export class LogRewriter implements LogAdmin {
   async rewriteLog(options: RepairOptions): Promise<RewrittenLog> {
     const { origin = "unknown", acceptsDataLoss = false } = options;
     const { store, machine, follower, logger, nowMs } = this.#deps;
-    const { state, after, survey } = await this.#checkWithWitnesses(acceptsDataLoss);
+    const { state, after, survey } = await this.#checkWithWitnesses(
+      acceptsDataLoss,
+      options.signal,
+    );
     if (follower.position !== after) throw logBusy();
     const { cluster } = state;
     const plan = planNewLog(survey, rewriteGapCount);
@@ -72,16 +78,26 @@ export class LogRewriter implements LogAdmin {
    * Checks twice, because the damage may just have removed the record of a master with a newer
    * state. That master writes its record again during the pause.
    */
-  async #checkWithWitnesses(acceptsDataLoss: boolean): Promise<RewriteBasis> {
+  async #checkWithWitnesses(
+    acceptsDataLoss: boolean,
+    signal: CancelSignal | undefined,
+  ): Promise<RewriteBasis> {
     const { clock, witnessedAtMs } = this.#deps;
     await this.#check(acceptsDataLoss);
-    await pause(clock, leaseWitnessMs);
+    await pause(clock, leaseWitnessMs, signal);
+    this.#requireCall(signal);
     const startMs = clock.monotonicMs();
     const basis = await this.#check(acceptsDataLoss);
-    if (startMs >= witnessedAtMs()) return basis;
-    const text =
-      "the Kubernetes API was unreachable during the check. Nothing was changed; try again";
+    this.#requireCall(signal);
+    if (acceptsDataLoss || startMs >= witnessedAtMs()) return basis;
+    const text = "the Kubernetes API did not respond in time. Nothing was changed; try again";
     throw new MasterError("no_leader", text);
+  }
+
+  #requireCall(signal: CancelSignal | undefined): void {
+    if (this.#deps.isStopping()) throw stoppingError();
+    if (signal?.aborted === true)
+      throw new MasterError("deadline", "the call was cancelled. Nothing was changed");
   }
 
   async #check(acceptsDataLoss: boolean): Promise<RewriteBasis> {

@@ -59,7 +59,7 @@ export function nextMoveStep(raft: MovingCluster, log: ApiLogSummary): MoveStep 
   const isForeign = !isSameCluster && !isReplaceable(log);
   if (raft.move.phase === "copying") {
     if (isMarkedByOthers(raft, log)) return { kind: "refuse", why: markedText };
-    const hasOwnData = isLedToItsEnd(log, unread) || isNewer(raft, log);
+    const hasOwnData = wasLastLedInKubernetes(log, unread) || isNewer(raft, log);
     return (isSameCluster && hasOwnData) || isForeign
       ? { kind: "refuse", why: foreignText(log) }
       : copyStep(log, unread);
@@ -83,10 +83,13 @@ export function isFinished(raft: MovingCluster, log: ApiLogSummary): boolean {
 
 /**
  * True if a master in Kubernetes mode was the last leader, and no later move has claimed the log.
- * In a full ring, a claim overwrites the first position after the snapshot, so the reader does not
- * reach the entry of the takeover.
+ * In a full ring, a claim overwrites the first position after the snapshot, so the entry of the
+ * takeover can no longer be read.
  */
-function isLedToItsEnd({ leader, cluster }: ApiLogSummary, { claimedMoveId }: Unread): boolean {
+function wasLastLedInKubernetes(
+  { leader, cluster }: ApiLogSummary,
+  { claimedMoveId }: Unread,
+): boolean {
   return homeOf(leader) === "kubernetes" && (claimedMoveId ?? 0) <= cluster.version;
 }
 
