@@ -216,7 +216,7 @@ export class LogFollower {
   /** Target of the next write, or undefined if the log must be read first. */
   nextPlace(): NextPlace | undefined {
     if (!this.#isEndChecked || !this.#isNextKnown()) return undefined;
-    if (!this.#isWitnessed() || this.#isObsolete(this.#raftMarks)) return undefined;
+    if (!this.isWitnessed || this.#isObsolete(this.#raftMarks)) return undefined;
     if (!this.#hasSearchedBeyondEnd || this.#damage !== undefined) return undefined;
     if (this.#position < this.#recordedPosition || this.#isNextWritten()) return undefined;
     return { position: this.#position + 1, over: this.#nextVersion(), previous: this.checksum };
@@ -227,7 +227,8 @@ export class LogFollower {
     return isObsolete(cluster, leader, marks);
   }
 
-  #isWitnessed(): boolean {
+  /** False after an outage, until the log was checked against the positions of other masters. */
+  get isWitnessed(): boolean {
     return this.#checkedAtMs >= (this.#deps.witnessedAtMs?.() ?? Number.NEGATIVE_INFINITY);
   }
 
@@ -440,7 +441,7 @@ export class LogFollower {
           if (this.#position < this.#recordedPosition) await this.#bridgeGap();
           else if (!this.#hasSearchedBeyondEnd) await this.#searchBeyondEnd();
           else if (this.#isObsolete(this.#raftMarks)) this.#fail(damage.obsolete());
-          else if (this.#isWitnessed()) return;
+          else if (this.isWitnessed) return;
           else await this.#awaitWitnesses();
           readCount = 0;
         } else readCount = this.#isNextKnown() ? Math.min(countMax, readCount * 2 + 1) : countMax;
@@ -495,9 +496,8 @@ export class LogFollower {
   #noteApplied({ position, data, resourceVersion }: Slot): void {
     const { ring } = this.#deps;
     if (position <= Math.max(0, this.#position - ring.size)) return;
-    if (this.versionOf(position) === resourceVersion) return;
-    // A new `resourceVersion` alone is no damage: after a change of its encryption key, Kubernetes
-    // rewrites all objects with the same content.
+    // Only the content counts. A restored etcd uses its `resourceVersion`s again. After a change of
+    // its encryption key, Kubernetes rewrites all objects with the same content.
     const applied = this.checksumAt(position);
     const isChanged = applied !== undefined && data !== "" && checksumOf(data) !== applied;
     if (isChanged) this.#fail(damage.differs(position));

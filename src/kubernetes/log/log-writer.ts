@@ -175,11 +175,25 @@ export class LogWriter {
       });
       if (isExpired(outcome)) throw this.#timeoutError(this.#waiting.get(sequence));
       if (outcome instanceof MasterError) throw outcome;
+      if (!this.#deps.follower.isWitnessed) await this.#awaitWitnesses(budget);
       return outcome;
     } finally {
       this.#waiting.delete(sequence);
       budget.close();
     }
+  }
+
+  /** After an outage, a late request may have taken a position that a restore of etcd has lost. */
+  async #awaitWitnesses(budget: Budget): Promise<void> {
+    const { follower, onFatal } = this.#deps;
+    const isRead = await budget.wait<true>((resolve) => {
+      follower.sync().then(() => {
+        resolve(true);
+      }, onFatal);
+      return () => undefined;
+    });
+    if (isExpired(isRead) || this.#isStopped || follower.damage !== undefined)
+      throw unknownOutcome();
   }
 
   wake(): void {
@@ -471,9 +485,7 @@ export class LogWriter {
   }
 
   #endedError(one: Waiting, ifNotWritten: MasterError): MasterError {
-    if (!this.#mayTakeEffect(one)) return ifNotWritten;
-    const text = "the outcome was not known in time; read the state before you repeat the request";
-    return new MasterError("leader_lost", text);
+    return this.#mayTakeEffect(one) ? unknownOutcome() : ifNotWritten;
   }
 
   #yieldPauseMs(): number {
@@ -487,6 +499,11 @@ export function stoppingError(): MasterError {
 
 export function notLeader(epoch: number): MasterError {
   return new MasterError("not_leader", `this member does not lead in epoch ${String(epoch)}`);
+}
+
+function unknownOutcome(): MasterError {
+  const text = "the outcome was not known in time; read the state before you repeat the request";
+  return new MasterError("leader_lost", text);
 }
 
 function leftToLeader(): MasterError {

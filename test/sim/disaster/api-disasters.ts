@@ -202,9 +202,9 @@ class ApiDisasters {
         new LastDisasters(site, recovery, {
           losses: this.#losses,
           remedies: this.#remedies,
-          restore: (backup, step) => {
+          restore: (backup, step, kind) => {
             this.#backups.push(backup);
-            this.#inflict("restoreEtcdOffline", { ...step, who: 0 });
+            this.#inflict(kind ?? "restoreEtcdOffline", { ...step, who: 0 });
           },
         }).run(),
     };

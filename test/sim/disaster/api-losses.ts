@@ -47,8 +47,8 @@ export class ApiLosses {
   #endPosition = 0;
   /** Positions of late writes that were stored behind a gap. */
   readonly #strays = new Set<number>();
-  /** Deleted positions that the stored log continued. */
-  readonly #deleted = new Set<number>();
+  /** Time of the last deletion or restore that lets an earlier request take a used position. */
+  #reopenedMs = Number.NEGATIVE_INFINITY;
   #rollback: Rollback | undefined;
   #announced: Announcement[] = [];
   #mayStartEmpty = false;
@@ -58,17 +58,13 @@ export class ApiLosses {
   constructor(site: Site) {
     this.#site = site;
     site.server.onStored = ({ path, type, object }) => {
-      if (type === "DELETED") {
-        if (path.endsWith("/quidditchlogs")) this.#noteDeleted(object.spec);
-        return;
-      }
+      if (type === "DELETED") return;
       this.#reservesObjects ||= isReserved(object.spec ?? {});
       if (path.endsWith("/quidditchlogs") && !isReserved(object.spec)) {
         const { position } = object.spec as { readonly position: number };
-        // Before feature version 12, a late request can create a deleted object again. A reader
-        // applies that entry, and stops at the next position, which is linked to the deleted one.
-        const isRecreated = type === "ADDED" && this.#deleted.delete(position);
-        if (isRecreated && !this.#reservesObjects) site.entries.forgetApiPosition(position);
+        // The API accepts such a request, and masters apply it before they can detect the damage.
+        const isLate = site.server.sentMs <= this.#reopenedMs && position <= this.#endPosition;
+        if (isLate) site.entries.forgetApiPosition(position);
         this.#endPosition = Math.max(this.#endPosition, position);
         const isStray = site.isApiDamaged && new StoredObjects(site.server).reachFrom(0) < position;
         if (isStray) this.#strays.add(position);
@@ -117,6 +113,7 @@ export class ApiLosses {
   onDestroyed(downMs?: number): void {
     const site = this.#site;
     const isRestore = downMs !== undefined;
+    this.#noteReopened(downMs);
     const stored = new StoredObjects(site.server);
     const reach = stored.reachFrom(0);
     if (reach >= this.#endPosition) return;
@@ -143,9 +140,9 @@ export class ApiLosses {
     if (!hasTrace) this.#beginRollback(reach, witnesses, downMs);
   }
 
-  #noteDeleted(spec: unknown): void {
-    const { position } = spec as { readonly position: number };
-    if (position < this.#endPosition) this.#deleted.add(position);
+  #noteReopened(downMs: number | undefined): void {
+    if (downMs === undefined && this.#reservesObjects) return;
+    this.#reopenedMs = this.#site.world.nowMs + (downMs ?? 0);
   }
 
   #beginRollback(reach: number, witnesses: Set<SiteMaster>, downMs = 0): void {

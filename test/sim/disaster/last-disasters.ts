@@ -29,13 +29,14 @@ export const lastDisastersRequired: readonly string[] = [
     (what) => `etcd restored after: ${what}`,
   ),
   "moved to a lost log",
+  "late write after a restore",
 ];
 
 export interface LastDisastersDeps {
   readonly losses: ApiLosses;
   readonly remedies: ApiRemedies;
-  /** Restores etcd while no master in Kubernetes mode runs, and then starts these masters. */
-  readonly restore: (backup: Backup, step: Omit<Step, "no">) => void;
+  /** By default, restores etcd while no master in Kubernetes mode runs, and then starts them. */
+  readonly restore: (backup: Backup, step: Omit<Step, "no">, kind?: "restoreEtcd") => void;
 }
 
 export class LastDisasters {
@@ -55,10 +56,33 @@ export class LastDisasters {
     const random = this.#random;
     if (this.#site.clients.side === "kubernetes") {
       if (chance(random, 0.4)) await this.#restoreUnderRaft();
+      else if (chance(random, 0.4)) await this.#restoreBeforeLateWrite();
     } else if (this.#settledLeader() !== undefined && chance(random, 0.4)) {
       await (chance(random, 0.5) ? this.#restoreBehindTwoMoves() : this.#restoreAfterReturn());
     }
     if (this.#settledLeader() !== undefined && chance(random, 0.4)) await this.#moveToLostLog();
+  }
+
+  /** A request that a cut has delayed takes the position of a write that the restore removes. */
+  async #restoreBeforeLateWrite(): Promise<void> {
+    const site = this.#site;
+    const [late, witness] = site.pods.filter(({ isUp }) => isUp);
+    if (late?.client === undefined || witness === undefined) return;
+    const { client } = late;
+    await this.#act(() => {
+      site.clients.write(late);
+    });
+    const backup = site.server.backup();
+    client.cut();
+    await this.#act(() => {
+      for (const pod of [late, witness]) site.clients.write(pod, { isPatient: true });
+    });
+    const step = drawStep(this.#random, "restoreEtcd", 0, between(this.#random, 1, 2) * outageMs);
+    this.#deps.restore(backup, step, "restoreEtcd");
+    await site.pass(step.lastsMs + 1);
+    client.heal();
+    site.coverage.count("late write after a restore");
+    await this.#recovery.untilWritten("one side accepts writes after a late write");
   }
 
   /** After a move to Raft, a restore of etcd brings back the open log and its masters. */

@@ -120,7 +120,7 @@ function open(site: Site): ActivePart {
       };
     },
     writeEverywhere: once(() => {
-      for (const master of site.reachable()) site.clients.write(master);
+      for (const master of site.reachable()) site.clients.write(master, { isPatient: true });
     }),
   };
   const onCalm = (): void => {

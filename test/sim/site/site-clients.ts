@@ -9,6 +9,8 @@ import type { SiteMaster } from "./site-master.js";
 import type { SiteContext } from "./site-context.js";
 
 const budgetMs = 3000;
+/** Long enough for a call to outlast a restore of etcd. */
+const patientBudgetMs = 15_000;
 /** The simulated data nodes have no tier, so they would get no copy of an index with one. */
 const indexSettings = {
   numberOfShards: 1,
@@ -58,14 +60,14 @@ export class SiteClients {
     });
   }
 
-  write(master: SiteMaster): void {
+  write(master: SiteMaster, { isPatient }: { isPatient?: boolean } = {}): void {
     const { history, world, coverage } = this.#site;
     const call = history.begin();
     const mark = history.newMark();
     const sentMs = world.nowMs;
     const command: Command = { kind: "cluster.settings", changes: { [mark]: "1" } };
     if (history.isExempt(master)) history.excuse(mark);
-    this.#site.call(master, budgetMs, {
+    this.#site.call(master, isPatient === true ? patientBudgetMs : budgetMs, {
       send: ({ controlPlane }, options) => controlPlane.propose(command, options),
       onDone: ({ result, version }, { controlPlane }) => {
         if (history.isExempt(master)) history.excuse(mark);

@@ -141,6 +141,7 @@ export class ModelClient implements KubeApi {
         }
         this.#server.serve(() => {
           if (createsLogObject && sentMs <= this.#server.losesCreatesBeforeMs) return;
+          this.#server.sentMs = sentMs;
           const answer = this.#server.answer(method, path, text);
           if (isHeard) give(answer);
         });

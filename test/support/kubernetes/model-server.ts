@@ -76,6 +76,8 @@ export class ModelServer {
   /** etcd has reached its quota: nothing can be written. */
   isFull = false;
   /** Sees every object that was written or deleted, at that moment. */
+  /** Time at which a client sent the request that is being answered. */
+  sentMs: number = Number.POSITIVE_INFINITY;
   onStored: (event: ObjectEvent) => void = () => undefined;
 
   constructor(wallMs: () => number) {

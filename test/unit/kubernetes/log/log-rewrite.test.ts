@@ -104,7 +104,7 @@ describe("a damaged log", () => {
   });
 
   it.each([0, 300, 900])(
-    "is refused to a master that lags, %i ms after a restore",
+    "is not rewritten by a master that lags, %i ms after a restore",
     async (delayMs) => {
       const masters = await start(64);
       const { server } = masters.world;
@@ -123,6 +123,45 @@ describe("a damaged log", () => {
       await masters.world.pass(3000);
       await rewrite(masters, 0);
       expect(masters.plane(0).local().state.indices.sortedKeys()).toEqual(["one", "two"]);
+    },
+  );
+
+  it.each([
+    ["the call is cancelled", "deadline"],
+    ["the master begins to stop", "stopping"],
+  ])("is not rewritten if %s during the wait", async (_, code) => {
+    const masters = await start(64);
+    await create(masters, 0, "one");
+    await masters.agreement();
+    remove(masters, "quidditchlogs");
+    const call = new AbortController();
+    const outcome = codeOf(masters.member(0).log.rewriteLog({ ...admin, signal: call.signal }));
+    await masters.world.pass(1000);
+    if (code === "deadline") call.abort();
+    else masters.member(0).endCalls();
+    expect(await masters.settle(outcome)).toBe(code);
+    expect(masters.events.map(({ event }) => event)).not.toContain("log-rewritten");
+  });
+
+  it.each([2000, 6000])(
+    "acknowledges no late write to a position that a restore of %i ms has lost",
+    async (downMs) => {
+      const masters = await start(64);
+      const { server } = masters.world;
+      const other = ((await masters.leader()) + 1) % 3;
+      await create(masters, other, "one");
+      await masters.world.pass(1200);
+      const backup = server.backup();
+      masters.cut(other);
+      const patient = { ...caller, budgetMs: 30_000 };
+      const late = codeOf(masters.plane(other).propose(indexCreate("late"), patient));
+      await create(masters, await masters.leader(), "precious");
+      server.stop();
+      server.restore(backup);
+      await masters.world.pass(downMs);
+      server.start();
+      masters.heal();
+      expect(await masters.settle(late)).toBe("leader_lost");
     },
   );
 
