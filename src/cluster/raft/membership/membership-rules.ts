@@ -28,7 +28,7 @@ import {
   recordOf,
 } from "../../machine/member-directory.js";
 import { isEnabled, upgradeNeeded } from "../../../state/versions.js";
-import { followsRestart } from "../../member.js";
+import { followsRestart, isPlaceholderId } from "../../member.js";
 import { clusterMembersMax } from "../../limits.js";
 
 export type Plan =
@@ -136,16 +136,20 @@ export function planRejoin(
   isOldRunning: boolean,
 ): Plan {
   const { directory } = view;
-  const { memberId, newMemberId, nodeId, peerAddress } = request;
+  const { newMemberId, nodeId, peerAddress } = request;
   if (recordOf(directory, newMemberId) !== undefined)
     return { kind: "done", memberId: newMemberId };
-  const old = recordOf(directory, memberId);
-  if (old === undefined) return unknownMember(directory, memberId);
+  const old = previousIdentityOf(directory, request);
+  if (old === undefined) return unknownMember(directory, request.memberId);
+  const { memberId } = old;
+  const namesake = directory.members.find((one) => one.nodeId === nodeId && !isSamePlace(one, old));
+  if (namesake !== undefined)
+    return { kind: "refuse", code: "invalid_argument", message: nameTakenText(namesake) };
   const hasMoved = !isSame(old.address, peerAddress);
   if (hasMoved && isOldRunning) {
     return { kind: "refuse", code: "wrong_state", message: copyText(old, peerAddress) };
   }
-  if (hasMoved && !isKeptPlace(directory, request)) {
+  if (hasMoved && !isKeptPlace(directory, { ...request, memberId })) {
     const message = `${labelOf(directory, memberId)} is at ${old.address}, not at ${peerAddress}: replace it with \`quidditch-admin member replace\``;
     return { kind: "refuse", code: "wrong_state", message };
   }
@@ -164,6 +168,25 @@ export function planRejoin(
   if (isSame(earlier.address, peerAddress)) return planToReplace(view, earlier, add);
   const message = `${labelOf(directory, earlier.memberId)} at ${earlier.address} already replaces ${old.nodeId}`;
   return { kind: "refuse", code: "wrong_state", message };
+}
+
+/** Two restores of one backup can give the same placeholder ID to different masters. */
+function previousIdentityOf(
+  directory: Directory,
+  { memberId, nodeId }: Extract<MemberRequest, { kind: "rejoin" }>,
+): MemberRecord | undefined {
+  const own = isPlaceholderId(memberId)
+    ? directory.members.find((one) => isPlaceholderId(one.memberId) && one.nodeId === nodeId)
+    : undefined;
+  return own ?? recordOf(directory, memberId);
+}
+
+function isSamePlace(one: MemberRecord, other: MemberRecord): boolean {
+  return one === other || one.replaces === other.memberId || other.replaces === one.memberId;
+}
+
+function nameTakenText({ address, nodeId }: MemberRecord): string {
+  return `the member at ${address} already has node ID ${nodeId}: give the new one another --node-id`;
 }
 
 function isKeptPlace(
@@ -458,12 +481,7 @@ function refuseNewcomer(
   }
   const others = directory.members.filter((member) => member.memberId !== old?.memberId);
   const namesake = others.find((member) => member.nodeId === nodeId);
-  if (namesake !== undefined) {
-    return refuse(
-      "invalid_argument",
-      `the member at ${namesake.address} already has node ID ${nodeId}: give the new one another --node-id`,
-    );
-  }
+  if (namesake !== undefined) return refuse("invalid_argument", nameTakenText(namesake));
   const sameAddress = others.find((member) => isSame(member.address, address));
   if (sameAddress !== undefined)
     return refuse("invalid_argument", addressTakenText(sameAddress, address, old));

@@ -4,6 +4,7 @@ import { describe, expect, it } from "vitest";
 import {
   applyMembershipEntry,
   foundingDirectory,
+  restoredDirectory,
   type Directory,
 } from "../../../../src/cluster/machine/member-directory.js";
 import {
@@ -23,6 +24,7 @@ import {
   type PlanView,
 } from "../../../../src/cluster/raft/membership/membership-rules.js";
 import { encodeMembershipChange } from "../../../../src/raft/membership.js";
+import { restoreReason } from "../../../../src/storage/set-aside.js";
 import type {
   MemberDescription,
   MemberRequest,
@@ -217,6 +219,25 @@ describe("a member that comes back under a new id", () => {
     expect(directory.membership).toMatchObject({ voters: [1, 2, 3], learners: [8] });
     expect(directory.removed).toEqual([7]);
     expect(directory.members.at(-1)?.replaces).toBe(3);
+  });
+
+  describe("with the ID of a placeholder from another restore of the same backup", () => {
+    const self = { memberId: 9, nodeId: "m1", address: "h9:1" };
+    const restored = { ...three, directory: restoredDirectory(three.directory, self), selfId: 9 };
+    const placeOf = (name: string): number =>
+      restored.directory.members.find(({ nodeId }) => nodeId === name)?.memberId ?? 0;
+    const misled = { ...request, memberId: placeOf("m2"), reason: restoreReason };
+
+    it("takes the place with its own name", () => {
+      const { directory } = after(restored, planRejoin(restored, back, misled, false));
+      expect(directory.members.map(({ nodeId }) => nodeId).sort()).toEqual(["m1", "m2", "m3"]);
+      expect(directory.removed).toContain(placeOf("m3"));
+    });
+
+    it("is refused if a member has its name", () => {
+      const plan = planRejoin(restored, back, { ...misled, nodeId: "m1" }, false);
+      expect(refusal(plan)).toContain("the member at h9:1 already has node ID m1");
+    });
   });
 
   it("is refused as a copy if the old one still runs at its address", () => {
