@@ -106,7 +106,7 @@ export function* reconcileRestoredState(
     const copies = held.get(keyOf(index.uuid, shard.number)) ?? [];
     if (isAsRecorded(shard, copies) || isPrimaryKnownByName(shard, hasPeerRecovery)) return shard;
     const corrected = correctedShard(shard, copies, now);
-    count.changed += corrected === shard ? 0 : 1;
+    count.changed += corrected.everStarted ? 1 : 0;
     count.undecided += corrected.inSync.includes(lostAllocation) ? 1 : 0;
     return corrected;
   };
@@ -182,7 +182,10 @@ function correctedShard(
   const newest = held.find((one) => one.isPrimary && one.primaryTerm === term && isUsable(one));
   const former = primaryOf(shard);
   // A shard that never started keeps its record only if no node can have documents of it.
-  if (!shard.everStarted && held.length === 0 && isComplete) return shard;
+  // It still skips terms, because a node that the state does not know may have started it.
+  const primaryTerm = term + limits.restoredTermGapCount;
+  if (!shard.everStarted && held.length === 0 && isComplete)
+    return { ...shard, version, primaryTerm };
   // If no copy knows a higher term, the shard waits for the primary that the state names.
   const awaitedCopy = term > shard.primaryTerm ? undefined : lastInSyncCopy(shard);
   const chosen = newest ?? awaitedCopy ?? { nodeId: "", allocationId: lostAllocation };
@@ -224,7 +227,7 @@ function correctedShard(
   return {
     ...shard,
     version,
-    primaryTerm: term + limits.restoredTermGapCount,
+    primaryTerm,
     everStarted: true,
     inSync: [chosen.allocationId],
     copies,

@@ -2,6 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import { emptyReport, type ReportedShard } from "../../../src/data-nodes/data-node.js";
+import { limits } from "../../../src/data-nodes/limits.js";
 import {
   reconcileRestoredState,
   type CorrectedState,
@@ -38,6 +39,11 @@ describe("a shard that the state knows as new", () => {
     const { cluster, changedCount } = settled(created(), new Map([["n1", []]]));
     expect(cluster.indices.get("logs")?.shards[0]?.everStarted).toBe(false);
     expect(changedCount).toBe(0);
+  });
+
+  it("skips the terms that a node which joined after the backup may have used", () => {
+    const { cluster } = settled(created(), new Map());
+    expect(cluster.indices.get("logs")?.shards[0]?.primaryTerm).toBe(limits.restoredTermGapCount);
   });
 
   it.each(["a restarted node has it", "a node is silent"])("is not made empty when %s", (why) => {
