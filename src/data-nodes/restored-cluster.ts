@@ -181,8 +181,8 @@ function correctedShard(
   const term = Math.max(shard.primaryTerm, ...terms);
   const newest = held.find((one) => one.isPrimary && one.primaryTerm === term && isUsable(one));
   const former = primaryOf(shard);
-  // A shard that never started keeps its record only if no node can have documents of it.
-  // It still skips terms, because a node that the state does not know may have started it.
+  // A shard that never started stays new only if no node can have documents of it. Its primary term
+  // still increases, because a node that the state does not know may have started the shard.
   const primaryTerm = term + limits.restoredTermGapCount;
   if (!shard.everStarted && held.length === 0 && isComplete)
     return { ...shard, version, primaryTerm };

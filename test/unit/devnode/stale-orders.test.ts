@@ -262,14 +262,14 @@ describe("an order to create a copy that another copy has replaced", () => {
     expect(await other.shard()).toMatchObject({ allocation_id: "b2" });
   });
 
-  it("is rejected if the copy was deleted instead", async () => {
+  it("is rejected if the same leader has deleted the copy instead", async () => {
     const other = await nodeWithSecondCopy();
     await other.remove({ index_name: "books", shard_id: 0, order: order("b2") });
     await expect(other.create(createReplica("b2", node))).rejects.toMatchObject({
       code: status.ABORTED,
     });
-    await other.create(createReplica("b3", node));
-    expect(await other.shard()).toMatchObject({ allocation_id: "b3" });
+    await other.create(createReplica("b2", node, { epoch: 2 }));
+    expect(await other.shard()).toMatchObject({ allocation_id: "b2" });
   });
 
   it("is not confused with the order of a new leader that has a lower or no version", async () => {
