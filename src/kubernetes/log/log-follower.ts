@@ -16,11 +16,11 @@ import {
   takeoverLeader,
 } from "../../cluster/machine/machine.js";
 import { FollowerTrouble } from "./follower-trouble.js";
+import { KnownSlots } from "./known-slots.js";
 import type { LeaseRecords } from "./lease-records.js";
 import { damage, type Damage, unusableAtStartText } from "./log-damage.js";
-import { mayBeFree, startsLog } from "./log-evidence.js";
+import { damageOfUnwritten, mayBeFree, startsLog } from "./log-evidence.js";
 import {
-  checksumOf,
   decodeBatch,
   type LogRing,
   type NextObject,
@@ -86,10 +86,7 @@ export class LogFollower {
   readonly #deps: FollowerDeps;
   readonly #sink: FollowerSink;
   readonly #watch: LogWatch;
-  /** Known `resourceVersion` of each object, by its number in the ring. */
-  readonly #versions = new Map<number, string>();
-  /** Checksum of each applied position that is still in the ring, by the number of its object. */
-  readonly #checksums = new Map<number, number>();
+  readonly #known: KnownSlots;
   #position = 0;
   /** The object for the next position, if the last applied position names it. */
   #next: NextObject | undefined;
@@ -124,6 +121,7 @@ export class LogFollower {
   constructor(deps: FollowerDeps, sink: FollowerSink) {
     this.#deps = deps;
     this.#sink = sink;
+    this.#known = new KnownSlots(deps.ring, () => this.#position);
     this.#trouble = new FollowerTrouble(deps.clock);
     this.#watch = new LogWatch(deps.ring, deps.clock, {
       onSlot: (slot) => {
@@ -161,7 +159,7 @@ export class LogFollower {
 
   /** Checksum of the batch that this member applied at `position`, or undefined if unknown. */
   checksumAt(position: number): number | undefined {
-    return this.#ofLastPass(this.#checksums, position);
+    return this.#known.checksumAt(position);
   }
 
   /** UID of the object that must hold the next position, if the last applied position names it. */
@@ -204,13 +202,7 @@ export class LogFollower {
 
   /** `resourceVersion` of the object that holds an applied position, or undefined if unknown. */
   versionOf(position: number): string | undefined {
-    return this.#ofLastPass(this.#versions, position);
-  }
-
-  #ofLastPass<T>(byPlace: ReadonlyMap<number, T>, position: number): T | undefined {
-    const { ring } = this.#deps;
-    const isInRing = position <= this.#position && position > this.#position - ring.size;
-    return isInRing ? byPlace.get(ring.placeOf(position)) : undefined;
+    return this.#known.versionOf(position);
   }
 
   /** Target of the next write, or undefined if the log must be read first. */
@@ -233,8 +225,7 @@ export class LogFollower {
   }
 
   #nextVersion(): string | undefined {
-    const place = this.#deps.ring.placeOf(this.#position + 1);
-    return this.#next?.resourceVersion ?? this.#versions.get(place);
+    return this.#next?.resourceVersion ?? this.#known.versionBefore(this.#position + 1);
   }
 
   /** A rewrite or a move writes the first position of its log before the snapshot. */
@@ -331,17 +322,14 @@ export class LogFollower {
   }
 
   restore(restored: Restored): void {
-    const { machine, ring, clock } = this.#deps;
+    const { machine, clock } = this.#deps;
     assert(restored.position > this.#position, "a snapshot is ahead of the applied position");
     machine.restart(restored.state);
     this.#position = restored.position;
     this.#base = restored.base;
     this.#next = undefined;
     this.#deleted.clear();
-    this.#versions.clear();
-    this.#checksums.clear();
-    const { position, checksum } = restored;
-    if (checksum !== undefined) this.#checksums.set(ring.placeOf(position), checksum);
+    this.#known.restart(restored.position, restored.checksum);
     this.#isEndChecked = false;
     this.#damage = undefined;
     this.#trouble.onSnapshotRestored();
@@ -358,11 +346,26 @@ export class LogFollower {
   #onSlot(slot: Slot): void {
     try {
       // The object may be deleted before a rewrite can read it.
-      if (this.#damage !== undefined) this.#applyIfProven(slot);
-      else if (this.#applyIfNext(slot) === "ahead") this.#syncSoon();
+      if (this.#damage !== undefined) {
+        this.#checkRefilled(slot);
+        this.#applyIfProven(slot);
+      } else if (this.#applyIfNext(slot) === "ahead") this.#syncSoon();
     } catch (thrown) {
       this.#deps.onFatal(thrown);
     }
+  }
+
+  /** A late request can fill a lost position, after which the log looks intact to other masters. */
+  #checkRefilled(slot: Slot | undefined): void {
+    if (slot === undefined || this.#damage === undefined || this.#damage.isFork === true) return;
+    if (this.#isStopped || !this.#known.differs(slot)) return;
+    this.#damage = undefined;
+    this.#fail(damage.differs(slot.position));
+  }
+
+  async #readLastPosition(): Promise<void> {
+    if (this.#damage === undefined || this.#position === this.#base) return;
+    this.#checkRefilled(await this.#deps.ring.get(this.#position).catch(unlessFailedRequest));
   }
 
   /**
@@ -380,6 +383,7 @@ export class LogFollower {
         if (this.#damage === undefined) this.#syncSoon();
         else this.findSnapshot().catch(this.#onFailure);
       }
+      this.#readLastPosition().catch(this.#deps.onFatal);
       this.#syncRegularly();
     });
   }
@@ -493,15 +497,12 @@ export class LogFollower {
   }
 
   /** Records the `resourceVersion` of an applied position, and checks its content. */
-  #noteApplied({ position, data, resourceVersion }: Slot): void {
+  #noteApplied(slot: Slot): void {
+    const { position, resourceVersion } = slot;
     const { ring } = this.#deps;
     if (position <= Math.max(0, this.#position - ring.size)) return;
-    // Only the content counts. A restored etcd uses its `resourceVersion`s again. After a change of
-    // its encryption key, Kubernetes rewrites all objects with the same content.
-    const applied = this.checksumAt(position);
-    const isChanged = applied !== undefined && data !== "" && checksumOf(data) !== applied;
-    if (isChanged) this.#fail(damage.differs(position));
-    this.#versions.set(ring.placeOf(position), resourceVersion);
+    if (this.#known.differs(slot)) this.#fail(damage.differs(position));
+    this.#known.noteVersion(position, resourceVersion);
   }
 
   /** A missing object at the end may have been deleted before this master started. */
@@ -565,22 +566,13 @@ export class LogFollower {
     return isFree;
   }
 
-  /**
-   * The object of an unwritten position must still contain the position from the previous pass
-   * through the ring, if the log had one: otherwise the log is damaged.
-   */
   #checkUnwritten(position: number, slot: StoredSlot | undefined): void {
-    const { ring } = this.#deps;
-    const before = position - ring.size;
-    if (before > this.#base && slot === undefined) this.#fail(damage.deleted(before));
-    else if (before > this.#base && slot !== undefined && slot.position < before) {
-      this.#fail(damage.wentBack(before, slot.position));
-    } else if (slot !== undefined && position === 1 && this.#position === 0) {
-      // No log reserves its first object, and the API does not let position 1 replace a reservation.
-      this.#fail(damage.noNext(0));
-    } else if (slot !== undefined && position > this.#position) {
+    const log = { base: this.#base, position: this.#position, ringSize: this.#deps.ring.size };
+    const found = damageOfUnwritten(position, slot, log);
+    if (found !== undefined) this.#fail(found);
+    else if (slot !== undefined && position > this.#position) {
       const { uid, resourceVersion } = slot;
-      this.#versions.set(ring.placeOf(position), resourceVersion);
+      this.#known.noteVersion(position, resourceVersion);
       if (uid === this.#next?.uid) this.#next = { uid, resourceVersion };
     }
   }
@@ -639,12 +631,11 @@ export class LogFollower {
   }
 
   #apply(slot: Slot, entries: readonly Uint8Array[]): void {
-    const { machine, ring, clock } = this.#deps;
+    const { machine, clock } = this.#deps;
     assert(slot.position === this.#position + 1, "positions are applied in order");
     this.#position = slot.position;
     this.#next = slot.next;
-    this.#checksums.set(ring.placeOf(slot.position), checksumOf(slot.data));
-    this.#versions.set(ring.placeOf(slot.position), slot.resourceVersion);
+    this.#known.noteApplied(slot);
     this.#lastProgressMs = clock.monotonicMs();
     this.#readBackoff.reset();
     for (const data of entries) {
@@ -684,4 +675,8 @@ export class LogFollower {
       if (this.#isStopped || this.#position !== position) return;
     }
   }
+}
+
+function unlessFailedRequest(thrown: unknown): undefined {
+  if (!(thrown instanceof MasterError)) throw thrown;
 }

@@ -121,6 +121,8 @@ export class LogWriter {
   readonly #reservations: LogReservations;
   /** By sequence number, so the oldest is first. */
   readonly #waiting = new Map<number, Waiting>();
+  /** Calls whose entry is applied, and that wait for the end of an outage. */
+  readonly #unwitnessed = new Set<Budget>();
   #sequence = 0;
   /** Last applied position. The outcome of all writes up to it is known. */
   #decided = 0;
@@ -186,12 +188,14 @@ export class LogWriter {
   /** After an outage, a late request may have taken a position that a restore of etcd has lost. */
   async #awaitWitnesses(budget: Budget): Promise<void> {
     const { follower, onFatal } = this.#deps;
+    this.#unwitnessed.add(budget);
     const isRead = await budget.wait<true>((resolve) => {
       follower.sync().then(() => {
         resolve(true);
       }, onFatal);
       return () => undefined;
     });
+    this.#unwitnessed.delete(budget);
     if (isExpired(isRead) || this.#isStopped || follower.damage !== undefined)
       throw unknownOutcome();
   }
@@ -224,6 +228,8 @@ export class LogWriter {
     const text = "a snapshot was installed; the outcome is unknown";
     const mayBeIncluded = (one: Waiting): boolean => one.offeredAt > this.#decided;
     this.#settle(mayBeIncluded, () => new MasterError("leader_lost", text));
+    // The snapshot of a rewritten log may lack their entries.
+    for (const budget of this.#unwitnessed) budget.expire();
     this.#decided = position;
     this.wake();
   }
@@ -237,6 +243,7 @@ export class LogWriter {
 
   stop(): void {
     this.#isStopped = true;
+    for (const budget of this.#unwitnessed) budget.expire();
     this.#settle(
       () => true,
       (one) => this.#endedError(one, stoppingError()),

@@ -79,7 +79,7 @@ export class LastDisasters {
     });
     const step = drawStep(this.#random, "restoreEtcd", 0, between(this.#random, 1, 2) * outageMs);
     this.#deps.restore(backup, step, "restoreEtcd");
-    await site.pass(step.lastsMs + 1);
+    await site.pass(step.lastsMs + pick(this.#random, [1, between(this.#random, 1, outageMs)]));
     client.heal();
     site.coverage.count("late write after a restore");
     await this.#recovery.untilWritten("one side accepts writes after a late write");

@@ -56,13 +56,13 @@ export const lostMastersMutants: readonly Mutant[] = [
     mode,
     foundBy: "absent members only",
     file: "cluster/raft/membership/leader-admin.ts",
-    find: "    this.#watch.check(observed, { lastLogIndex, voters, lostAfterChecks });\n",
+    find: "    this.#watch.check(observed, { term, lastLogIndex, voters, lostAfterChecks });\n",
     replace:
       "    const nowMs = this.#deps.clock.monotonicMs();\n" +
       "    const lateMs = nowMs - (this.checkedMs ?? nowMs);\n" +
       "    this.checkedMs = nowMs;\n" +
       "    for (let ms = 0; ms < Math.max(1, lateMs - 500); ms += memberCheckIntervalMs) {\n" +
-      "      this.#watch.check(observed, { lastLogIndex, voters, lostAfterChecks });\n" +
+      "      this.#watch.check(observed, { term, lastLogIndex, voters, lostAfterChecks });\n" +
       "    }\n",
     seedsMax: 500,
   },

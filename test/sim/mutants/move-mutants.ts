@@ -176,9 +176,20 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
   {
     name: "equal-resource-version-is-no-fork",
     mode: "disaster",
+    file: "kubernetes/log/known-slots.ts",
+    find: "differs({ position, data }: Slot): boolean {",
+    replace:
+      "differs({ position, data, resourceVersion }: Slot): boolean {\n" +
+      "    if (this.versionOf(position) === resourceVersion) return false;",
+    foundBy: "one history",
+    seedsMax: 200,
+  },
+  {
+    name: "damaged-master-ignores-a-late-write",
+    mode: "disaster",
     file: "kubernetes/log/log-follower.ts",
-    find: "    if (isChanged) this.#fail(",
-    replace: "    if (isChanged && this.versionOf(position) !== resourceVersion) this.#fail(",
+    find: "if (this.#isStopped || !this.#known.differs(slot)) return;",
+    replace: "return;",
     foundBy: "one history",
     seedsMax: 200,
   },

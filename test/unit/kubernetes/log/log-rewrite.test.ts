@@ -143,28 +143,6 @@ describe("a damaged log", () => {
     expect(masters.events.map(({ event }) => event)).not.toContain("log-rewritten");
   });
 
-  it.each([2000, 6000])(
-    "acknowledges no late write to a position that a restore of %i ms has lost",
-    async (downMs) => {
-      const masters = await start(64);
-      const { server } = masters.world;
-      const other = ((await masters.leader()) + 1) % 3;
-      await create(masters, other, "one");
-      await masters.world.pass(1200);
-      const backup = server.backup();
-      masters.cut(other);
-      const patient = { ...caller, budgetMs: 30_000 };
-      const late = codeOf(masters.plane(other).propose(indexCreate("late"), patient));
-      await create(masters, await masters.leader(), "precious");
-      server.stop();
-      server.restore(backup);
-      await masters.world.pass(downMs);
-      server.start();
-      masters.heal();
-      expect(await masters.settle(late)).toBe("leader_lost");
-    },
-  );
-
   it("is written anew once, whoever else is asked to, and nothing written since is lost", async () => {
     const masters = await start(64);
     await create(masters, 0, "before");
