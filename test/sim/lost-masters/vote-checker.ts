@@ -38,6 +38,10 @@ interface Watched {
   termStartMs: number;
   /** Time of the last change of the voters, or the start of the term. */
   changedMs: number;
+  /** Difference between the simulated time and the running time. */
+  offsetMs: number;
+  /** Pauses of the process, each with the running time at which it was noticed. */
+  readonly pauses: { readonly atMs: number; readonly lastedMs: number }[];
   /** Last position of the log over time. */
   lasts: { readonly atMs: number; readonly logIndex: number }[];
 }
@@ -262,9 +266,11 @@ export class VoteChecker {
     return lane.runningMs - contact.lastMs >= this.#deps.electionTimeoutMs * factor;
   }
 
-  #absenceOf({ contacts, lane, termStartMs, changedMs }: Watched, id: MemberId): Absence {
+  #absenceOf(watched: Watched, id: MemberId): Absence {
+    const { contacts, lane, termStartMs, changedMs } = watched;
     const { lastMs, isGone, away } = contacts.get(id) ?? { lastMs: 0, isGone: true, away: never };
-    const leftMs = lastMs + (isGone ? 0 : this.#deps.electionTimeoutMs * clockFactor);
+    const timeoutMs = isGone ? 0 : this.#deps.electionTimeoutMs * clockFactor;
+    const leftMs = timeoutAtMs(watched, lastMs, timeoutMs);
     const since = (atMs: number): number => Math.max(0, lane.runningMs - Math.max(atMs, leftMs));
     return {
       inTermMs: away.inTermMs + since(termStartMs),
@@ -285,12 +291,28 @@ export class VoteChecker {
   #at(place: number): Watched | undefined {
     const lane = this.#deps.masters()[place]?.lane;
     const known = this.#watched.get(place);
-    if (lane === undefined || known?.lane === lane) return lane && known;
+    if (lane === undefined) return undefined;
+    const offsetMs = this.#deps.world.nowMs - lane.runningMs;
+    if (known?.lane === lane) {
+      const lastedMs = offsetMs - known.offsetMs;
+      if (lastedMs > 1) known.pauses.push({ atMs: lane.runningMs, lastedMs });
+      known.offsetMs = offsetMs;
+      return known;
+    }
     const counts = { term: 0, isLeader: false, appliedLogIndex: 0, termStartMs: 0, changedMs: 0 };
-    const watched = { lane, contacts: new Map(), lasts: [], ...counts };
+    const watched = { lane, contacts: new Map(), lasts: [], offsetMs, pauses: [], ...counts };
     this.#watched.set(place, watched);
     return watched;
   }
+}
+
+/** Running time at which a timeout ends. It also runs while the process is paused. */
+function timeoutAtMs({ pauses }: Watched, startMs: number, timeoutMs: number): number {
+  let endMs = startMs + timeoutMs;
+  for (const { atMs, lastedMs } of pauses) {
+    if (atMs > startMs && atMs < endMs) endMs = Math.max(atMs, endMs - lastedMs);
+  }
+  return endMs;
 }
 
 function survivedLosses(voters: readonly MemberId[], isAway: (id: MemberId) => boolean): number {
