@@ -152,10 +152,8 @@ export class ApiRemedies {
     const site = this.#site;
     const { lane } = machine;
     site.world.after(rewriteMs, () => {
-      const canContinue = site
-        .reachable("kubernetes")
-        .some((pod) => pod.member?.waitsBecause === undefined);
-      if (canContinue || machine.lane !== lane || machine.member?.running === undefined) {
+      const hasPod = site.reachable("kubernetes").some(canContinue);
+      if (hasPod || machine.lane !== lane || machine.member?.running === undefined) {
         withdraw();
         return;
       }
@@ -207,6 +205,14 @@ function remedy(name: string, advice: RegExp, run: Remedy["run"]): Remedy {
 function restart(master: Pod | RaftMachine | undefined): void {
   master?.kill();
   master?.start();
+}
+
+/** A pod that follows the copy of an open Raft cluster reports that its log is not used. */
+function canContinue({ member }: SiteMaster): boolean {
+  if (member === undefined) return true;
+  const { state, leader } = member.controlPlane.local();
+  const isCopy = homeOf(state) === "raft" && leader.movedTo !== undefined;
+  return member.waitsBecause === undefined && !isCopy;
 }
 
 function versionOf({ member }: SiteMaster): number {

@@ -3,7 +3,7 @@
  * etcd is restored to an old log of a cluster that Raft masters serve.
  */
 import type { Random } from "../../../src/base/random.js";
-import { leaseWitnessMs, outageMs } from "../../../src/kubernetes/limits.js";
+import { leaseWitnessMs, outageMs, restoreMinMs } from "../../../src/kubernetes/limits.js";
 import type { DataNodeStats } from "../../../src/net/protocol/gen/quidditch/data/DataNodeStats.js";
 import { homeOf } from "../../../src/state/model.js";
 import type { Backup } from "../../support/kubernetes/model-server.js";
@@ -30,6 +30,7 @@ export const lastDisastersRequired: readonly string[] = [
   ),
   "moved to a lost log",
   "late write after a restore",
+  "fast restore",
 ];
 
 export interface LastDisastersDeps {
@@ -57,6 +58,7 @@ export class LastDisasters {
     if (this.#site.clients.side === "kubernetes") {
       if (chance(random, 0.4)) await this.#restoreUnderRaft();
       else if (chance(random, 0.4)) await this.#restoreBeforeLateWrite();
+      else if (chance(random, 0.4)) await this.#restoreQuickly();
     } else if (this.#settledLeader() !== undefined && chance(random, 0.4)) {
       await (chance(random, 0.5) ? this.#restoreBehindTwoMoves() : this.#restoreAfterReturn());
     }
@@ -83,6 +85,29 @@ export class LastDisasters {
     client.heal();
     site.coverage.count("late write after a restore");
     await this.#recovery.untilWritten("one side accepts writes after a late write");
+  }
+
+  /** A master misses a write and its loss, although it is without contact only briefly. */
+  async #restoreQuickly(): Promise<void> {
+    const site = this.#site;
+    const [lagging, witness] = site.pods.filter(({ isUp }) => isUp);
+    if (lagging === undefined || witness === undefined) return;
+    await this.#act(() => {
+      site.clients.write(lagging);
+    });
+    const backup = site.server.backup();
+    await this.#act(() => {
+      lagging.client?.silenceWatches();
+      site.clients.write(witness);
+    }, 100);
+    const step = drawStep(this.#random, "restoreEtcd", 0, 1.1 * restoreMinMs);
+    this.#deps.restore(backup, step, "restoreEtcd");
+    await site.pass(step.lastsMs + 1);
+    await this.#act(() => {
+      site.clients.write(lagging);
+    });
+    site.coverage.count("fast restore");
+    await this.#recovery.untilWritten("one side accepts writes after a fast restore");
   }
 
   /** After a move to Raft, a restore of etcd brings back the open log and its masters. */
@@ -220,14 +245,19 @@ export class LastDisasters {
       this.#deps.restore(backup, drawStep(this.#random, "", 0, downMs));
     });
     await site.pass(downMs);
-    site.world.after(leaseWitnessMs, () => {
-      site.findings.expect(this.#deps.losses.isMarked, "one history", () => {
-        return "the Raft masters have not marked the old log";
-      });
-    });
+    this.#expectMark();
     await this.#writeEverywhere();
     if (chance(this.#random, 0.5)) await this.#deleteLease();
     site.coverage.count(`etcd restored after: ${after}`);
+  }
+
+  #expectMark(): void {
+    const { world, findings } = this.#site;
+    world.after(leaseWitnessMs, () => {
+      findings.expect(this.#deps.losses.isMarked, "one history", () => {
+        return "the Raft masters have not marked the old log";
+      });
+    });
   }
 
   /** The masters in Kubernetes mode start after the Lease has lost the mark. */
@@ -236,6 +266,7 @@ export class LastDisasters {
     await this.#act(() => {
       for (const pod of pods) pod.kill();
       for (const { path } of new StoredObjects(server).of("leases")) server.answer("DELETE", path);
+      this.#expectMark();
     });
     await this.#writeEverywhere(() => {
       for (const pod of pods) pod.start();
