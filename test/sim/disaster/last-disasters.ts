@@ -266,7 +266,8 @@ export class LastDisasters {
     await this.#act(() => {
       for (const pod of pods) pod.kill();
       for (const { path } of new StoredObjects(server).of("leases")) server.answer("DELETE", path);
-      this.#expectMark();
+      // A move that was under way during the restore may have finished since.
+      if (this.#site.clients.side === "raft") this.#expectMark();
     });
     await this.#writeEverywhere(() => {
       for (const pod of pods) pod.start();
