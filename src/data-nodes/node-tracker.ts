@@ -285,7 +285,7 @@ export class NodeTracker {
   applyStats(stats: ReportedStats, nowMs: number): void {
     // Keeps the old objects if the values are equal, because thousands of responses per second
     // would cause much garbage.
-    if (!isSameHeat(this.lastHeat, stats.heat)) this.lastHeat = stats.heat;
+    if (!isSameHeat(this.lastHeat, stats.heat)) this.lastHeat = stats.heat ?? this.lastHeat;
     if (!isSameDisk(this.disk, stats.disk)) this.disk = stats.disk ?? this.disk;
     this.unmeasuredBytes = 0;
     if (stats.heat !== undefined) this.#heat.note(stats.heat, nowMs);

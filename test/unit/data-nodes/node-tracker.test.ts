@@ -1,14 +1,28 @@
-/** How long a data node must not get a shard. */
+/** Figures and refusals that the leader keeps for a data node. */
 import { expect, it } from "vitest";
+import { toStats } from "../../../src/api/grpc/convert.js";
 import { assertDefined } from "../../../src/base/assert.js";
 import { NodeAgenda, NodeTracker } from "../../../src/data-nodes/node-tracker.js";
 import { FakeDataNode } from "../../support/data-nodes/fake-data-node.js";
 import { TestCluster } from "../../support/state/test-cluster.js";
 
-it.each([60_000, Infinity])("a later failure does not shorten a refusal until %d", (untilMs) => {
+function newTracker(): NodeTracker {
   const record = assertDefined(TestCluster.withNodes(1).state.nodes.get("n1"), "the node");
   const client = new FakeDataNode("n1", 9_400, true).client();
-  const tracker = new NodeTracker(record, client, 0, new NodeAgenda());
+  return new NodeTracker(record, client, 0, new NodeAgenda());
+}
+
+it("keeps the figures of a probe that a heartbeat does not have", () => {
+  const tracker = newTracker();
+  const heat = { cpuPercent: 7, searchPerSec: 1, indexingPerSec: 2 };
+  const disk = { totalBytes: 100, usedBytes: 10 };
+  tracker.applyStats({ ...toStats(null), heat, disk }, 0);
+  tracker.applyStats(toStats(null), 1);
+  expect(tracker).toMatchObject({ lastHeat: heat, disk });
+});
+
+it.each([60_000, Infinity])("a later failure does not shorten a refusal until %d", (untilMs) => {
+  const tracker = newTracker();
   tracker.refuseUntil("logs/0", 10);
   tracker.refuseUntil("logs/0", untilMs);
   tracker.refuseUntil("logs/0", 20);
