@@ -3,8 +3,10 @@
  * usage and request rates) to the placement code, and detects changes that are large enough for the
  * planner to search for a better placement.
  */
+import { ownValue } from "../base/own-value.js";
 import { type ClusterView, shardKey } from "../placement/view/cluster-view.js";
 import type { DiskFigures, LeaderStats, NodeHeat } from "../placement/view/leader-stats.js";
+import { hasCapability } from "../state/model.js";
 import type { UnfencedNodeDelays } from "./initial-scan.js";
 import type { NodeTracker } from "./node-tracker.js";
 import type { HeldShards } from "./held-shards.js";
@@ -52,10 +54,27 @@ export function leaderStatsOf(sources: LeaderStatsSources, nowMs: number): Leade
     unfencedUntilMs: (place) => unfencedDelays.untilMs(place),
     disk: (nodeId): DiskFigures | undefined => trackers.get(nodeId)?.disk,
     unmeasuredBytes: (nodeId) => trackers.get(nodeId)?.unmeasuredBytes ?? 0,
+    deletedBytes: (nodeId) => deletedBytesOn(sources, nodeId),
     shardBytes: (key) => sizes.of(key),
     heat: (nodeId): NodeHeat | undefined => trackers.get(nodeId)?.heat,
     workloads: sources.workloads.current(nowMs),
   };
+}
+
+/** A node without the capability `peer_recovery` keeps its files even after a purge. */
+function deletedBytesOn({ trackers, view }: LeaderStatsSources, nodeId: string): number {
+  const { held, record } = trackers.get(nodeId) ?? {};
+  if (held === undefined || record === undefined || !hasCapability(record, "peer_recovery"))
+    return 0;
+  let bytes = 0;
+  for (const [indexName, uuids] of view.load(nodeId).deleted) {
+    for (const uuid of uuids) {
+      const numbers = ownValue(view.state.tombstones.get(uuid)?.holders ?? {}, nodeId) ?? [];
+      const entries = numbers.flatMap((number) => held.of(shardKey(indexName, number)));
+      for (const { indexUuid, sizeBytes } of entries) if (indexUuid === uuid) bytes += sizeBytes;
+    }
+  }
+  return bytes;
 }
 
 function hasUsableCopy(

@@ -17,7 +17,7 @@ import { type CopyQuestion, type DeciderCode, yes } from "../rules/decision.js";
 import { eligibleNodes } from "../rules/node-selection.js";
 import { decideAwareness } from "../rules/spread.js";
 import { ClusterView, type IndexAndShard } from "../view/cluster-view.js";
-import { type LeaderStats, noLeaderStats } from "../view/leader-stats.js";
+import { type DiskFigures, type LeaderStats, noLeaderStats } from "../view/leader-stats.js";
 import { Loads } from "../view/loads.js";
 import {
   type Forecast,
@@ -92,13 +92,16 @@ export interface LossReport {
   readonly isComplete: boolean;
 }
 
+type SizesWithDeleted = Sizes & Pick<LeaderStats, "deletedBytes">;
+
 export function checkLosses(
   actualView: ClusterView,
-  sizes: Sizes,
+  actualSizes: SizesWithDeleted,
   history: readonly UsageSample[],
   checksCountMax: number = searchChecksCountMax,
 ): LossReport {
   const view = withoutRestarts(actualView);
+  const sizes = afterPurges(view, actualSizes);
   const usage = measureUsage(view, sizes);
   const forecast = forecastOf(view, sizes, {
     usage,
@@ -111,6 +114,18 @@ export function checkLosses(
   const nodes = view.dataNodes.map((one) => ({ label: "", name: one.nodeId, nodes: [one] }));
   const node = search.first(nodes, false);
   return { zone, node, usage, forecastDays: forecast?.daysMax, isComplete: search.isComplete };
+}
+
+/** Omits the files of deleted indices, because the leader purges them if a copy needs the space. */
+function afterPurges({ dataNodes }: ClusterView, sizes: SizesWithDeleted): Sizes {
+  const disks = new Map<string, DiskFigures>();
+  for (const { nodeId } of dataNodes) {
+    const disk = sizes.disk(nodeId);
+    if (disk === undefined) continue;
+    const usedBytes = Math.max(0, disk.usedBytes - (sizes.deletedBytes?.(nodeId) ?? 0));
+    disks.set(nodeId, { ...disk, usedBytes });
+  }
+  return { disk: (nodeId) => disks.get(nodeId), shardBytes: (key) => sizes.shardBytes(key) };
 }
 
 /**

@@ -91,6 +91,7 @@ function numberIn(table: Map<string, number>, text: string): number {
 interface NodeStats {
   readonly nodeId: string;
   readonly disk: DiskFigures | undefined;
+  readonly deletedBytes: number;
   readonly heat: NodeHeat | undefined;
   readonly workload: number | undefined;
   /** Keys of shards that the node rejected. */
@@ -125,6 +126,7 @@ export function* encodePlacement(
   const nodes = state.nodes.sortedValues().map(({ nodeId }) => ({
     nodeId,
     disk: leaderStats.disk(nodeId),
+    deletedBytes: leaderStats.deletedBytes?.(nodeId) ?? 0,
     heat: leaderStats.heat(nodeId),
     workload: leaderStats.workloads?.ofNode(nodeId),
     refused: [...leaderStats.refusedBy(nodeId)],
@@ -191,6 +193,7 @@ export class PlacementDecoder {
         this.#refused.get(nodeId)?.has(shardKey(indexName, shard)) === true,
       refusedBy: (nodeId) => this.#refused.get(nodeId) ?? [],
       disk: (nodeId) => this.#nodes.get(nodeId)?.disk,
+      deletedBytes: (nodeId) => this.#nodes.get(nodeId)?.deletedBytes ?? 0,
       heat: (nodeId) => this.#nodes.get(nodeId)?.heat,
       shardBytes: (key) => this.#sizes.get(key) ?? 0,
       workloads: this.#summary && {

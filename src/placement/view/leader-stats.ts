@@ -166,6 +166,8 @@ export interface LeaderStats {
   readonly isOpening?: (nodeId: string, key: string) => boolean;
   /** Returns true if the node has reported its shards, and this one is not among them. */
   readonly lacks?: (nodeId: string, shard: ShardRef) => boolean;
+  /** Returns the size of the node's files of deleted indices, which a purge would free. */
+  readonly deletedBytes?: (nodeId: string) => number;
   /** Returns the size of the copies that the node has received since it reported its disk usage. */
   readonly unmeasuredBytes?: (nodeId: string) => number;
   /**

@@ -1,6 +1,10 @@
 /** Reference nodes whose disks fill, and the real loss of a zone after the warning. */
 import { describe, expect, it } from "vitest";
 
+import { assertDefined } from "../../../src/base/assert.js";
+import { checkLosses } from "../../../src/placement/explain/loss-check.js";
+import { encodePlacement, PlacementDecoder } from "../../../src/placement/threads/messages.js";
+import { featureVersionMax } from "../../../src/state/versions.js";
 import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
 import { monitorOf } from "../../support/devnode/simulated-findings.js";
 import { hourMs, LossWatch } from "../../support/placement/loss-watch.js";
@@ -71,6 +75,32 @@ describe("the warning before a loss, with reference nodes", () => {
     await fillTo(later, percentOn(4 + 4));
     expect(await unassignedAfterLoss(later)).toBeGreaterThan(0);
   }, 120_000);
+
+  it("ends with the deletion of an index, whose files the real loss then purges", async () => {
+    const cluster = await zonedCluster();
+    const { plane, clock, controller, nodes } = cluster;
+    const options = { deadlineMs: undefined, origin: "test" };
+    await plane.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax }, options);
+    await cluster.createIndex("old", 12, 1);
+    expect(await cluster.untilComplete("old")).toBe(true);
+    const indexBytes = { logs: 9 * gib, old: 9 * gib };
+    for (const node of nodes.values()) node.setFaults({ indexBytes });
+    const risksAfter = async (ms: number): Promise<number> => {
+      await clock.pass(ms);
+      const [view, stats] = [controller.leader().view(), controller.leader().leaderStats()];
+      const decoder = new PlacementDecoder();
+      const { state } = assertDefined(view, "there is a leader");
+      for (const portion of encodePlacement(state, assertDefined(stats, "there is a leader")))
+        decoder.take(portion);
+      return checkLosses(decoder.view(), decoder.leaderStats(), []).zone?.unplacedCount ?? 0;
+    };
+    expect(await risksAfter(120_000)).toBeGreaterThan(0);
+    await plane.propose({ kind: "index.delete", name: "old" }, options);
+    expect(await risksAfter(30_000)).toBe(0);
+    expect([...plane.cluster.state.tombstones.values()][0]?.kept).toBeDefined();
+    await unassignedAfterLoss(cluster);
+    expect(await cluster.untilComplete("logs", 120_000)).toBe(true);
+  }, 60_000);
 
   it("is among the findings of the leader from five minutes until the loss", async () => {
     const cluster = await zonedCluster();
