@@ -1,0 +1,46 @@
+/** A request without an index UUID reaches the index that has its name in the cluster state. */
+import { describe, expect, it } from "vitest";
+
+import type { Command } from "../../../src/state/commands.js";
+import { featureVersionMax } from "../../../src/state/versions.js";
+import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+
+async function propose({ plane }: SimulatedCluster, command: Command): Promise<void> {
+  const { result } = await plane.propose(command, { deadlineMs: undefined, origin: "test" });
+  expect(result.ok).toBe(true);
+}
+
+async function createLogs(cluster: SimulatedCluster): Promise<void> {
+  await cluster.createIndex("logs", 1, 0);
+  expect(await cluster.untilComplete("logs")).toBe(true);
+}
+
+describe.each([false, true])("a write by name, after a restart of the node: %s", (restarts) => {
+  it.each([false, true])(
+    "goes to the index of the state, after a restore: %s",
+    async (restores) => {
+      const cluster = await SimulatedCluster.withNodes(1, 0);
+      const { clock, plane } = cluster;
+      await propose(cluster, { kind: "cluster.upgrade", featureVersion: featureVersionMax });
+      const node = cluster.addNode("n1");
+      await Promise.all([node.start(), clock.pass(3_000)]);
+      await createLogs(cluster);
+      const backup = plane.cluster.state;
+      await propose(cluster, { kind: "index.delete", name: "logs" });
+      await createLogs(cluster);
+      const restoring = restores ? cluster.restore(backup) : undefined;
+      await clock.pass(20_000);
+      await restoring;
+      if (restarts) node.crash();
+      const starting = restarts ? node.start() : undefined;
+      await clock.pass(20_000);
+      await starting;
+      expect(node.heldShards()).toHaveLength(2);
+      const request = { index_name: "logs", shard_id: 0, document_id: "d", body: Buffer.from("x") };
+      const writing = node.handle("PutDocument", request);
+      await clock.pass(5_000);
+      await writing;
+      expect(node.documents(cluster.plane.cluster.index("logs").uuid, 0)).toHaveLength(1);
+    },
+  );
+});
