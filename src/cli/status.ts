@@ -154,10 +154,9 @@ const headingColours: Readonly<Record<Heading, Colour>> = {
   "act now": "red",
 };
 
-function renderStatus(
-  status: ClusterStatus,
-  paint: (colour: Colour, text: string) => string = (_colour, text) => text,
-): string[] {
+type Paint = (colour: Colour, text: string) => string;
+
+function renderStatus(status: ClusterStatus, paint: Paint = (_colour, text) => text): string[] {
   const { heading, health, leader, members, nodes, findings } = status;
   const hasLeader = leader !== "";
   const name = status.cluster_name === "" ? status.cluster_uuid : status.cluster_name;
@@ -170,7 +169,7 @@ function renderStatus(
     `leader   ${hasLeader ? leader : "none"}`,
     `masters  ${ratio(answering, members)} answering`,
     `nodes    ${hasLeader ? `${ratio(healthy, nodes)} healthy` : "unknown"}`,
-    ...findings.flatMap(findingLines),
+    ...findings.flatMap((one) => findingLines(one, paint)),
     ...(status.pending.length === 0
       ? []
       : ["", "pending:", ...status.pending.flatMap(pendingLines)]),
@@ -181,13 +180,19 @@ function ratio(part: readonly unknown[], whole: readonly unknown[]): string {
   return `${String(part.length)} of ${String(whole.length)}`;
 }
 
-function findingLines(finding: StatusFinding): string[] {
+/** A finding that needs action has the heading that it causes. */
+function severityText({ severity }: StatusFinding, paint: Paint): string {
+  const heading = headingOf([{ severity }]);
+  return heading === "ok" ? "info" : paint(headingColours[heading], heading);
+}
+
+function findingLines(finding: StatusFinding, paint: Paint): string[] {
   const { text, consequences, advice, commands, age_ms: ageMs, is_older: isOlder } = finding;
   const age =
     ageMs === undefined ? "" : ` (for ${isOlder ? "at least " : ""}${durationText(ageMs)})`;
   return [
     "",
-    `${text}${age}`,
+    `${text}${age} [${severityText(finding, paint)}]`,
     ...[...consequences, advice].filter((line) => line !== "").map((line) => `  ${line}`),
     ...commands.map((command) => `  quidditch-admin ${command}`),
   ];

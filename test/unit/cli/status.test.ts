@@ -68,6 +68,16 @@ describe("status", () => {
     );
   });
 
+  it("shows which finding causes the heading", async () => {
+    admin.edit(103, { lastContactMs: 60_000 });
+    scene.nodes("n1", "n2");
+    scene.startedIndex("logs", ["n1"]);
+    scene.lose("n1");
+    const { text } = await status();
+    expect(text).toMatch(/^Data node n1 is offline: .+ \[act now\]$/m);
+    expect(text).toMatch(/^Master m3 does not answer.* \[attention\]$/m);
+  });
+
   it("says what to do when masters that lost their data founded a new cluster", async () => {
     scene.nodes("n1", "n2", "n3");
     const reason = "wrong_cluster: the node belongs to cluster old";
