@@ -190,6 +190,8 @@ interface Description {
    * paragraph.
    */
   readonly details?: readonly string[];
+  /** Exit statuses that only this command has. */
+  readonly exitStatusText?: string;
   readonly flagTexts?: Partial<Readonly<Record<FlagName, string>>>;
   readonly flagValues?: Partial<Readonly<Record<FlagName, string>>>;
 }
@@ -255,7 +257,14 @@ export function local<Options = undefined>(
 }
 
 function withDefaults(description: Description): Omit<Command, "prepare"> {
-  return { operands: [], flags: [], forms: outputForms, details: [], ...description };
+  return {
+    operands: [],
+    flags: [],
+    forms: outputForms,
+    details: [],
+    exitStatusText: "",
+    ...description,
+  };
 }
 
 /** Returns the words that call a command, without `quidditch-admin`. */

@@ -99,6 +99,7 @@ export function helpText(command: Command): string {
     ...flags.map(([call = "", text = ""]) => `  ${call.padEnd(width)} ${text}`),
     "",
     exitCodesText,
+    ...(command.exitStatusText === "" ? [] : [`  ${command.exitStatusText}`]),
   ].join("\n");
 }
 

@@ -307,3 +307,8 @@ describe("help", () => {
     expect(parse("--version")).toEqual({ kind: "version" });
   });
 });
+
+it("lists exit status 3 only in the help of the command that has it", () => {
+  const withStatus = commands.filter((one) => /^exit status: .*\n {2}3 /m.test(helpText(one)));
+  expect(withStatus.map(({ name }) => name)).toEqual(["rollout"]);
+});
