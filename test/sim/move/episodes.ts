@@ -3,6 +3,7 @@ import type { Random } from "../../../src/base/random.js";
 import { between, chance, exponential, pick, wholeBetween } from "../seeded.js";
 import { drawBurst } from "../site/aimed-faults.js";
 import type { SiteConfig } from "../site/config.js";
+import { raceMs } from "../site/racing-copies.js";
 import { drawStep, type Step } from "../site/part.js";
 
 type Steps = Omit<Step, "no">[];
@@ -68,7 +69,8 @@ function drawEpisode(random: Random, atMs: number): Steps {
     const fence = { event: "fenceWrite", count: wholeBetween(random, 1, 3) } as const;
     steps.push(...drawBurst(random, moveMs, fence, [pick(random, fenceKinds)]));
   } else if (chance(random, 0.25)) {
-    steps.push(...drawBurst(random, moveMs, { event: "closed", count: 1 }, ["deposeWriters"]));
+    const burst = drawBurst(random, moveMs, { event: "closed", count: 1 }, ["deposeWriters"]);
+    steps.push(...burst.map((step) => ({ ...step, lastsMs: step.lastsMs + raceMs })));
   }
   for (let left = random.below(3); left > 0; left -= 1) {
     const event = pick(random, [

@@ -1,10 +1,10 @@
 /** Faults for the short windows of a protocol. Other parts draw them with a trigger. */
 import type { Random } from "../../../src/base/random.js";
-import { leaseWitnessMs } from "../../../src/kubernetes/limits.js";
 import type { Home } from "../../../src/state/model.js";
 import type { RequestFault } from "../../support/kubernetes/model-client.js";
 import { between, chance, exponential, pick, streamOf } from "../seeded.js";
 import { type ActivePart, drawStep, type Effect, once, type Part, type Step } from "./part.js";
+import { RacingCopies } from "./racing-copies.js";
 import type { WriteKind } from "./site-context.js";
 import type { Site } from "./site.js";
 import type { TriggerEvent } from "./triggers.js";
@@ -41,21 +41,11 @@ function open(site: Site): ActivePart {
   const random = streamOf(site.seed, "aimed faults");
   const next: Record<Home, RequestFault[]> = { raft: [], kubernetes: [] };
   let slowWriteMs = 0;
-  /** Number of writes since the step `deposeWriters` began, or undefined if it is not active. */
-  let deposedCount: number | undefined;
+  let race: RacingCopies | undefined;
   const faultOfLeader = (kind: WriteKind): RequestFault => {
-    if (deposedCount === undefined) {
-      const isSlow = slowWriteMs > 0 && chance(random, 0.6);
-      return isSlow ? { lateMs: between(random, 0, slowWriteMs) } : {};
-    }
-    if (kind === "reservation") return {};
-    deposedCount += 1;
-    // The first claim is fast. Later ones arrive just before their timeout.
-    if (kind === "position" && deposedCount > 1) return deposedCount > 2 ? { lateMs: 1900 } : {};
-    if (deposedCount > 3) return {};
-    world.after(0, () => site.raftLeader()?.handOver());
-    // The next leader waits before it writes, unless it has used the API a moment ago.
-    return { lateMs: between(random, 1200, 2600) + (chance(random, 0.8) ? leaseWitnessMs : 0) };
+    if (race !== undefined) return race.faultOf(kind);
+    const isSlow = slowWriteMs > 0 && chance(random, 0.6);
+    return isSlow ? { lateMs: between(random, 0, slowWriteMs) } : {};
   };
   site.faultOfWrite = ({ side, name }, kind) => {
     const fault = next[side].shift() ?? (side === "raft" ? faultOfLeader(kind) : {});
@@ -75,16 +65,15 @@ function open(site: Site): ActivePart {
         slowWriteMs = 0;
       };
     },
-    // Two leaders in a row lose their leadership while their write is late, so three copies race.
     deposeWriters: () => {
-      deposedCount = 0;
+      race = new RacingCopies(site, random);
       const write = (): void => {
         for (const pod of site.reachable("kubernetes").slice(0, 1)) site.clients.write(pod);
         timer = world.after(250, write);
       };
       let timer = world.after(0, write);
       return () => {
-        deposedCount = undefined;
+        race = undefined;
         timer.cancel();
       };
     },
