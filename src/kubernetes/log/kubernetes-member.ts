@@ -27,14 +27,16 @@ import {
   leaseDurationMs,
   leaseRenewMs,
   leaseRetryMs,
+  leaseWitnessMs,
   requestTimeoutMs,
   ringObjectsCount,
   stopRequestsMs,
 } from "../limits.js";
-import { readLeaseRecords } from "./lease-records.js";
+import { type LeaseRecords, readLeaseRecords } from "./lease-records.js";
 import { unusableAtStartText } from "./log-damage.js";
 import { LogRewriter } from "./log-rewrite.js";
-import { MasterList } from "./master-list.js";
+import { type ListedMaster, MasterList } from "./master-list.js";
+import { MasterReports } from "./master-reports.js";
 import { MoveToRaft } from "./move-to-raft.js";
 import type { Clock } from "../../base/clock.js";
 import type { Logger } from "../../base/log.js";
@@ -47,6 +49,7 @@ export class KubernetesMember implements ClusterMember {
   readonly #memberId: number;
   readonly #plane: KubernetesControlPlane;
   readonly #masters: MasterList;
+  readonly #reports = new MasterReports();
   readonly #admin: KubernetesAdmin;
   readonly log: LogAdmin;
   readonly backups: BackupAdmin;
@@ -94,6 +97,9 @@ export class KubernetesMember implements ClusterMember {
         position: () => plane.follower.position,
         isDamaged: () => plane.follower.damage !== undefined,
         leads: () => plane.leader().isSelf,
+        onListed: (masters) => {
+          this.#onListed(masters);
+        },
       },
       { ...self, httpAddress, release, featureVersionMax: this.#featureVersion },
       place,
@@ -106,27 +112,48 @@ export class KubernetesMember implements ClusterMember {
       clock,
       hasJoined: () => this.#hasJoined,
     });
-    const { store, machine, follower } = plane;
+    const { machine } = plane;
     this.backups = new StateBackups({
       controlPlane: plane,
       admin: this.#admin,
       state: () => (this.#hasJoined ? machine.state : undefined),
     });
-    this.log = new LogRewriter({
-      store: {
-        ...store,
-        masters: this.#masters,
-        leaseRecords: () => readLeaseRecords(kube, place),
-      },
+    this.log = this.#createRewriter(() => readLeaseRecords(kube, place));
+    this.#move = new MoveToRaft({ controlPlane: plane, machine, clock, logger });
+  }
+
+  #createRewriter(leaseRecords: () => Promise<LeaseRecords>): LogRewriter {
+    const plane = this.#plane;
+    const { store, machine, follower, witnessedAtMs } = plane;
+    const { logger, clock } = this.#deps;
+    return new LogRewriter({
+      store: { ...store, masters: this.#masters, leaseRecords },
       machine,
       follower,
       logger,
       clock,
       nowMs: () => plane.nowMs(),
-      witnessedAtMs: plane.witnessedAtMs,
+      witnessedAtMs,
+      unreported: () => this.#reports.missingSince(this.#outageEndMs),
       isStopping: () => this.#isStopped,
     });
-    this.#move = new MoveToRaft({ controlPlane: plane, machine, clock, logger });
+  }
+
+  get #outageEndMs(): number {
+    return this.#plane.witnessedAtMs() - leaseWitnessMs;
+  }
+
+  #onListed(masters: readonly ListedMaster[]): void {
+    const nowMs = this.#deps.clock.monotonicMs();
+    const reports = masters
+      .filter(({ nodeId }) => nodeId !== this.#options.nodeId)
+      .map(({ nodeId, grpcAddress, silentMs }) => ({
+        nodeId,
+        grpcAddress,
+        atMs: nowMs - silentMs,
+      }));
+    const isDamaged = this.#plane.follower.damage !== undefined;
+    this.#reports.onListed(reports, { nowMs, outageEndMs: this.#outageEndMs, isDamaged });
   }
 
   get move(): MoveAdmin {

@@ -21,8 +21,9 @@ import type { LogFollower } from "./log-follower.js";
 import { encodeBatch } from "./log-ring.js";
 import { logBusy, type LogStore, surveyLog, writeFences } from "./log-survey.js";
 import { stoppingError } from "./log-writer.js";
+import type { MasterReport } from "./master-reports.js";
 import { isObsolete, markedVersion, type RaftMarks } from "./raft-mark.js";
-import { rewriteProblem } from "./rewrite-rules.js";
+import { rewriteProblem, unreportedText } from "./rewrite-rules.js";
 
 export interface LogRewriterDeps {
   readonly store: LogStore;
@@ -33,6 +34,8 @@ export interface LogRewriterDeps {
   readonly nowMs: () => number;
   /** See `OutageWatch.witnessedAtMs`. */
   readonly witnessedAtMs: () => number;
+  /** Masters that ran before the last outage of the API, and have not reported since. */
+  readonly unreported: () => readonly MasterReport[];
   readonly isStopping: () => boolean;
 }
 
@@ -41,6 +44,8 @@ interface RewriteBasis {
   /** Last position that `state` contains. */
   readonly after: number;
   readonly survey: LogSurvey;
+  /** Masters whose position `survey` may lack. */
+  readonly missing: readonly MasterReport[];
 }
 
 const emptyEntry = new Uint8Array();
@@ -89,9 +94,14 @@ export class LogRewriter implements LogAdmin {
     const startMs = clock.monotonicMs();
     const basis = await this.#check(acceptsDataLoss);
     this.#requireCall(signal);
-    if (acceptsDataLoss || startMs >= witnessedAtMs()) return basis;
-    const text = "the Kubernetes API did not respond in time. Nothing was changed; try again";
-    throw new MasterError("no_leader", text);
+    if (acceptsDataLoss) return basis;
+    if (startMs < witnessedAtMs()) {
+      const text = "the Kubernetes API did not respond in time. Nothing was changed; try again";
+      throw new MasterError("no_leader", text);
+    }
+    if (basis.missing.length > 0)
+      throw new MasterError("wrong_state", unreportedText(basis.missing));
+    return basis;
   }
 
   #requireCall(signal: CancelSignal | undefined): void {
@@ -108,6 +118,9 @@ export class LogRewriter implements LogAdmin {
     const { state } = machine;
     // Of two masters that rewrite at the same time, at least one finds the position of the other.
     await store.masters.renew();
+    // Before the survey, so that it has the position of each master that counts as reported.
+    await store.masters.list();
+    const missing = this.#deps.unreported();
     const survey = await surveyLog(store);
     const { cluster, leader } = state;
     const checksumAt = (at: number): number | undefined => follower.checksumAt(at);
@@ -126,7 +139,7 @@ export class LogRewriter implements LogAdmin {
     const problem = rewriteProblem({ ...self, ...known }, survey);
     if (problem !== undefined)
       throw new MasterError(problem.code, problem.message, problem.details);
-    return { state, after, survey };
+    return { state, after, survey, missing };
   }
 
   async #readWhatRemains(): Promise<void> {

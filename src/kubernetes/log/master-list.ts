@@ -8,7 +8,7 @@ import { MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
 import { customGroup, customPath, objectName } from "../client/paths.js";
 import type { KubeApi, KubeBody } from "../client/types.js";
-import { masterForgottenMs, masterRenewMs, masterSilentMs } from "../limits.js";
+import { masterForgottenMs, masterRenewMs, masterSilentMs, slowRetryMs } from "../limits.js";
 import { failure } from "./log-ring.js";
 
 export interface MasterIdentity {
@@ -39,6 +39,8 @@ export interface MasterListDeps {
   readonly position: () => number;
   readonly isDamaged: () => boolean;
   readonly leads: () => boolean;
+  /** Called with each list, which includes masters that have probably ended. */
+  readonly onListed?: (masters: readonly ListedMaster[]) => void;
 }
 
 /** An annotation, because older CustomResourceDefinitions would drop a new field of the status. */
@@ -107,6 +109,7 @@ export class MasterList {
       .map((object) => ({ name: object.metadata?.name ?? "", master: this.#parse(object) }))
       // Another cluster may have its masters in the same namespace.
       .filter(({ name, master }) => name === this.#prefix + objectName(master.nodeId));
+    this.#deps.onListed?.(all.map(({ master }) => master));
     if (this.#deps.leads()) await this.#deleteExpired(all);
     this.#known = all
       .map(({ master }) => master)
@@ -133,9 +136,14 @@ export class MasterList {
     await this.#deps.kube.call("DELETE", `${this.#path}/${this.#name}`, options);
   }
 
-  #scheduleRenewal(): void {
+  /** While the log is damaged, renewals are frequent, because a rewrite waits for one. */
+  #scheduleRenewal(leftMs = masterRenewMs): void {
     if (this.#isStopped) return;
-    this.#timer = this.#deps.clock.after(masterRenewMs, () => {
+    this.#timer = this.#deps.clock.after(slowRetryMs, () => {
+      if (leftMs > slowRetryMs && !this.#deps.isDamaged()) {
+        this.#scheduleRenewal(leftMs - slowRetryMs);
+        return;
+      }
       this.renew()
         .then(() => this.refresh())
         .catch((thrown: unknown) => {

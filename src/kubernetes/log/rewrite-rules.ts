@@ -4,6 +4,7 @@ import { rejection, type Rejection } from "../../state/outcome.js";
 import type { EpochLeader } from "../../cluster/machine/machine.js";
 import { obsoleteText } from "./log-damage.js";
 import { type LogSurvey, masterBeyond, reportedBy, slotFor } from "./log-fences.js";
+import type { MasterReport } from "./master-reports.js";
 
 export interface Rewriter {
   readonly cluster: Pick<ClusterState, "clusterUuid" | "home">;
@@ -46,6 +47,16 @@ export function rewriteProblem(self: Rewriter, survey: LogSurvey): Rejection | u
   }
   const loss = self.acceptsDataLoss ? undefined : lossText(self, survey);
   return loss === undefined ? undefined : rejection("wrong_state", loss);
+}
+
+/** The reason not to rewrite while these masters may have applied entries that etcd has lost. */
+export function unreportedText(masters: readonly MasterReport[]): string {
+  const names = masters.map(({ nodeId, grpcAddress }) => `${nodeId} (${grpcAddress})`).join(", ");
+  return (
+    "these masters have not reported their position since the Kubernetes API was unreachable, " +
+    `and may have newer changes: ${names}. Try again when they reach the API. ` +
+    `If they have stopped, run ${lossCommand}`
+  );
 }
 
 /** True after a takeover, and while the log is only a copy of a cluster in Raft mode. */

@@ -30,6 +30,8 @@ interface Rollback {
   readonly lostPosition: number;
   readonly atMs: number;
   readonly witnesses: Set<SiteMaster>;
+  /** Masters that notice the rollback, and know that the witnesses may have applied more. */
+  readonly aware: Set<SiteMaster>;
   /** True once the witnesses have missed the time for which other masters wait. */
   isOverdue: boolean;
 }
@@ -78,7 +80,9 @@ export class ApiLosses {
     });
     site.onEnded.push((place) => {
       const master = site.masters.find((one) => one.place === place);
-      if (master !== undefined) this.#rollback?.witnesses.delete(master);
+      if (master === undefined) return;
+      this.#rollback?.witnesses.delete(master);
+      this.#rollback?.aware.delete(master);
     });
     site.mayStart = (master) =>
       this.#rollback?.isOverdue !== true || !this.#readsLog(master) || this.isMarked;
@@ -152,7 +156,10 @@ export class ApiLosses {
     const atMs = site.world.nowMs;
     const mayBeMarked = downMs > 0 && this.#neededMark() !== undefined;
     const isOverdue = (witnesses.size === 0 && !mayBeMarked) || this.#rollback?.isOverdue === true;
-    const rollback = { lostPosition: this.#endPosition, atMs, witnesses, isOverdue };
+    const isAware = (pod: Pod): boolean =>
+      positionOf(pod) > reach && pod.member?.status()?.mastersCount === site.pods.length;
+    const aware = new Set(downMs > 0 && !isOverdue ? site.pods.filter(isAware) : []);
+    const rollback = { lostPosition: this.#endPosition, atMs, witnesses, aware, isOverdue };
     this.#rollback = rollback;
     site.world.after(downMs + witnessMs, () => {
       this.#onOverdue();
@@ -186,7 +193,8 @@ export class ApiLosses {
     if (rollback === undefined) return;
     rollback.isOverdue = true;
     if (this.isMarked) return;
-    for (const pod of this.#site.pods) if (!rollback.witnesses.has(pod)) pod.kill();
+    const { witnesses, aware } = rollback;
+    for (const pod of this.#site.pods) if (!witnesses.has(pod) && !aware.has(pod)) pod.kill();
     this.#stopRaftReaders();
   }
 

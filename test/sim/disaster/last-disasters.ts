@@ -31,6 +31,7 @@ export const lastDisastersRequired: readonly string[] = [
   "moved to a lost log",
   "late write after a restore",
   "fast restore",
+  "rewrite while the witnesses are cut off",
 ];
 
 export interface LastDisastersDeps {
@@ -59,6 +60,7 @@ export class LastDisasters {
       if (chance(random, 0.4)) await this.#restoreUnderRaft();
       else if (chance(random, 0.4)) await this.#restoreBeforeLateWrite();
       else if (chance(random, 0.4)) await this.#restoreQuickly();
+      else if (chance(random, 0.6)) await this.#rewriteWithoutWitnesses();
     } else if (this.#settledLeader() !== undefined && chance(random, 0.4)) {
       await (chance(random, 0.5) ? this.#restoreBehindTwoMoves() : this.#restoreAfterReturn());
     }
@@ -108,6 +110,33 @@ export class LastDisasters {
     });
     site.coverage.count("fast restore");
     await this.#recovery.untilWritten("one side accepts writes after a fast restore");
+  }
+
+  /** After a restore, only a master that has missed the last write reaches the API. */
+  async #rewriteWithoutWitnesses(): Promise<void> {
+    const site = this.#site;
+    const [lagging, ...witnesses] = site.pods.filter(({ isUp }) => isUp);
+    const [witness] = witnesses;
+    if (lagging === undefined || witness === undefined) return;
+    const backup = site.server.backup();
+    await this.#act(() => {
+      site.clients.write(lagging);
+    });
+    await this.#act(() => {
+      lagging.client?.cut();
+      site.clients.write(witness);
+    });
+    const step = drawStep(this.#random, "restoreEtcd", 0, between(this.#random, 1, 2) * outageMs);
+    this.#deps.restore(backup, step, "restoreEtcd");
+    for (const { client } of witnesses) client?.cut();
+    lagging.client?.heal();
+    await site.pass(step.lastsMs + between(this.#random, 1, 15 * outageMs));
+    await this.#act(() => {
+      this.#deps.remedies.rewrite(lagging);
+    }, 2 * leaseWitnessMs);
+    for (const { client } of witnesses) client?.heal();
+    site.coverage.count("rewrite while the witnesses are cut off");
+    await this.#recovery.untilWritten("one side accepts writes after the witnesses have returned");
   }
 
   /** After a move to Raft, a restore of etcd brings back the open log and its masters. */

@@ -160,8 +160,16 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
     file: "kubernetes/log/log-rewrite.ts",
     find: "    await pause(clock, leaseWitnessMs, signal);\n",
     replace: "",
-    also: { find: "acceptsDataLoss || startMs >= witnessedAtMs()", replace: "true" },
+    also: { find: "if (acceptsDataLoss) return basis;", replace: "return basis;" },
     foundBy: "one history",
+    seedsMax: 400,
+  },
+  {
+    name: "rewrite-ignores-a-master-that-is-cut-off",
+    mode: "disaster",
+    file: "kubernetes/log/log-rewrite.ts",
+    find: "basis.missing.length > 0",
+    replace: "false",
     seedsMax: 400,
   },
   {

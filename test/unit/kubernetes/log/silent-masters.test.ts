@@ -1,0 +1,165 @@
+/** After a restore of etcd, the masters that have the lost changes report late or never. */
+import { afterEach, describe, expect, it } from "vitest";
+
+import { MasterError } from "../../../../src/base/errors.js";
+import { masterRenewMs, masterSilentMs } from "../../../../src/kubernetes/limits.js";
+import { codeOf } from "../../../contract/control-plane.suite.js";
+import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
+import type { Backup } from "../../../support/kubernetes/model-server.js";
+import { ModelWorld } from "../../../support/kubernetes/worlds.js";
+import { indexCreate } from "../../../support/state/commands.js";
+
+const lagging = 2;
+const witnesses = [0, 1];
+let masters: KubernetesCluster<ModelWorld>;
+
+afterEach(async () => {
+  await masters.close();
+});
+
+async function start(): Promise<void> {
+  masters = await KubernetesCluster.start(new ModelWorld(), { size: 3, ringSize: 64 });
+  await masters.leader();
+  await masters.world.pass(masterRenewMs);
+}
+
+function create(at: number, name: string): Promise<string> {
+  const caller = { origin: "test", budgetMs: 8000 };
+  return masters.settle(codeOf(masters.plane(at).propose(indexCreate(name), caller)));
+}
+
+/** Returns "done", or the message of the error. */
+function rewrite(at: number, acceptsDataLoss = false): Promise<string> {
+  const rewriting = masters.member(at).log.rewriteLog({ deadlineMs: undefined, acceptsDataLoss });
+  return masters.settle(
+    rewriting.then(
+      () => "done",
+      (thrown: unknown) => MasterError.from(thrown).message,
+    ),
+  );
+}
+
+function remove(plural: string): void {
+  const { server } = masters.world;
+  const path = `/apis/quidditch.io/v1/namespaces/default/${plural}`;
+  for (const { metadata } of server.answer("GET", path).body.items ?? []) {
+    server.answer("DELETE", `${path}/${metadata?.name ?? ""}`);
+  }
+}
+
+async function restore(backup: Backup, downMs = 2100): Promise<void> {
+  const { server } = masters.world;
+  server.stop();
+  server.restore(backup);
+  await masters.world.pass(downMs);
+  masters.heal();
+  server.start();
+}
+
+/** The lagging master has applied "one", but not "two". The restore removes both. */
+async function loseTwoWrites({ isListed = true } = {}): Promise<void> {
+  await start();
+  if (!isListed) remove("quidditchmasters");
+  const backup = masters.world.server.backup();
+  await create(0, "one");
+  await masters.world.pass(masterRenewMs * 2);
+  masters.cut(lagging);
+  await create(0, "two");
+  await restore(backup);
+}
+
+async function expectBothWrites(): Promise<void> {
+  expect(await rewrite(0)).toBe("done");
+  await masters.leader();
+  await masters.agreement();
+  expect(masters.plane(lagging).local().state.indices.sortedKeys()).toEqual(["one", "two"]);
+}
+
+describe("a rewrite without --accept-data-loss", () => {
+  const cases = [50, 10_000, 3 * masterSilentMs].flatMap((afterMs) =>
+    [true, false].map((isListed) => ({ afterMs, isListed })),
+  );
+
+  it.each(cases)(
+    "names masters that are cut off $afterMs ms after a restore, listed in the backup: $isListed",
+    async ({ afterMs, isListed }) => {
+      await loseTwoWrites({ isListed });
+      for (const at of witnesses) masters.cut(at);
+      await masters.world.pass(afterMs);
+      expect(await rewrite(lagging)).toMatch(/have not reported their position .*: m0 .*, m1 /);
+      masters.heal();
+      await masters.world.pass(5000);
+      await expectBothWrites();
+    },
+  );
+
+  it.each([200, 450, 700])("loses nothing of masters with a latency of %i ms", async (delayMs) => {
+    await loseTwoWrites();
+    const slow = masters.world.clients.slice(0, lagging);
+    for (const { faults } of slow) faults.latencyMinMs = delayMs;
+    await masters.world.pass(50);
+    expect(await rewrite(lagging)).not.toBe("done");
+    for (const { faults } of slow) faults.latencyMinMs = 1;
+    await masters.world.pass(5000);
+    await expectBothWrites();
+  });
+
+  it("is rejected if a master has ended during the restore, and the flag overrides that", async () => {
+    await loseTwoWrites();
+    masters.kill(1);
+    await masters.world.pass(5000);
+    expect(await rewrite(0)).toMatch(/have not reported their position .*--accept-data-loss/);
+    expect(await rewrite(0, true)).toBe("done");
+  });
+
+  it.each(["stopped", "killed"])("ignores a master that was %s long before", async (how) => {
+    await start();
+    const backup = masters.world.server.backup();
+    await create(0, "one");
+    if (how === "stopped") await masters.stop(1);
+    else masters.kill(1);
+    await masters.world.pass(masterSilentMs + masterRenewMs);
+    await restore(backup);
+    await masters.world.pass(1500);
+    expect(await rewrite(0)).toBe("done");
+  });
+
+  it("ignores a master that has ended during an outage after which the log continued", async () => {
+    await start();
+    await create(0, "one");
+    masters.kill(1);
+    await restore(masters.world.server.backup());
+    await masters.world.pass(masterSilentMs + 2 * masterRenewMs);
+    remove("quidditchlogs");
+    await masters.world.pass(1500);
+    expect(await rewrite(0)).not.toMatch(/have not reported/);
+  });
+});
+
+it("records lost changes in time after a long Retry-After for the Lease", async () => {
+  await start();
+  masters.kill(0);
+  await masters.leader();
+  await create(lagging, "one");
+  await masters.agreement();
+  const backup = masters.world.server.backup();
+  masters.cut(lagging);
+  await create(1, "two");
+  await rejectLeaseRequests(1);
+  await restore(backup);
+  expect(await create(lagging, "fork")).toBe("no_leader");
+});
+
+/** Rejects all requests for the Lease with `Retry-After: 30`, until a read was rejected. */
+async function rejectLeaseRequests(at: number): Promise<void> {
+  const client = masters.world.clients[at];
+  if (client === undefined) throw new Error(`master ${String(at)} has no client`);
+  const call = client.call.bind(client);
+  let hasRejectedRead = false;
+  client.call = (method, path, options) => {
+    if (hasRejectedRead || !path.includes("/leases")) return call(method, path, options);
+    hasRejectedRead = method === "GET";
+    return Promise.resolve({ status: 429, body: {}, retryAfterMs: 30_000, dateMs: undefined });
+  };
+  await masters.world.until("a read of the Lease is rejected", () => hasRejectedRead);
+}
