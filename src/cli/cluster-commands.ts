@@ -251,7 +251,8 @@ function moveOf(line: CommandLine): MoveRequest {
   if (line.has("accept-data-loss")) throw line.error("--accept-data-loss needs --cancel");
   if (to === "raft") return { to };
   if (to === "kubernetes" || to === "k8s") return { to: "kubernetes" };
-  throw line.error("--to is required: raft or kubernetes");
+  if (to === undefined) throw line.error("--to is required: raft or kubernetes");
+  throw line.error(`--to must be raft or kubernetes, not ${JSON.stringify(to)}`);
 }
 
 function dataLossOf(line: CommandLine): { readonly accept_data_loss?: true } {

@@ -126,6 +126,12 @@ describe("cluster move", () => {
     expect(calls).toEqual([acceptsDataLoss, acceptsDataLoss, acceptsDataLoss]);
   });
 
+  it("names a misspelled target", async () => {
+    await expect(run("cluster move --to kubernets")).rejects.toThrow(
+      '--to must be raft or kubernetes, not "kubernets"',
+    );
+  });
+
   it("rejects --accept-data-loss without --cancel", async () => {
     await expect(run("cluster move --to raft --accept-data-loss")).rejects.toThrow(
       "needs --cancel",
