@@ -8,14 +8,13 @@ import { decideNode } from "../placement/rules/decider.js";
 import type { CopyQuestion } from "../placement/rules/decision.js";
 import { separatesIndices } from "../placement/rules/node-state.js";
 import { diskStage } from "../placement/rules/capacity.js";
-import { shardKey } from "../placement/view/cluster-view.js";
 import type { DiskFigures } from "../placement/view/leader-stats.js";
 import { keepDeletedMs } from "../state/allocation-settings.js";
 import { hasCapability, type Tombstone } from "../state/model.js";
+import { copiesOfDeleted } from "./deleted-copies.js";
 import { limits } from "./limits.js";
 import type { NodeTracker } from "./node-tracker.js";
 import type { Session } from "./session.js";
-import { fits } from "./shard-fate.js";
 import { StuckCopies, type StuckCopiesDeps } from "./stuck-copies.js";
 
 export type DeletedIndicesDeps = StuckCopiesDeps &
@@ -242,13 +241,11 @@ export class DeletedIndices {
       ...this.#restorable.keys(),
     ])) {
       const tombstone = view.state.tombstones.get(uuid);
-      const numbers = tombstone && ownValue(tombstone.holders, nodeId);
-      if (tombstone === undefined || numbers === undefined) continue;
+      if (tombstone === undefined || ownValue(tombstone.holders, nodeId) === undefined) continue;
       const why = need(freed);
       if (why === undefined) break;
       purges.add(uuid, this.#restorable.get(uuid), why);
-      for (const entry of numbers.flatMap((n) => held.of(shardKey(tombstone.indexName, n)))) {
-        if (!fits(entry.indexUuid, uuid)) continue;
+      for (const entry of copiesOfDeleted(tombstone, nodeId, held)) {
         freed.bytes += entry.sizeBytes;
         freed.count += 1;
       }

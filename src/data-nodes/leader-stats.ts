@@ -3,10 +3,10 @@
  * usage and request rates) to the placement code, and detects changes that are large enough for the
  * planner to search for a better placement.
  */
-import { ownValue } from "../base/own-value.js";
 import { type ClusterView, shardKey } from "../placement/view/cluster-view.js";
 import type { DiskFigures, LeaderStats, NodeHeat } from "../placement/view/leader-stats.js";
 import { hasCapability } from "../state/model.js";
+import { deletedCopiesOn } from "./deleted-copies.js";
 import type { UnfencedNodeDelays } from "./initial-scan.js";
 import type { NodeTracker } from "./node-tracker.js";
 import type { HeldShards } from "./held-shards.js";
@@ -66,15 +66,7 @@ function deletedBytesOn({ trackers, view }: LeaderStatsSources, nodeId: string):
   const { held, record } = trackers.get(nodeId) ?? {};
   if (held === undefined || record === undefined || !hasCapability(record, "peer_recovery"))
     return 0;
-  let bytes = 0;
-  for (const [indexName, uuids] of view.load(nodeId).deleted) {
-    for (const uuid of uuids) {
-      const numbers = ownValue(view.state.tombstones.get(uuid)?.holders ?? {}, nodeId) ?? [];
-      const entries = numbers.flatMap((number) => held.of(shardKey(indexName, number)));
-      for (const { indexUuid, sizeBytes } of entries) if (indexUuid === uuid) bytes += sizeBytes;
-    }
-  }
-  return bytes;
+  return deletedCopiesOn(view, nodeId, held).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 }
 
 function hasUsableCopy(

@@ -1,25 +1,19 @@
 /**
  * Sends orders (create, update or delete a copy) to data nodes for order-driver.ts, and retries
- * failed ones. Only one order per shard and node runs at a time. `OrderQueue` limits the number of
- * running orders, and `NodeContexts` collects the data from which orders are computed. A `tracker`
- * contains the leader's data about one node, such as its reported shards (`held`), with shards
- * identified by a `key` (index name and number).
+ * failed ones. Only one order per shard and node runs at a time. A `tracker` contains the leader's
+ * data about one node, such as its reported shards (`held`), with shards identified by a `key`
+ * (index name and number).
  */
-import { hasCapability, type ShardRecord } from "../state/model.js";
-import type { CreateOrder, Order, OrderAuthority } from "./data-node.js";
+import { hasCapability } from "../state/model.js";
+import type { Order, OrderAuthority } from "./data-node.js";
 import type { ControllerOptions, Session } from "./session.js";
 import { limits } from "./limits.js";
 import type { NodeTracker } from "./node-tracker.js";
 import { executeOrder, type OrderOutcome } from "./data-node-calls.js";
 import type { ShardEvents } from "./shard-events.js";
 import { reconcileShard } from "./shard-reconciler.js";
-import { assert } from "../base/assert.js";
-import { shardKey } from "../placement/view/cluster-view.js";
-import { ownValue } from "../base/own-value.js";
-import type { Change } from "../state/changes.js";
-import { AbandonedCopies } from "./abandoned-copies.js";
-import type { HeldShards } from "./held-shards.js";
-import { fits, type NodeContext } from "./shard-fate.js";
+import type { NodeContexts } from "./node-contexts.js";
+import { OrderQueue } from "./order-queue.js";
 
 interface SentOrder {
   readonly key: string;
@@ -258,214 +252,4 @@ function isAcceptedButUnreported(
 
 function orderIdOf(order: Order): string {
   return `${order.kind} ${order.indexUuid} ${order.allocationId}`;
-}
-
-interface OrderQueueLimits {
-  readonly perNodeCountMax: number;
-  readonly countMax: number;
-  readonly queuedCountMax: number;
-}
-
-/** Must not reject. */
-type NodeTask = () => Promise<void>;
-
-interface NodeQueue {
-  readonly waiting: NodeTask[];
-  running: number;
-}
-
-/**
- * Runs tasks with a maximum number per node and in total. Nodes take turns, so that a slow one does
- * not delay the others.
- */
-export class OrderQueue {
-  readonly #limits: OrderQueueLimits;
-  readonly #nodeQueues = new Map<string, NodeQueue>();
-  #running = 0;
-  #queued = 0;
-  #closed = false;
-
-  constructor(limits: OrderQueueLimits) {
-    assert(limits.perNodeCountMax > 0 && limits.countMax > 0, "the queue can run tasks");
-    this.#limits = limits;
-  }
-
-  get running(): number {
-    return this.#running;
-  }
-
-  get queued(): number {
-    return this.#queued;
-  }
-
-  get room(): number {
-    return this.#closed ? 0 : this.#limits.queuedCountMax - this.#queued;
-  }
-
-  /** Starts or queues a task, or returns false if the queue is full or closed. */
-  push(nodeId: string, task: NodeTask): boolean {
-    if (this.room <= 0) return false;
-    const nodeQueue = this.#nodeQueues.get(nodeId) ?? { waiting: [], running: 0 };
-    this.#nodeQueues.set(nodeId, nodeQueue);
-    const { perNodeCountMax, countMax } = this.#limits;
-    if (this.#queued === 0 && nodeQueue.running < perNodeCountMax && this.#running < countMax) {
-      this.#start(nodeId, nodeQueue, task);
-      return true;
-    }
-    nodeQueue.waiting.push(task);
-    this.#queued += 1;
-    this.#startWaiting();
-    return true;
-  }
-
-  /** Removes waiting tasks, but lets running ones continue. */
-  close(): void {
-    this.#closed = true;
-    this.#nodeQueues.clear();
-    this.#queued = 0;
-  }
-
-  #startWaiting(): void {
-    let started = true;
-    while (started && this.#queued > 0 && this.#running < this.#limits.countMax) {
-      started = false;
-      for (const [nodeId, nodeQueue] of [...this.#nodeQueues]) {
-        if (this.#queued === 0 || this.#running >= this.#limits.countMax) return;
-        if (nodeQueue.running >= this.#limits.perNodeCountMax) continue;
-        const task = nodeQueue.waiting.shift();
-        if (task === undefined) continue;
-        this.#queued -= 1;
-        started = true;
-        // Moves the node to the end of the map, so that the other nodes go first next time.
-        this.#nodeQueues.delete(nodeId);
-        this.#nodeQueues.set(nodeId, nodeQueue);
-        this.#start(nodeId, nodeQueue, task);
-      }
-    }
-  }
-
-  #start(nodeId: string, nodeQueue: NodeQueue, task: NodeTask): void {
-    nodeQueue.running += 1;
-    this.#running += 1;
-    const done = (): void => {
-      nodeQueue.running -= 1;
-      this.#running -= 1;
-      if (nodeQueue.running === 0 && nodeQueue.waiting.length === 0)
-        this.#nodeQueues.delete(nodeId);
-      this.#startWaiting();
-    };
-    task().then(done, done);
-  }
-}
-
-/**
- * Creates the input of `reconcileShard` from the state, the report of a node, and earlier orders.
- */
-export class NodeContexts {
-  readonly #abandoned = new AbandonedCopies();
-  readonly #session: Pick<Session, "view" | "clock">;
-  /** Allocation IDs of copies that this or an earlier leader may have ordered a node to create. */
-  readonly #maybeOrdered: Set<string>;
-  /**
-   * By index UUID, the state version at which this leader first saw the tombstone (the record of a
-   * deleted index). A report that was requested earlier cannot confirm that the files are gone.
-   */
-  readonly #deletionVersions = new Map<string, number>();
-
-  constructor(session: Pick<Session, "view" | "clock">, maybeOrdered: Set<string>) {
-    this.#session = session;
-    this.#maybeOrdered = maybeOrdered;
-    const { state } = session.view;
-    for (const uuid of state.tombstones.keys()) this.#deletionVersions.set(uuid, state.version);
-  }
-
-  note(change: Change, version: number): void {
-    if (change.kind === "shard") this.#noteShard(change.before, change.after);
-    if (change.kind === "tombstone") this.#noteTombstone(change, version);
-    if (change.kind !== "index" || change.after !== undefined) return;
-    for (const shard of change.before?.shards ?? []) this.#noteShard(shard, undefined);
-  }
-
-  /** Records that the copy may exist, and must be called before an order to create it is sent. */
-  noteOrdered({ allocationId, source }: CreateOrder): void {
-    const isFirst = source !== "stale" && !this.#maybeOrdered.has(allocationId);
-    if (isFirst) this.#abandoned.noteFirstOrder(allocationId);
-    this.#maybeOrdered.add(allocationId);
-  }
-
-  deletedSince(indexUuid: string): number {
-    return this.#deletionVersions.get(indexUuid) ?? Infinity;
-  }
-
-  of(tracker: NodeTracker, held: HeldShards): NodeContext {
-    const { view, clock } = this.#session;
-    const nowMs = clock.monotonicMs();
-    const { state } = view;
-    const { deleted } = view.load(tracker.nodeId);
-    return {
-      state,
-      node: state.nodes.get(tracker.nodeId) ?? tracker.record,
-      held,
-      tombstonesOf: (indexName) =>
-        [...(deleted.get(indexName) ?? [])]
-          .map((uuid) => state.tombstones.get(uuid))
-          .filter((tombstone) => tombstone !== undefined),
-      maybeOrdered: (allocationId) => this.#maybeOrdered.has(allocationId),
-      showsFilesOf: ({ indexUuid, indexName, holders }) =>
-        this.deletedSince(indexUuid) < tracker.registeredAtVersion &&
-        !ownValue(holders, tracker.nodeId)?.some((number) =>
-          tracker.deleted.has(shardKey(indexName, number)),
-        ),
-      isIdle: (allocationId) => tracker.growth.isIdle(allocationId, nowMs),
-      wasAbandoned: (allocationId) => this.#abandoned.has(allocationId),
-      isFullOfDeleted: () => this.#isFullOfDeleted(tracker),
-    };
-  }
-
-  /**
-   * True if the node has copies of deleted indices, and these plus its assigned copies exceed
-   * `maxShards`.
-   */
-  #isFullOfDeleted({ nodeId, record, held }: NodeTracker): boolean {
-    const { maxShards } = record.attributes;
-    const { view } = this.#session;
-    const load = view.load(nodeId);
-    if (held === undefined || maxShards === 0) return false;
-    if (load.held.size + held.count <= maxShards) return false;
-    let count = 0;
-    for (const [indexName, uuids] of load.deleted) {
-      for (const uuid of uuids) {
-        const numbers = ownValue(view.state.tombstones.get(uuid)?.holders ?? {}, nodeId) ?? [];
-        const entries = numbers.flatMap((number) => held.of(shardKey(indexName, number)));
-        count += entries.filter((entry) => fits(entry.indexUuid, uuid)).length;
-      }
-    }
-    return count > 0 && load.held.size + count > maxShards;
-  }
-
-  #noteTombstone(
-    { indexUuid, after }: Extract<Change, { kind: "tombstone" }>,
-    version: number,
-  ): void {
-    if (after === undefined) this.#deletionVersions.delete(indexUuid);
-    else if (!this.#deletionVersions.has(indexUuid)) this.#deletionVersions.set(indexUuid, version);
-  }
-
-  /** Removes copies from `#maybeOrdered` when they are no longer initializing. */
-  #noteShard(before: ShardRecord | undefined, after: ShardRecord | undefined): void {
-    for (const copy of before?.copies ?? []) {
-      if (copy.state !== "INITIALIZING") continue;
-      const { allocationId } = copy;
-      const isStillInitializing = after?.copies.some(
-        (other) => other.state === "INITIALIZING" && other.allocationId === allocationId,
-      );
-      if (isStillInitializing === true) continue;
-      this.#maybeOrdered.delete(allocationId);
-      this.#abandoned.noteEnd(allocationId, after);
-    }
-    const isForced = after?.copies.some(
-      (copy) => copy.state === "INITIALIZING" && copy.source === "stale",
-    );
-    if (isForced === true) this.#abandoned.clear();
-  }
 }

@@ -1,6 +1,6 @@
 /** Concurrency per node and in all, turns between nodes, and the end. */
 import { describe, expect, it } from "vitest";
-import { OrderQueue } from "../../../src/data-nodes/order-sender.js";
+import { OrderQueue } from "../../../src/data-nodes/order-queue.js";
 
 function workshop(limits: { perNodeCountMax: number; countMax: number; queuedCountMax?: number }): {
   readonly queue: OrderQueue;
