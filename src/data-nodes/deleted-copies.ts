@@ -16,12 +16,25 @@ export function copiesOfDeleted(
     .filter((entry) => fits(entry.indexUuid, indexUuid));
 }
 
+/** Reads each shard once, because thousands of deleted indices can have the same name. */
 export function deletedCopiesOn(
   view: ClusterView,
   nodeId: string,
   held: HeldShards,
 ): ReportedShard[] {
-  return [...view.load(nodeId).deleted.values()]
-    .flatMap((uuids) => [...uuids].flatMap((uuid) => view.state.tombstones.get(uuid) ?? []))
-    .flatMap((tombstone) => copiesOfDeleted(tombstone, nodeId, held));
+  const copies: ReportedShard[] = [];
+  for (const [indexName, uuids] of view.load(nodeId).deleted) {
+    const numbers = new Set<number>();
+    for (const uuid of uuids) {
+      const holders = view.state.tombstones.get(uuid)?.holders ?? {};
+      for (const number of ownValue(holders, nodeId) ?? []) numbers.add(number);
+    }
+    for (const number of numbers) {
+      for (const entry of held.of(shardKey(indexName, number))) {
+        // Go data nodes report an empty UUID.
+        if (entry.indexUuid === "" || uuids.has(entry.indexUuid)) copies.push(entry);
+      }
+    }
+  }
+  return copies;
 }

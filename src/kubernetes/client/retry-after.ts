@@ -27,9 +27,6 @@ export function retryAfterMsOf(thrown: unknown): number {
  * Enforces `Retry-After` separately for each request (method and object). Until that time has
  * passed, a repeated request is not sent: it gets the previous response again, with the remaining
  * time in `retryAfterMs`. Callers decide when they try again.
- *
- * A broken connection ends the wait of urgent requests. The server may have restarted on a restored
- * etcd, and other masters wait only briefly for the position in the Lease.
  */
 export class RetryAfterApi implements KubeApi {
   readonly #kube: KubeApi;
@@ -45,13 +42,10 @@ export class RetryAfterApi implements KubeApi {
   async call(method: KubeMethod, path: string, options: KubeCallOptions): Promise<KubeResponse> {
     const request = requestKey(method, path, options.body);
     const rejection = this.#calls.find(request);
-    if (rejection !== undefined && (options.isUrgent !== true || rejection.isOfThisServer)) {
+    if (rejection !== undefined) {
       return { ...rejection.answer, retryAfterMs: rejection.retryAfterMs };
     }
-    const answer = await this.#kube.call(method, path, options).catch((thrown: unknown) => {
-      this.#calls.onBroken();
-      throw thrown;
-    });
+    const answer = await this.#kube.call(method, path, options);
     const retryAfterMs = effectiveRetryAfterMs(answer.status, answer.retryAfterMs);
     if (retryAfterMs > 0) this.#calls.add(request, answer, retryAfterMs);
     return { ...answer, retryAfterMs };
@@ -66,7 +60,6 @@ export class RetryAfterApi implements KubeApi {
         sink.onObject(object, isDeleted);
       },
       onEnd: (why, givenMs = 0) => {
-        if (typeof why !== "number") this.#calls.onBroken();
         const retryAfterMs = typeof why === "number" ? effectiveRetryAfterMs(why, givenMs) : 0;
         if (typeof why === "number" && retryAfterMs > 0) {
           this.#watches.add(collection, why, retryAfterMs);
@@ -84,14 +77,11 @@ export class RetryAfterApi implements KubeApi {
 interface Rejection<Answer> {
   readonly answer: Answer;
   readonly retryAfterMs: number;
-  /** False if a connection has broken since the rejection. */
-  readonly isOfThisServer: boolean;
 }
 
 class Rejections<Answer> {
   readonly #clock: Clock;
   readonly #byRequest = new Map<string, { readonly answer: Answer; readonly untilMs: number }>();
-  readonly #sinceBreak = new Set<string>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -101,22 +91,14 @@ class Rejections<Answer> {
     const found = this.#byRequest.get(request);
     if (found === undefined) return undefined;
     const retryAfterMs = found.untilMs - this.#clock.monotonicMs();
-    const isOfThisServer = this.#sinceBreak.has(request);
-    return retryAfterMs > 0 ? { answer: found.answer, retryAfterMs, isOfThisServer } : undefined;
-  }
-
-  onBroken(): void {
-    this.#sinceBreak.clear();
+    return retryAfterMs > 0 ? { answer: found.answer, retryAfterMs } : undefined;
   }
 
   add(request: string, answer: Answer, retryAfterMs: number): void {
     const nowMs = this.#clock.monotonicMs();
     for (const [other, { untilMs }] of this.#byRequest) {
-      if (untilMs > nowMs) continue;
-      this.#byRequest.delete(other);
-      this.#sinceBreak.delete(other);
+      if (untilMs <= nowMs) this.#byRequest.delete(other);
     }
-    this.#sinceBreak.add(request);
     this.#byRequest.set(request, { answer, untilMs: nowMs + retryAfterMs });
   }
 }

@@ -123,14 +123,22 @@ export function* encodePlacement(
     yield { items, nodes: [], sizes: [] };
     items = [];
   }
-  const nodes = state.nodes.sortedValues().map(({ nodeId }) => ({
-    nodeId,
-    disk: leaderStats.disk(nodeId),
-    deletedBytes: leaderStats.deletedBytes?.(nodeId) ?? 0,
-    heat: leaderStats.heat(nodeId),
-    workload: leaderStats.workloads?.ofNode(nodeId),
-    refused: [...leaderStats.refusedBy(nodeId)],
-  }));
+  let nodes: NodeStats[] = [];
+  for (const { nodeId } of state.nodes.sortedValues()) {
+    const deletedBytes = leaderStats.deletedBytes?.(nodeId) ?? 0;
+    nodes.push({
+      nodeId,
+      disk: leaderStats.disk(nodeId),
+      deletedBytes,
+      heat: leaderStats.heat(nodeId),
+      workload: leaderStats.workloads?.ofNode(nodeId),
+      refused: [...leaderStats.refusedBy(nodeId)],
+    });
+    // That sum can cover thousands of copies.
+    if (deletedBytes === 0) continue;
+    yield { items: [], nodes, sizes: [] };
+    nodes = [];
+  }
   yield { items, nodes, sizes: [], summary: leaderStats.workloads?.summary };
   let sizes: [string, number][] = [];
   let workloads: [string, ShardWorkload][] = [];

@@ -1,0 +1,23 @@
+import { expect, it, vi } from "vitest";
+
+import type { ReportedShard } from "../../../src/data-nodes/data-node.js";
+import { deletedCopiesOn } from "../../../src/data-nodes/deleted-copies.js";
+import { HeldShards } from "../../../src/data-nodes/held-shards.js";
+import type { ClusterView } from "../../../src/placement/view/cluster-view.js";
+
+it("reads a shard once, however many deleted indices have its name", () => {
+  const uuids = Array.from({ length: 100 }, (_, at) => `deleted-${String(at)}`);
+  const shards = [...uuids, "live"].map(
+    (indexUuid) =>
+      ({ indexName: "logs", shard: 0, indexUuid, allocationId: indexUuid }) as ReportedShard,
+  );
+  const held = new HeldShards();
+  held.applyReport({ shards, requestedAtVersion: 1, isBinding: true });
+  const view = {
+    load: () => ({ deleted: new Map([["logs", new Set(uuids)]]) }),
+    state: { tombstones: new Map(uuids.map((uuid) => [uuid, { holders: { n1: [0] } }])) },
+  } as unknown as ClusterView;
+  const reads = vi.spyOn(held, "of");
+  expect(deletedCopiesOn(view, "n1", held).map(({ indexUuid }) => indexUuid)).toEqual(uuids);
+  expect(reads).toHaveBeenCalledOnce();
+});
