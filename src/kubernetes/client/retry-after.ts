@@ -2,7 +2,7 @@
  * Slows down retries of calls to the Kubernetes API: obeys `Retry-After`, and computes backoffs.
  */
 import { MasterError } from "../../base/errors.js";
-import { retryAfterDefaultMs, retryAfterMaxMs } from "../limits.js";
+import { retryAfterDefaultMs, restoreMinMs, retryAfterMaxMs } from "../limits.js";
 import type { Clock } from "../../base/clock.js";
 import type { KubeApi, KubeCallOptions, KubeMethod, KubeResponse, KubeWatchSink } from "./types.js";
 
@@ -27,27 +27,34 @@ export function retryAfterMsOf(thrown: unknown): number {
  * Enforces `Retry-After` separately for each request (method and object). Until that time has
  * passed, a repeated request is not sent: it gets the previous response again, with the remaining
  * time in `retryAfterMs`. Callers decide when they try again.
+ *
+ * During an outage, urgent requests wait at most `restoreMinMs`. After that, the server may run on
+ * a restored etcd, and other masters wait only briefly for the record in the Lease.
  */
 export class RetryAfterApi implements KubeApi {
   readonly #kube: KubeApi;
   readonly #calls: Rejections<KubeResponse>;
   readonly #watches: Rejections<number>;
+  readonly #isOutage: () => boolean;
 
-  constructor(kube: KubeApi, clock: Clock) {
+  constructor(kube: KubeApi, clock: Pick<Clock, "monotonicMs">, isOutage = (): boolean => false) {
     this.#kube = kube;
+    this.#isOutage = isOutage;
     this.#calls = new Rejections(clock);
     this.#watches = new Rejections(clock);
   }
 
   async call(method: KubeMethod, path: string, options: KubeCallOptions): Promise<KubeResponse> {
     const request = requestKey(method, path, options.body);
-    const rejection = this.#calls.find(request);
+    const isHurried = options.isUrgent === true && this.#isOutage();
+    const rejection = this.#calls.find(request, isHurried ? restoreMinMs : undefined);
     if (rejection !== undefined) {
       return { ...rejection.answer, retryAfterMs: rejection.retryAfterMs };
     }
     const answer = await this.#kube.call(method, path, options);
     const retryAfterMs = effectiveRetryAfterMs(answer.status, answer.retryAfterMs);
     if (retryAfterMs > 0) this.#calls.add(request, answer, retryAfterMs);
+    else if (options.isUrgent === true) this.#calls.forget(request);
     return { ...answer, retryAfterMs };
   }
 
@@ -80,26 +87,31 @@ interface Rejection<Answer> {
 }
 
 class Rejections<Answer> {
-  readonly #clock: Clock;
-  readonly #byRequest = new Map<string, { readonly answer: Answer; readonly untilMs: number }>();
+  readonly #clock: Pick<Clock, "monotonicMs">;
+  readonly #byRequest = new Map<string, Rejection<Answer> & { readonly atMs: number }>();
 
-  constructor(clock: Clock) {
+  constructor(clock: Pick<Clock, "monotonicMs">) {
     this.#clock = clock;
   }
 
-  find(request: string): Rejection<Answer> | undefined {
+  find(request: string, waitMaxMs = Number.POSITIVE_INFINITY): Rejection<Answer> | undefined {
     const found = this.#byRequest.get(request);
     if (found === undefined) return undefined;
-    const retryAfterMs = found.untilMs - this.#clock.monotonicMs();
+    const retryAfterMs =
+      found.atMs + Math.min(found.retryAfterMs, waitMaxMs) - this.#clock.monotonicMs();
     return retryAfterMs > 0 ? { answer: found.answer, retryAfterMs } : undefined;
   }
 
   add(request: string, answer: Answer, retryAfterMs: number): void {
     const nowMs = this.#clock.monotonicMs();
-    for (const [other, { untilMs }] of this.#byRequest) {
-      if (untilMs <= nowMs) this.#byRequest.delete(other);
+    for (const [other, found] of this.#byRequest) {
+      if (found.atMs + found.retryAfterMs <= nowMs) this.#byRequest.delete(other);
     }
-    this.#byRequest.set(request, { answer, untilMs: nowMs + retryAfterMs });
+    this.#byRequest.set(request, { answer, retryAfterMs, atMs: nowMs });
+  }
+
+  forget(request: string): void {
+    this.#byRequest.delete(request);
   }
 }
 

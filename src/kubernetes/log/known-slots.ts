@@ -1,4 +1,5 @@
 /** The `resourceVersion` and the checksum that a follower has seen in each object of the ring. */
+import type { RecordedBatch } from "./lease-records.js";
 import { checksumOf, type LogRing, type Slot } from "./log-ring.js";
 
 export class KnownSlots {
@@ -7,6 +8,7 @@ export class KnownSlots {
   /** Both by the number of the object in the ring. */
   readonly #versions = new Map<number, string>();
   readonly #checksums = new Map<number, number>();
+  #recorded: RecordedBatch | undefined;
 
   /** `lastPosition` returns the last applied position. */
   constructor(ring: LogRing, lastPosition: () => number) {
@@ -37,6 +39,18 @@ export class KnownSlots {
   differs({ position, data }: Slot): boolean {
     const applied = this.checksumAt(position);
     return applied !== undefined && data !== "" && checksumOf(data) !== applied;
+  }
+
+  /** True if the Lease records other entries for the position of this slot. */
+  differsFromRecord({ position, data }: Slot): boolean {
+    return position === this.#recorded?.position && checksumOf(data) !== this.#recorded.checksum;
+  }
+
+  /** Returns the position of the record if other entries were applied there. */
+  noteRecorded(recorded: RecordedBatch | undefined): number | undefined {
+    this.#recorded = recorded;
+    const applied = recorded && this.checksumAt(recorded.position);
+    return applied === undefined || applied === recorded?.checksum ? undefined : recorded?.position;
   }
 
   noteVersion(position: number, resourceVersion: string): void {

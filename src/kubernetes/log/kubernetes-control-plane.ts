@@ -8,7 +8,6 @@ import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
 import type { Random } from "../../base/random.js";
-import { RetryAfterApi } from "../client/retry-after.js";
 import type { KubeApi } from "../client/types.js";
 import type { Command } from "../../state/commands.js";
 import { Budget } from "../../cluster/machine/budget.js";
@@ -112,7 +111,7 @@ export class KubernetesControlPlane implements ControlPlane {
     const { self } = options;
     const serverTime = new ServerTime(clock);
     const outages = new OutageWatch(clock);
-    const kube = new RetryAfterApi(outages.following(serverTime.following(deps.kube)), clock);
+    const kube = outages.connect(serverTime.following(deps.kube));
     this.kube = kube;
     this.serverTime = serverTime;
     const limits = new WriteLimits(clock);
@@ -189,6 +188,10 @@ export class KubernetesControlPlane implements ControlPlane {
       {
         ...{ kube, clock, onFatal },
         position: () => this.#positionToRecord(),
+        batch: () => {
+          const { position, base, checksum } = this.follower;
+          return position > base && checksum !== undefined ? { position, checksum } : undefined;
+        },
         mayHold: () => this.follower.damage === undefined,
         onChecked: () => {
           this.follower.onLeaseRead(this.lease.records);

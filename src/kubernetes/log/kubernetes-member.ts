@@ -97,8 +97,8 @@ export class KubernetesMember implements ClusterMember {
         position: () => plane.follower.position,
         isDamaged: () => plane.follower.damage !== undefined,
         leads: () => plane.leader().isSelf,
-        onListed: (masters) => {
-          this.#onListed(masters);
+        onListed: (masters, requestedMs) => {
+          this.#onListed(masters, requestedMs);
         },
       },
       { ...self, httpAddress, release, featureVersionMax: this.#featureVersion },
@@ -143,17 +143,15 @@ export class KubernetesMember implements ClusterMember {
     return this.#plane.witnessedAtMs() - leaseWitnessMs;
   }
 
-  #onListed(masters: readonly ListedMaster[]): void {
-    const nowMs = this.#deps.clock.monotonicMs();
-    const reports = masters
-      .filter(({ nodeId }) => nodeId !== this.#options.nodeId)
-      .map(({ nodeId, grpcAddress, silentMs }) => ({
-        nodeId,
-        grpcAddress,
-        atMs: nowMs - silentMs,
-      }));
-    const isDamaged = this.#plane.follower.damage !== undefined;
-    this.#reports.onListed(reports, { nowMs, outageEndMs: this.#outageEndMs, isDamaged });
+  #onListed(masters: readonly ListedMaster[], requestedMs: number): void {
+    const { damage, isWitnessed } = this.#plane.follower;
+    const others = masters.filter(({ nodeId }) => nodeId !== this.#options.nodeId);
+    this.#reports.onListed(others, {
+      requestedMs,
+      nowMs: this.#deps.clock.monotonicMs(),
+      outageEndMs: this.#outageEndMs,
+      isLogIntact: isWitnessed && damage === undefined,
+    });
   }
 
   get move(): MoveAdmin {

@@ -14,7 +14,12 @@ import {
 import { leaseGroup, leasePath } from "../client/paths.js";
 import { retryAfterMsOf } from "../client/retry-after.js";
 import type { KubeApi, KubeResponse } from "../client/types.js";
-import { annotationsOf, type LeaseRecords, recordsOf } from "./lease-records.js";
+import {
+  annotationsOf,
+  type LeaseRecords,
+  type RecordedBatch,
+  recordsOf,
+} from "./lease-records.js";
 import { failure } from "./log-ring.js";
 
 export interface LeaderElectionDeps {
@@ -143,6 +148,8 @@ interface LeaseDeps {
   readonly kube: KubeApi;
   readonly clock: Clock;
   readonly position: () => number;
+  /** Last batch that this member has applied, if it knows the checksum. */
+  readonly batch: () => RecordedBatch | undefined;
   /** Returns false while this member must not take or renew the Lease, because of log damage. */
   readonly mayHold: () => boolean;
   /** Called after each attempt to read or renew the Lease. */
@@ -287,7 +294,8 @@ export class Lease {
   }
 
   get #isAhead(): boolean {
-    return !this.#isStopped && this.#deps.position() > this.#records.position;
+    const { position, batch } = this.#withOwnRecords();
+    return !this.#isStopped && (position > this.#records.position || batch !== this.#records.batch);
   }
 
   get #isExpired(): boolean {
@@ -323,18 +331,17 @@ export class Lease {
   }
 
   async #write(spec: LeaseSpec): Promise<boolean> {
-    const { kube, clock, position } = this.#deps;
+    const { kube, clock } = this.#deps;
     const { name, identity } = this.#options;
     const sentMs = clock.monotonicMs();
     const isNew = this.#version === "";
-    const known = Math.max(position(), this.#records.position);
     const body = {
       apiVersion: leaseGroup,
       kind: "Lease",
       metadata: {
         name,
         ...(!isNew && { resourceVersion: this.#version }),
-        annotations: annotationsOf({ ...this.#records, position: known }),
+        annotations: annotationsOf(this.#withOwnRecords()),
       },
       spec: { ...spec, renewTime: microTime(clock.wallMs()) },
     };
@@ -348,6 +355,17 @@ export class Lease {
     // Use the time of sending, the earliest moment at which the server can have renewed the Lease.
     if (spec.holderIdentity === identity) this.#renewedMs = sentMs;
     return true;
+  }
+
+  /** The first record of a position stays, so that a master with other entries notices it. */
+  #withOwnRecords(): LeaseRecords {
+    const { position, batch } = this.#records;
+    const own = this.#deps.batch();
+    return {
+      ...this.#records,
+      position: Math.max(this.#deps.position(), position),
+      batch: (own?.position ?? 0) > (batch?.position ?? 0) ? own : batch,
+    };
   }
 
   #record(answer: KubeResponse): void {

@@ -11,9 +11,19 @@ import {
   type RaftMarks,
 } from "./raft-mark.js";
 
+export interface RecordedBatch {
+  readonly position: number;
+  readonly checksum: number;
+}
+
 export interface LeaseRecords {
   /** Highest position that a master has recorded, or 0. */
   readonly position: number;
+  /**
+   * Newest batch that a master has recorded. After a restore of etcd, a late request can fill its
+   * position with other entries.
+   */
+  readonly batch?: RecordedBatch | undefined;
   readonly raftMarks?: RaftMarks | undefined;
 }
 
@@ -24,6 +34,7 @@ interface LeasePlace {
 }
 
 const positionAnnotation = "quidditch.io/position";
+const batchAnnotation = "quidditch.io/batch";
 const markAnnotation = "quidditch.io/on-raft";
 
 export function recordsOf({ body }: KubeResponse): LeaseRecords {
@@ -31,13 +42,26 @@ export function recordsOf({ body }: KubeResponse): LeaseRecords {
   const marks = annotations?.[markAnnotation];
   return {
     position: Number(annotations?.[positionAnnotation] ?? 0) || 0,
+    batch: decodeRecordedBatch(annotations?.[batchAnnotation] ?? ""),
     raftMarks: marks === undefined ? undefined : decodeMarks(marks),
   };
 }
 
-export function annotationsOf({ position, raftMarks }: LeaseRecords): Record<string, string> {
+function decodeRecordedBatch(text: string): RecordedBatch | undefined {
+  const [, position, checksum] = /^(\d+):(\d+)$/.exec(text) ?? [];
+  return position === undefined
+    ? undefined
+    : { position: Number(position), checksum: Number(checksum) };
+}
+
+export function annotationsOf({
+  position,
+  batch,
+  raftMarks,
+}: LeaseRecords): Record<string, string> {
   return {
     [positionAnnotation]: String(position),
+    ...(batch && { [batchAnnotation]: `${String(batch.position)}:${String(batch.checksum)}` }),
     ...(raftMarks !== undefined && { [markAnnotation]: encodeMarks(raftMarks) }),
   };
 }

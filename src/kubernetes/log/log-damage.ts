@@ -39,7 +39,7 @@ export const damage = {
   },
   differs: (position: number): Damage => {
     const what = `position ${String(position)} of the log differs from the applied one`;
-    const text = `${what}: etcd was restored from a backup, and other masters continued`;
+    const text = `${what}: etcd was restored from a backup, and the position was written again`;
     return { ...found("log-differs", text), isFork: true };
   },
   noSnapshot: (position: number): Damage => {

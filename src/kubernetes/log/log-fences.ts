@@ -11,6 +11,7 @@
  * A claim without a snapshot is an end like any other, because its snapshot can arrive at any later
  * time. So a claim is never overwritten, and of two competing logs only one can be continued.
  */
+import type { RecordedBatch } from "./lease-records.js";
 import type { RaftMarks } from "./raft-mark.js";
 import type { SnapshotPlace } from "./snapshots.js";
 
@@ -45,6 +46,7 @@ export interface LogSurvey {
   readonly slots: ReadonlyMap<number, SurveyedSlot>;
   readonly snapshot: SnapshotPlace | undefined;
   readonly leasePosition: number;
+  readonly leaseBatch?: RecordedBatch | undefined;
   readonly raftMarks?: RaftMarks | undefined;
   readonly masters: readonly SurveyedMaster[];
 }

@@ -278,7 +278,8 @@ export class LogFollower {
   }
 
   /** Checks the log again before the next write, if the Lease shows that it must continue. */
-  onLeaseRead({ position, raftMarks }: LeaseRecords): void {
+  onLeaseRead({ position, batch, raftMarks }: LeaseRecords): void {
+    this.#onFork(this.#known.noteRecorded(batch));
     const isBehind = position > this.#position || this.#isObsolete(raftMarks);
     if (!isBehind || this.#damage !== undefined) return;
     this.#isEndChecked = false;
@@ -299,7 +300,8 @@ export class LogFollower {
 
   #applyIfProven(slot: Slot): boolean {
     if (slot.position !== this.#position + 1 || slot.previous === undefined) return false;
-    const entries = slot.previous === this.checksum ? decodeBatch(slot.data) : undefined;
+    const isProven = slot.previous === this.checksum && !this.#known.differsFromRecord(slot);
+    const entries = isProven ? decodeBatch(slot.data) : undefined;
     if (entries !== undefined) this.#apply(slot, entries);
     return entries !== undefined;
   }
@@ -346,26 +348,18 @@ export class LogFollower {
   #onSlot(slot: Slot): void {
     try {
       // The object may be deleted before a rewrite can read it.
-      if (this.#damage !== undefined) {
-        this.#checkRefilled(slot);
-        this.#applyIfProven(slot);
-      } else if (this.#applyIfNext(slot) === "ahead") this.#syncSoon();
+      if (this.#damage !== undefined) this.#applyIfProven(slot);
+      else if (this.#applyIfNext(slot) === "ahead") this.#syncSoon();
     } catch (thrown) {
       this.#deps.onFatal(thrown);
     }
   }
 
-  /** A late request can fill a lost position, after which the log looks intact to other masters. */
-  #checkRefilled(slot: Slot | undefined): void {
-    if (slot === undefined || this.#damage === undefined || this.#damage.isFork === true) return;
-    if (this.#isStopped || !this.#known.differs(slot)) return;
+  /** Replaces other damage, because only a fork makes this master record a higher position. */
+  #onFork(position: number | undefined): void {
+    if (position === undefined || this.#isStopped || this.#damage?.isFork === true) return;
     this.#damage = undefined;
-    this.#fail(damage.differs(slot.position));
-  }
-
-  async #readLastPosition(): Promise<void> {
-    if (this.#damage === undefined || this.#position === this.#base) return;
-    this.#checkRefilled(await this.#deps.ring.get(this.#position).catch(unlessFailedRequest));
+    this.#fail(damage.differs(position));
   }
 
   /**
@@ -383,7 +377,6 @@ export class LogFollower {
         if (this.#damage === undefined) this.#syncSoon();
         else this.findSnapshot().catch(this.#onFailure);
       }
-      this.#readLastPosition().catch(this.#deps.onFatal);
       this.#syncRegularly();
     });
   }
@@ -466,12 +459,13 @@ export class LogFollower {
     const startMs = this.#deps.clock.monotonicMs();
     const isInLog = position > this.#base;
     const slot = isInLog ? await ring.get(position) : undefined;
-    const { position: inLease, raftMarks } = await leaseRecords();
+    const { position: inLease, batch, raftMarks } = await leaseRecords();
     const snapshot = await snapshots.newest();
     // A move or a rewrite has started another log. Late writes to this one must not be applied.
     if (snapshot !== undefined && snapshot.base > position) await this.findSnapshot();
     if (this.#base > position) return;
     if (isInLog) this.#checkApplied(position, slot);
+    this.#onFork(this.#known.noteRecorded(batch));
     this.#recordedPosition = Math.max(inLease, snapshot?.position ?? 0, this.#foundPosition);
     this.#raftMarks = raftMarks;
     this.#isEndChecked = true;
@@ -626,7 +620,8 @@ export class LogFollower {
     const { checksum = slot.previous } = this;
     if (entries === undefined) this.#fail(damage.unreadable(slot.position));
     else if ((slot.previous ?? checksum) !== checksum) this.#fail(damage.differs(this.#position));
-    else this.#apply(slot, entries);
+    else if (!this.#known.differsFromRecord(slot)) this.#apply(slot, entries);
+    else this.#fail(damage.lost(this.#position, slot.position));
     return "applied";
   }
 
@@ -675,8 +670,4 @@ export class LogFollower {
       if (this.#isStopped || this.#position !== position) return;
     }
   }
-}
-
-function unlessFailedRequest(thrown: unknown): undefined {
-  if (!(thrown instanceof MasterError)) throw thrown;
 }

@@ -21,7 +21,7 @@ import type { LogFollower } from "./log-follower.js";
 import { encodeBatch } from "./log-ring.js";
 import { logBusy, type LogStore, surveyLog, writeFences } from "./log-survey.js";
 import { stoppingError } from "./log-writer.js";
-import type { MasterReport } from "./master-reports.js";
+import type { MasterAddress } from "./master-reports.js";
 import { isObsolete, markedVersion, type RaftMarks } from "./raft-mark.js";
 import { rewriteProblem, unreportedText } from "./rewrite-rules.js";
 
@@ -35,7 +35,7 @@ export interface LogRewriterDeps {
   /** See `OutageWatch.witnessedAtMs`. */
   readonly witnessedAtMs: () => number;
   /** Masters that ran before the last outage of the API, and have not reported since. */
-  readonly unreported: () => readonly MasterReport[];
+  readonly unreported: () => readonly MasterAddress[];
   readonly isStopping: () => boolean;
 }
 
@@ -45,7 +45,7 @@ interface RewriteBasis {
   readonly after: number;
   readonly survey: LogSurvey;
   /** Masters whose position `survey` may lack. */
-  readonly missing: readonly MasterReport[];
+  readonly missing: readonly MasterAddress[];
 }
 
 const emptyEntry = new Uint8Array();

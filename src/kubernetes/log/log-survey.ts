@@ -27,11 +27,8 @@ export interface LogStore {
 export async function surveyLog(store: LogStore): Promise<LogSurvey> {
   const { ring } = store;
   // The ring is read last. So a position that is recorded elsewhere but not there is really lost.
-  const [listed, { position: leasePosition, raftMarks }, snapshot] = await Promise.all([
-    store.masters.list(),
-    store.leaseRecords(),
-    store.snapshots.newest(),
-  ]);
+  const [listed, { position: leasePosition, batch: leaseBatch, raftMarks }, snapshot] =
+    await Promise.all([store.masters.list(), store.leaseRecords(), store.snapshots.newest()]);
   const slots = new Map<number, SurveyedSlot>();
   for await (const { position, place, uid, next, resourceVersion, data } of ring.list()) {
     const checksum = data === "" ? undefined : checksumOf(data);
@@ -50,7 +47,7 @@ export async function surveyLog(store: LogStore): Promise<LogSurvey> {
     position,
     isRunning: silentMs < masterSilentMs,
   }));
-  return { ringSize: ring.size, slots, snapshot, leasePosition, raftMarks, masters };
+  return { ringSize: ring.size, slots, snapshot, leasePosition, leaseBatch, raftMarks, masters };
 }
 
 /**

@@ -26,6 +26,7 @@ export interface ListedMaster extends MasterIdentity {
   readonly position: number;
   /** True if the master had found the log damaged at its last renewal. */
   readonly isDamaged: boolean;
+  readonly renewedAt: string;
   /** Time since its last renewal, by the API server's clock. */
   readonly silentMs: number;
 }
@@ -40,7 +41,7 @@ export interface MasterListDeps {
   readonly isDamaged: () => boolean;
   readonly leads: () => boolean;
   /** Called with each list, which includes masters that have probably ended. */
-  readonly onListed?: (masters: readonly ListedMaster[]) => void;
+  readonly onListed?: (masters: readonly ListedMaster[], requestedMs: number) => void;
 }
 
 /** An annotation, because older CustomResourceDefinitions would drop a new field of the status. */
@@ -103,19 +104,20 @@ export class MasterList {
   /** Like {@link refresh}, but also returns masters that have probably ended. */
   async list(): Promise<readonly ListedMaster[]> {
     const options = { timeoutMs: this.#timeoutMs };
+    const requestedMs = this.#deps.clock.monotonicMs();
     const answer = await this.#deps.kube.call("GET", `${this.#path}?limit=500`, options);
     if (answer.status !== 200) throw failure(answer);
     const all = (answer.body.items ?? [])
       .map((object) => ({ name: object.metadata?.name ?? "", master: this.#parse(object) }))
       // Another cluster may have its masters in the same namespace.
       .filter(({ name, master }) => name === this.#prefix + objectName(master.nodeId));
-    this.#deps.onListed?.(all.map(({ master }) => master));
+    const listed = all.map(({ master }) => master);
+    this.#deps.onListed?.(listed, requestedMs);
     if (this.#deps.leads()) await this.#deleteExpired(all);
-    this.#known = all
-      .map(({ master }) => master)
+    this.#known = listed
       .filter(({ silentMs }) => silentMs < masterSilentMs)
       .sort((a, b) => a.memberId - b.memberId);
-    return all.map(({ master }) => master);
+    return listed;
   }
 
   /**
@@ -196,6 +198,6 @@ export class MasterList {
     const { position = 0, renewedAt = "" } = (status ?? {}) as Partial<MasterStatus>;
     const silentMs = this.#deps.nowMs() - (Date.parse(renewedAt) || 0);
     const isDamaged = metadata?.annotations?.[damagedAnnotation] !== undefined;
-    return { ...self, position, isDamaged, silentMs: Math.max(0, silentMs) };
+    return { ...self, position, isDamaged, renewedAt, silentMs: Math.max(0, silentMs) };
   }
 }

@@ -5,6 +5,7 @@
  * same holds for a master that has just started.
  */
 import type { Clock } from "../../base/clock.js";
+import { RetryAfterApi } from "../client/retry-after.js";
 import type { KubeApi, KubeResponse } from "../client/types.js";
 import { leaseWitnessMs, outageMs, restoreMinMs } from "../limits.js";
 
@@ -39,6 +40,12 @@ export class OutageWatch {
   /** True if a request has ever failed, or a watch has ended. */
   get hasBroken(): boolean {
     return this.#brokenMs > Number.NEGATIVE_INFINITY;
+  }
+
+  /** Like {@link following}, and obeys `Retry-After`. */
+  connect(kube: KubeApi): KubeApi {
+    const isOutage = (): boolean => this.witnessedAtMs > this.#clock.monotonicMs();
+    return new RetryAfterApi(this.following(kube), this.#clock, isOutage);
   }
 
   /** Wraps a connection. A pause of its requests also counts as an outage. */

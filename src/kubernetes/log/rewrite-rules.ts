@@ -2,9 +2,16 @@
 import { type ClusterState, homeOf } from "../../state/model.js";
 import { rejection, type Rejection } from "../../state/outcome.js";
 import type { EpochLeader } from "../../cluster/machine/machine.js";
+import type { RecordedBatch } from "./lease-records.js";
 import { obsoleteText } from "./log-damage.js";
-import { type LogSurvey, masterBeyond, reportedBy, slotFor } from "./log-fences.js";
-import type { MasterReport } from "./master-reports.js";
+import {
+  type LogSurvey,
+  masterBeyond,
+  reportedBy,
+  slotFor,
+  type SurveyedSlot,
+} from "./log-fences.js";
+import type { MasterAddress } from "./master-reports.js";
 
 export interface Rewriter {
   readonly cluster: Pick<ClusterState, "clusterUuid" | "home">;
@@ -50,7 +57,7 @@ export function rewriteProblem(self: Rewriter, survey: LogSurvey): Rejection | u
 }
 
 /** The reason not to rewrite while these masters may have applied entries that etcd has lost. */
-export function unreportedText(masters: readonly MasterReport[]): string {
+export function unreportedText(masters: readonly MasterAddress[]): string {
   const names = masters.map(({ nodeId, grpcAddress }) => `${nodeId} (${grpcAddress})`).join(", ");
   return (
     "these masters have not reported their position since the Kubernetes API was unreachable, " +
@@ -100,8 +107,31 @@ function wasRestored(position: number, survey: LogSurvey): boolean {
   return next !== undefined || highest + 1 - survey.ringSize <= (survey.snapshot?.base ?? 0);
 }
 
+function forkText(
+  { checksumAt }: Rewriter,
+  recorded: RecordedBatch | undefined,
+  slots: readonly SurveyedSlot[],
+): string | undefined {
+  const differs = ({ position, checksum }: Pick<SurveyedSlot, "position" | "checksum">): boolean =>
+    checksum !== undefined && (checksumAt(position) ?? checksum) !== checksum;
+  const other = slots.find(differs);
+  if (other !== undefined) {
+    return (
+      `other masters have continued the log with other changes at position ${String(other.position)}, ` +
+      "or a delayed request has arrived there. This master has changes that the log lacks. To keep " +
+      `them, run ${lossCommand} at this master. Only if other masters still accept writes, and ` +
+      "you keep their changes instead, restart this master"
+    );
+  }
+  if (recorded === undefined || !differs(recorded)) return undefined;
+  return (
+    `another master has applied other changes at position ${String(recorded.position)}, which the ` +
+    `log has lost: use that master. If it has stopped, run ${lossCommand}`
+  );
+}
+
 function lossText(self: Rewriter, survey: LogSurvey): string | undefined {
-  const { cluster, position, checksumAt } = self;
+  const { cluster, position } = self;
   if (cluster.clusterUuid !== "" && homeOf(cluster) === "raft") {
     return (
       "the cluster was moving to Raft, and the log no longer shows whether a Raft master took it " +
@@ -110,17 +140,8 @@ function lossText(self: Rewriter, survey: LogSurvey): string | undefined {
     );
   }
   const slots = [...survey.slots.values()].filter(({ marker }) => marker?.kind !== "rewrite");
-  const other = slots.find(({ position: at, checksum }) => {
-    const applied = checksumAt(at);
-    return checksum !== undefined && applied !== undefined && checksum !== applied;
-  });
-  if (other !== undefined) {
-    return (
-      `other masters have continued the log with other changes at position ${String(other.position)}. ` +
-      "To keep their changes, restart this master. To keep those of this master, or if the others " +
-      `have stopped too, run ${lossCommand} at the master whose changes you keep`
-    );
-  }
+  const fork = forkText(self, survey.leaseBatch, slots);
+  if (fork !== undefined) return fork;
   const written = slots.map((slot) => slot.position);
   const recorded = [self.recordedPosition ?? 0, survey.snapshot?.position ?? 0];
   const highest = Math.max(...recorded, ...written, ...reportedBy(survey));

@@ -7,7 +7,6 @@ import type { Clock, TimerHandle } from "../../base/clock.js";
 import { pause } from "../../host/pause.js";
 import { FatalError, MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
-import { RetryAfterApi } from "../client/retry-after.js";
 import type { KubeApi } from "../client/types.js";
 import { keepMark, type LeaseRecords, readLeaseRecords } from "../log/lease-records.js";
 import { planNewLog } from "../log/log-fences.js";
@@ -84,7 +83,7 @@ export class ApiLog {
     const { clock, logger, soon } = deps;
     const time = new ServerTime(clock);
     this.outages = new OutageWatch(clock);
-    const kube = new RetryAfterApi(this.outages.following(time.following(deps.kube)), clock);
+    const kube = this.outages.connect(time.following(deps.kube));
     const limits = new WriteLimits(clock);
     const options = { ...place, ringSize, requestTimeoutMs };
     this.#deps = deps;
@@ -226,7 +225,8 @@ export class ApiLog {
     };
     // The mark only stops those who would continue the log.
     const leaseRecords = async (): Promise<LeaseRecords> => ({
-      position: (await this.#store.leaseRecords()).position,
+      ...(await this.#store.leaseRecords()),
+      raftMarks: undefined,
     });
     const follower = this.follower(machine, {}, { onFatal, snapshotWaitMs: 0, leaseRecords });
     const budget = new Budget({ deadlineMs: clock.monotonicMs() + logReadTimeoutMs }, clock);

@@ -83,8 +83,16 @@ export class LastDisasters {
     });
     const step = drawStep(this.#random, "restoreEtcd", 0, between(this.#random, 1, 2) * outageMs);
     this.#deps.restore(backup, step, "restoreEtcd");
-    await site.pass(step.lastsMs + pick(this.#random, [1, between(this.#random, 1, outageMs)]));
+    const lateMs = pick(this.#random, [1, between(this.#random, 1, outageMs), outageMs]);
+    await site.pass(step.lastsMs + lateMs);
+    // By now, only the Lease needs to know of the loss.
+    const silenced = lateMs === outageMs ? site.pods.filter((pod) => pod !== late) : [];
+    for (const pod of silenced) pod.client?.cut();
     client.heal();
+    await this.#act(() => {
+      site.clients.write(late);
+    }, 2 * outageMs);
+    for (const pod of silenced) pod.client?.heal();
     site.coverage.count("late write after a restore");
     await this.#recovery.untilWritten("one side accepts writes after a late write");
   }

@@ -173,6 +173,14 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
     seedsMax: 400,
   },
   {
+    name: "late-write-satisfies-the-lease",
+    mode: "disaster",
+    file: "kubernetes/log/known-slots.ts",
+    find: "    this.#recorded = recorded;\n",
+    replace: "    recorded = undefined;\n",
+    seedsMax: 400,
+  },
+  {
     name: "late-write-waits-for-no-witness",
     mode: "disaster",
     file: "kubernetes/log/log-writer.ts",

@@ -1,6 +1,7 @@
 /** A request that a cut has delayed takes a position that a restore of etcd has removed. */
 import { afterEach, expect, it } from "vitest";
 
+import { featureVersionMax } from "../../../../src/state/versions.js";
 import { codeOf } from "../../../contract/control-plane.suite.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
 import { ModelWorld } from "../../../support/kubernetes/worlds.js";
@@ -24,11 +25,18 @@ interface Scene {
   readonly late: Promise<string>;
 }
 
-async function afterRestore(downMs = 2000): Promise<Scene> {
+async function afterRestore(downMs = 2000, featureVersion = featureVersionMax): Promise<Scene> {
   masters = await KubernetesCluster.start(new ModelWorld(), { size: 3, ringSize: 64 });
   const { server } = masters.world;
   const witness = await masters.leader();
   const writer = (witness + 1) % 3;
+  const init = {
+    kind: "cluster.init",
+    clusterUuid: "c",
+    clusterName: "c",
+    featureVersion,
+  } as const;
+  await masters.settle(masters.plane(witness).propose(init, { origin: "test", budgetMs: 5000 }));
   await masters.settle(create(writer, "one"));
   await masters.world.pass(1200);
   const backup = server.backup();
@@ -53,14 +61,21 @@ async function interruptWait(writer: number): Promise<void> {
 
 const cases = [2000, 6000].flatMap((downMs) =>
   [0, 300, 700, 2000, 3000].flatMap((healMs) =>
-    [true, false].map((hasWatches) => ({ downMs, healMs, hasWatches })),
+    [true, false].flatMap((hasWatches) =>
+      [10, featureVersionMax].map((featureVersion) => ({
+        downMs,
+        healMs,
+        hasWatches,
+        featureVersion,
+      })),
+    ),
   ),
 );
 
 it.each(cases)(
-  "is not acknowledged $healMs ms after a restore of $downMs ms, with watches: $hasWatches",
-  async ({ downMs, healMs, hasWatches }) => {
-    const { writer, late } = await afterRestore(downMs);
+  "is not acknowledged $healMs ms after a restore of $downMs ms, with watches: $hasWatches, in version $featureVersion",
+  async ({ downMs, healMs, hasWatches, featureVersion }) => {
+    const { writer, late } = await afterRestore(downMs, featureVersion);
     await masters.world.pass(healMs);
     if (!hasWatches) for (const client of masters.world.clients) client.silenceWatches();
     masters.heal();
@@ -70,6 +85,34 @@ it.each(cases)(
     expect(await masters.settle(codeOf(rewriting))).toBe("wrong_state");
   },
 );
+
+it.each(["cut", "kill"] as const)(
+  "is not acknowledged if the witness has recorded its position, and then gets a %s",
+  async (fault) => {
+    const { writer, late } = await afterRestore();
+    await masters.world.pass(5000);
+    for (const at of masters.others(writer)) masters[fault](at);
+    masters.world.clients[writer]?.heal();
+    expect(await masters.settle(late)).toBe("leader_lost");
+    expect(await masters.settle(create(writer, "more"))).toBe("no_leader");
+    const rewriting = masters.member(writer).log.rewriteLog({ deadlineMs: undefined });
+    expect(await masters.settle(codeOf(rewriting))).toBe("wrong_state");
+  },
+);
+
+it("is not applied by masters that know the record of the lost write", async () => {
+  const { witness, writer } = await afterRestore();
+  await masters.world.pass(5000);
+  masters.kill(witness);
+  masters.heal();
+  masters.kill(writer);
+  await masters.world.pass(1000);
+  await masters.restart(writer);
+  await masters.world.pass(5000);
+  const rewriting = masters.member(writer).log.rewriteLog({ deadlineMs: undefined });
+  expect(await masters.settle(codeOf(rewriting))).toBe("wrong_state");
+  expect(masters.plane(writer).local().state.indices.sortedKeys()).toEqual(["one"]);
+});
 
 it("is not acknowledged after a rewrite has discarded it", async () => {
   const { witness, writer, late } = await afterRestore();

@@ -12,6 +12,7 @@ const times = { durationMs: 15_000, renewMs: 10_000, retryMs: 2_000 };
 function leaseOf(identity: string, clock: VirtualTime, server: ModelServer): Lease {
   const kube = new ModelClient({ server, clock, random: createRandom(1) });
   const callbacks = {
+    batch: (): undefined => undefined,
     onChecked: (): void => undefined,
     onFatal: (): void => expect.unreachable(),
   };

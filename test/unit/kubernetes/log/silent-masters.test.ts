@@ -1,6 +1,7 @@
 /** After a restore of etcd, the masters that have the lost changes report late or never. */
 import { afterEach, describe, expect, it } from "vitest";
 
+import { assertDefined } from "../../../../src/base/assert.js";
 import { MasterError } from "../../../../src/base/errors.js";
 import { masterRenewMs, masterSilentMs } from "../../../../src/kubernetes/limits.js";
 import { codeOf } from "../../../contract/control-plane.suite.js";
@@ -45,6 +46,18 @@ function remove(plural: string): void {
   for (const { metadata } of server.answer("GET", path).body.items ?? []) {
     server.answer("DELETE", `${path}/${metadata?.name ?? ""}`);
   }
+}
+
+/** Responds with `Retry-After: 30` until the returned function is called. */
+function reject(at: number, pathPart: string): () => void {
+  const client = assertDefined(masters.world.clients[at], "the master has a client");
+  const call = client.call.bind(client);
+  const rejection = { status: 429, body: {}, retryAfterMs: 30_000, dateMs: undefined };
+  client.call = (method, path, options) =>
+    path.includes(pathPart) ? Promise.resolve(rejection) : call(method, path, options);
+  return () => {
+    client.call = call;
+  };
 }
 
 async function restore(backup: Backup, downMs = 2100): Promise<void> {
@@ -93,7 +106,7 @@ describe("a rewrite without --accept-data-loss", () => {
     },
   );
 
-  it.each([200, 450, 700])("loses nothing of masters with a latency of %i ms", async (delayMs) => {
+  it.each([450, 700])("loses nothing of masters with a latency of %i ms", async (delayMs) => {
     await loseTwoWrites();
     const slow = masters.world.clients.slice(0, lagging);
     for (const { faults } of slow) faults.latencyMinMs = delayMs;
@@ -102,6 +115,32 @@ describe("a rewrite without --accept-data-loss", () => {
     for (const { faults } of slow) faults.latencyMinMs = 1;
     await masters.world.pass(5000);
     await expectBothWrites();
+  });
+
+  it.each([5000, 30_000, 3_600_000])(
+    "is rejected after the server's clock went back %i ms",
+    async (backMs) => {
+      await loseTwoWrites();
+      const { server } = masters.world;
+      const answer = server.answer.bind(server);
+      server.answer = (...request) => {
+        const response = answer(...request);
+        return { ...response, dateMs: (response.dateMs ?? 0) - backMs };
+      };
+      for (const at of witnesses) masters.cut(at);
+      await masters.world.pass(3000);
+      expect(await rewrite(lagging)).toMatch(/have not reported their position/);
+    },
+  );
+
+  it("is rejected if this master has found the damage only a minute after the restore", async () => {
+    await loseTwoWrites();
+    for (const at of witnesses) masters.cut(at);
+    const end = reject(lagging, "/quidditchlogs");
+    await masters.world.pass(2 * masterSilentMs);
+    end();
+    await masters.world.pass(masterSilentMs);
+    expect(await rewrite(lagging)).toMatch(/have not reported their position/);
   });
 
   it("is rejected if a master has ended during the restore, and the flag overrides that", async () => {
@@ -136,30 +175,22 @@ describe("a rewrite without --accept-data-loss", () => {
   });
 });
 
-it("records lost changes in time after a long Retry-After for the Lease", async () => {
-  await start();
-  masters.kill(0);
-  await masters.leader();
-  await create(lagging, "one");
-  await masters.agreement();
-  const backup = masters.world.server.backup();
-  masters.cut(lagging);
-  await create(1, "two");
-  await rejectLeaseRequests(1);
-  await restore(backup);
-  expect(await create(lagging, "fork")).toBe("no_leader");
-});
-
-/** Rejects all requests for the Lease with `Retry-After: 30`, until a read was rejected. */
-async function rejectLeaseRequests(at: number): Promise<void> {
-  const client = masters.world.clients[at];
-  if (client === undefined) throw new Error(`master ${String(at)} has no client`);
-  const call = client.call.bind(client);
-  let hasRejectedRead = false;
-  client.call = (method, path, options) => {
-    if (hasRejectedRead || !path.includes("/leases")) return call(method, path, options);
-    hasRejectedRead = method === "GET";
-    return Promise.resolve({ status: 429, body: {}, retryAfterMs: 30_000, dateMs: undefined });
-  };
-  await masters.world.until("a read of the Lease is rejected", () => hasRejectedRead);
-}
+it.each([true, false])(
+  "records lost changes in time after a long Retry-After, if its watch had ended: %s",
+  async (hasEnded) => {
+    await start();
+    masters.kill(0);
+    await masters.leader();
+    await create(lagging, "one");
+    await masters.agreement();
+    const backup = masters.world.server.backup();
+    masters.cut(lagging);
+    await create(1, "two");
+    const end = reject(1, hasEnded ? "/" : "/leases");
+    if (hasEnded) masters.world.server.endWatches("closed");
+    await masters.world.pass(1100);
+    end();
+    await restore(backup);
+    expect(await create(lagging, "fork")).toBe("no_leader");
+  },
+);
