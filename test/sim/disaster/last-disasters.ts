@@ -21,7 +21,7 @@ import { StoredObjects } from "./stored-objects.js";
 
 const stepMs = 500;
 
-/** What happens on the Raft masters between a move to them and the restore of etcd. */
+/** Events on the Raft masters between a move to them and the restore of etcd. */
 const sequels = ["move to Raft", "revival", "restored backup", "later move"] as const;
 
 export const lastDisastersRequired: readonly string[] = [

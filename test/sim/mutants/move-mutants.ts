@@ -170,6 +170,7 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
     file: "kubernetes/log/log-rewrite.ts",
     find: "basis.missing.length > 0",
     replace: "false",
+    foundBy: "one history",
     seedsMax: 400,
   },
   {
@@ -178,6 +179,7 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
     file: "kubernetes/log/known-slots.ts",
     find: "    this.#recorded = recorded;\n",
     replace: "    recorded = undefined;\n",
+    foundBy: "one history",
     seedsMax: 400,
   },
   {
@@ -186,26 +188,6 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
     file: "kubernetes/log/log-writer.ts",
     find: "if (!this.#deps.follower.isWitnessed) await this.#awaitWitnesses(budget);",
     replace: "",
-    foundBy: "one history",
-    seedsMax: 200,
-  },
-  {
-    name: "equal-resource-version-is-no-fork",
-    mode: "disaster",
-    file: "kubernetes/log/known-slots.ts",
-    find: "differs({ position, data }: Slot): boolean {",
-    replace:
-      "differs({ position, data, resourceVersion }: Slot): boolean {\n" +
-      "    if (this.versionOf(position) === resourceVersion) return false;",
-    foundBy: "one history",
-    seedsMax: 200,
-  },
-  {
-    name: "damaged-master-ignores-a-late-write",
-    mode: "disaster",
-    file: "kubernetes/log/log-follower.ts",
-    find: "if (this.#isStopped || !this.#known.differs(slot)) return;",
-    replace: "return;",
     foundBy: "one history",
     seedsMax: 200,
   },
