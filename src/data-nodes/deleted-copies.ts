@@ -22,17 +22,15 @@ export function deletedCopiesOn(
   nodeId: string,
   held: HeldShards,
 ): ReportedShard[] {
+  const numbersOf = (uuid: string): readonly number[] =>
+    ownValue(view.state.tombstones.get(uuid)?.holders ?? {}, nodeId) ?? [];
   const copies: ReportedShard[] = [];
   for (const [indexName, uuids] of view.load(nodeId).deleted) {
-    const numbers = new Set<number>();
-    for (const uuid of uuids) {
-      const holders = view.state.tombstones.get(uuid)?.holders ?? {};
-      for (const number of ownValue(holders, nodeId) ?? []) numbers.add(number);
-    }
-    for (const number of numbers) {
+    for (const number of new Set([...uuids].flatMap(numbersOf))) {
       for (const entry of held.of(shardKey(indexName, number))) {
         // Go data nodes report an empty UUID.
-        if (entry.indexUuid === "" || uuids.has(entry.indexUuid)) copies.push(entry);
+        if (entry.indexUuid === "" || numbersOf(entry.indexUuid).includes(number))
+          copies.push(entry);
       }
     }
   }
