@@ -274,7 +274,8 @@ export class LogFollower {
 
   onWritten(slot: Slot, entries: readonly Uint8Array[]): void {
     // The watch may have reported this member's own write before the response arrived.
-    if (slot.position > this.#position && this.#damage === undefined) this.#apply(slot, entries);
+    const isNew = slot.position > this.#position && this.#damage === undefined;
+    if (isNew && !this.#known.differsFromRecord(slot)) this.#apply(slot, entries);
   }
 
   /** Checks the log again before the next write, if the Lease shows that it must continue. */
@@ -348,7 +349,8 @@ export class LogFollower {
   #onSlot(slot: Slot): void {
     try {
       // The object may be deleted before a rewrite can read it.
-      if (this.#damage !== undefined) this.#applyIfProven(slot);
+      if (this.#damage !== undefined && this.#known.differs(slot)) this.#onFork(slot.position);
+      else if (this.#damage !== undefined) this.#applyIfProven(slot);
       else if (this.#applyIfNext(slot) === "ahead") this.#syncSoon();
     } catch (thrown) {
       this.#deps.onFatal(thrown);
@@ -360,6 +362,13 @@ export class LogFollower {
     if (position === undefined || this.#isStopped || this.#damage?.isFork === true) return;
     this.#damage = undefined;
     this.#fail(damage.differs(position));
+  }
+
+  /** Masters of release 0.5 ignore the checksum in the Lease, so only a fork stops them. */
+  async #checkRefilled(): Promise<void> {
+    if (this.#damage === undefined || this.#damage.isFork || this.#position === this.#base) return;
+    const slot = await this.#deps.ring.get(this.#position);
+    if (slot !== undefined && this.#known.differs(slot)) this.#onFork(slot.position);
   }
 
   /**
@@ -377,6 +386,7 @@ export class LogFollower {
         if (this.#damage === undefined) this.#syncSoon();
         else this.findSnapshot().catch(this.#onFailure);
       }
+      this.#checkRefilled().catch(this.#onFailure);
       this.#syncRegularly();
     });
   }

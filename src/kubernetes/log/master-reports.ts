@@ -32,6 +32,7 @@ export class MasterReports {
 
   /** Call this with each list of the other masters. */
   onListed(listed: readonly ListedMaster[], circumstances: ListCircumstances): void {
+    if (circumstances.requestedMs < this.#lastRequestedMs) return;
     const running = listed.filter(({ silentMs }) => silentMs < masterSilentMs);
     for (const master of running) this.#noteRunning(master, circumstances.nowMs);
     this.#lastRenewals = new Map(listed.map(({ nodeId, renewedAt }) => [nodeId, renewedAt]));

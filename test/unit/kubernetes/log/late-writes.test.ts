@@ -1,6 +1,7 @@
 /** A request that a cut has delayed takes a position that a restore of etcd has removed. */
 import { afterEach, expect, it } from "vitest";
 
+import { assertDefined } from "../../../../src/base/assert.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import { codeOf } from "../../../contract/control-plane.suite.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
@@ -59,6 +60,17 @@ async function interruptWait(writer: number): Promise<void> {
   masters.cut(writer);
 }
 
+/** Lets a master read the Lease as release 0.5 does. */
+function ignoreRecordedBatch(at: number): void {
+  const client = assertDefined(masters.world.clients[at], "the master has a client");
+  const call = client.call.bind(client);
+  client.call = async (...request) => {
+    const response = await call(...request);
+    const text = JSON.stringify(response.body).replace("quidditch.io/batch", "unknown");
+    return { ...response, body: JSON.parse(text) as typeof response.body };
+  };
+}
+
 const cases = [2000, 6000].flatMap((downMs) =>
   [0, 300, 700, 2000, 3000].flatMap((healMs) =>
     [true, false].flatMap((hasWatches) =>
@@ -97,6 +109,19 @@ it.each(["cut", "kill"] as const)(
     expect(await masters.settle(create(writer, "more"))).toBe("no_leader");
     const rewriting = masters.member(writer).log.rewriteLog({ deadlineMs: undefined });
     expect(await masters.settle(codeOf(rewriting))).toBe("wrong_state");
+  },
+);
+
+it.each([true, false])(
+  "is not acknowledged by a master that ignores the checksum in the Lease, with watches: %s",
+  async (hasWatches) => {
+    const { writer, late } = await afterRestore(2000, 10);
+    ignoreRecordedBatch(writer);
+    await masters.world.pass(5000);
+    if (!hasWatches) for (const client of masters.world.clients) client.silenceWatches();
+    masters.heal();
+    expect(await masters.settle(late)).toBe("leader_lost");
+    expect(await masters.settle(create(writer, "more"))).toBe("no_leader");
   },
 );
 
