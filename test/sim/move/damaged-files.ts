@@ -61,6 +61,9 @@ async function flipBit(site: Site, first: RaftMachine, recovery: Recovery): Prom
   const voters = site.machines.filter((one) => votersOf().includes(one.standing()?.memberId ?? 0));
   // The other voters must be a quorum.
   if (voters.length < 3 || voters.length < votersOf().length || !voters.includes(first)) return;
+  // A `member replace` that is under way removes this master for good.
+  const members = site.raftLeader()?.member?.running?.replica.directory.members ?? [];
+  if (members.some(({ replaces }) => replaces === first.standing()?.memberId)) return;
   first.kill();
   site.note(`a bit flips in the file boots of ${first.name}`);
   first.disk.damage(paths.boots, (bytes) =>
