@@ -54,22 +54,15 @@ async function prepare(): Promise<void> {
 }
 
 async function takeAll(chromium: Browser, into: string): Promise<void> {
-  const open = (colorScheme: "light" | "dark"): ReturnType<typeof openDashboard> => {
-    const viewport = { width: 1100, height: 700 };
-    return openDashboard(chromium, scene.cluster.place(1).httpPort, { viewport, colorScheme });
-  };
-  const { page } = await open("light");
-  const { page: dark } = await open("dark");
+  const options = { viewport: { width: 1100, height: 700 }, colorScheme: "light" } as const;
+  const { page } = await openDashboard(chromium, scene.cluster.place(1).httpPort, options);
   await scene.admin.drain("node-3", "disk to be replaced");
   await scene.node("node-5").kill();
-  for (const one of [page, dark]) {
-    await one.locator("#health").filter({ hasText: "Data node node-5 is offline" }).waitFor();
-  }
+  await page.locator("#health").filter({ hasText: "Data node node-5 is offline" }).waitFor();
   // Some of the drain is done by then, and the lines of the charts have a length.
   await page.waitForTimeout(15_000);
   await page.screenshot({ path: join(into, "dashboard.png") });
-  await dark.screenshot({ path: join(into, "dashboard-dark.png") });
-  for (const id of ["nodes", "shards", "moves", "unassigned", "latency"]) {
+  for (const id of ["nodes", "shards"]) {
     const box = await page.locator(`#${id}`).boundingBox();
     if (box === null) throw new Error(`the page has no part ${id}`);
     const clip = { ...box, x: 0, width: 1100, height: box.height + 16 };
