@@ -29,21 +29,26 @@ export async function purgeIndex(index: string, given: CommandContext): Promise<
   show(response, () => [`purged index ${response.index?.index_name ?? index}`], context);
 }
 
-/** Masters of older releases send no count. */
-function nodesText(unavailableCount: number | undefined): string {
+/** Masters of older releases send no counts. Before `upgrade finish`, lost copies are not known. */
+function restoreText(index: DeletedIndex__Output): string {
+  const { unavailable_shards_count: unavailableCount, lost_shards_count: lostCount } = index;
   if (unavailableCount === undefined) return "-";
-  return unavailableCount === 0 ? "up" : `down for ${counted(unavailableCount, "shard")}`;
+  if (lostCount !== undefined && lostCount > 0)
+    return `incomplete: ${counted(lostCount, "shard")} lost`;
+  if (unavailableCount > 0)
+    return `incomplete: nodes down for ${counted(unavailableCount, "shard")}`;
+  return lostCount === undefined ? "nodes up" : "complete";
 }
 
 function tableOf(indices: readonly DeletedIndex__Output[]): string[] {
   if (indices.length === 0) return ["no deleted index can be restored"];
-  const titles = ["INDEX", "UUID", "SHARDS", "CREATED", "DELETED", "KEPT UNTIL", "NODES"];
+  const titles = ["INDEX", "UUID", "SHARDS", "CREATED", "DELETED", "KEPT UNTIL", "RESTORE"];
   const rows = indices.map((index) => [
     index.index_name,
     index.index_uuid,
     String(index.shards_count),
     ...[index.created_at_ms, index.deleted_at_ms, index.kept_until_ms].map(timeText),
-    nodesText(index.unavailable_shards_count),
+    restoreText(index),
   ]);
   return renderTable(
     titles.map((title) => ({ title, align: title === "SHARDS" ? "right" : "left" })),

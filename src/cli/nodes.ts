@@ -3,6 +3,7 @@
  * the cluster stores for a data node: a drain, an exclusion, an announced restart or a replacement.
  */
 import { exitCode, FatalError, refusedExit } from "../base/errors.js";
+import { sortedBy } from "../base/sorted.js";
 import { nearestKey } from "../base/edit-distance.js";
 import type { NodeIntentKind } from "../net/protocol/gen/quidditch/master/NodeIntentKind.js";
 import type { WatchDrainResponse__Output } from "../net/protocol/gen/quidditch/master/WatchDrainResponse.js";
@@ -102,8 +103,7 @@ async function unknownNodeText(
   nodeId: string,
   context: CommandContext,
 ): Promise<string | undefined> {
-  const { nodes } = await allDataNodes(context);
-  const names = nodes.map((node) => node.node_id);
+  const names = withStopped(await allDataNodes(context)).map((node) => node.node_id);
   if (names.includes(nodeId)) return undefined;
   const text = `no data node is named ${nodeId}`;
   const nearest = nearestKey(nodeId, names);
@@ -235,13 +235,21 @@ export async function allDataNodes(context: CommandContext): Promise<DataNodes> 
     answer = await page(answer.next_page_token);
     nodes.push(...answer.nodes);
   }
-  const { cluster_version, versions } = answer;
-  return { nodes, cluster_version, versions };
+  const { cluster_version, versions, stopped_nodes } = answer;
+  return { nodes, cluster_version, versions, stopped_nodes };
+}
+
+export function withStopped({ nodes, stopped_nodes: stopped }: DataNodes): DataNode__Output[] {
+  return sortedBy([...nodes, ...stopped], (node) => node.node_id);
+}
+
+export function isStopped({ status, status_reason: reason }: DataNode__Output): boolean {
+  return status === "NODE_STATUS_OFFLINE" && reason === "stopped";
 }
 
 export async function listNodes(context: CommandContext): Promise<void> {
   const all = await allDataNodes(context);
-  show(all, () => renderNodes(all.nodes, all.versions), context);
+  show(all, () => renderNodes(withStopped(all), all.versions), context);
 }
 
 export async function removeNode(nodeId: string, context: CommandContext): Promise<void> {
@@ -290,7 +298,7 @@ function renderNodes(
     : nodeColumns;
   const rows = nodes.map((node) => [
     node.node_id,
-    statusOf(node),
+    isStopped(node) ? "stopped" : statusOf(node),
     node.silent_ms === undefined ? "-" : `${span(node.silent_ms)} ago`,
     orDash(node.version),
     orDash(node.tier),

@@ -83,12 +83,14 @@ function toHypothetical(supposition: HypotheticalChange): object {
 
 function renderPlan(plan: AllocationPlan__Output, limit: number): string[] {
   const stepsCount = plan.steps.length + plan.steps_omitted_count;
+  const { lost_deleted_shards_count: lostCount } = plan;
   const shown = plan.steps.slice(0, limit);
   const facts = [
     counted(stepsCount, "step"),
     counted(plan.rounds.length, "round"),
     `${sizeText(plan.bytes_total)} to copy`,
     ...riskOf(plan),
+    ...(lostCount > 0 ? [`${counted(lostCount, "shard")} of deleted indices lost`] : []),
     `imbalance ${twoDecimals(plan.imbalance_before)} -> ${twoDecimals(plan.imbalance_after)}`,
     ...(plan.is_complete ? [] : ["not all steps were computed"]),
   ];

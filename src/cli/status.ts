@@ -4,7 +4,7 @@
 import { FatalError, unhealthyExit } from "../base/errors.js";
 import type { Members__Output } from "../net/protocol/gen/quidditch/master/Members.js";
 import { callBudgetMs, type CommandContext, show } from "./context.js";
-import { allDataNodes } from "./nodes.js";
+import { allDataNodes, isStopped, withStopped } from "./nodes.js";
 import { healthOf } from "./indices.js";
 import { leaderWaitMs, masterSilentMs, memberSilentMs, ownViewMs } from "./limits.js";
 import type { MasterClient } from "./master-client.js";
@@ -86,7 +86,7 @@ async function detailsFromLeader(context: CommandContext): Promise<Details> {
   const { members: view } = await client.read("ListMembers", {}, callBudgetMs(context));
   const request = { include_nodes: true, consistency: "CONSISTENCY_LINEARIZABLE" } as const;
   const state = await client.read("GetClusterState", request, callBudgetMs(context));
-  const { nodes } = await allDataNodes(context);
+  const nodes = withStopped(await allDataNodes(context));
   return {
     health: healthOf(state.status),
     cluster_name: state.cluster_name,
@@ -95,7 +95,7 @@ async function detailsFromLeader(context: CommandContext): Promise<Details> {
     members: view === null ? [] : membersOf(view),
     nodes: nodes.map((node) => ({
       node_id: node.node_id,
-      status: node.status.replace("NODE_STATUS_", "").toLowerCase(),
+      status: isStopped(node) ? "stopped" : node.status.replace("NODE_STATUS_", "").toLowerCase(),
     })),
   };
 }
@@ -199,7 +199,7 @@ function findingLines(finding: StatusFinding, paint: Paint): string[] {
 }
 
 function pendingLines({ text, owner, ...operation }: PendingOperation__Output): string[] {
-  const { since_ms: sinceMs, ends_at_ms: endsAtMs } = operation;
+  const { since_ms: sinceMs, ends_at_ms: endsAtMs, cancel_command: cancelCommand } = operation;
   const details = [
     ...(owner === "" ? [] : [`by ${owner}`]),
     ...(sinceMs === 0 ? [] : [`since ${timeText(sinceMs)}`]),
@@ -207,7 +207,7 @@ function pendingLines({ text, owner, ...operation }: PendingOperation__Output): 
   ];
   return [
     `  ${text} (${details.join(", ")})`,
-    `    to cancel: quidditch-admin ${operation.cancel_command}`,
+    ...(cancelCommand === "" ? [] : [`    to cancel: quidditch-admin ${cancelCommand}`]),
   ];
 }
 

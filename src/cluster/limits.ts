@@ -226,3 +226,6 @@ assert(diskCriticalPercent < 100, "the critical disk threshold is below disk_low
 assert(diskEnoughPercent > 100, "the threshold for enough space is above disk_low_bytes");
 assert(steadyChecksMin < steadyChecksMax, "the wait before a promotion can increase");
 assert(2 * memberSearchIntervalMs <= foundingDelayMs, "founders notice an existing cluster");
+
+/** Age from which no check counts the last message of a member as contact. */
+export const staleContactMs = 3000;

@@ -73,6 +73,15 @@ export interface MemberView {
   readonly diskCritical?: boolean | undefined;
 }
 
+/** A master with an empty disk that waits to replace its previous identity. */
+export interface WaitingMaster {
+  readonly nodeId: string;
+  /** Wall-clock time at which this leader first saw it. */
+  readonly sinceMs: number;
+  /** Wall-clock time of the replacement, or undefined if only an operator can replace it. */
+  readonly untilMs: number | undefined;
+}
+
 /** The members as the leader sees them, or as one member does (see `seenBy`). */
 export interface MembersView {
   readonly clusterUuid: string;
@@ -90,6 +99,8 @@ export interface MembersView {
    * to the leader only.
    */
   readonly waitsForUpgrade?: boolean;
+  /** Known to the leader only. */
+  readonly waitingMasters?: readonly WaitingMaster[];
   /** Node ID of the member whose view this is. Absent in the view of the leader. */
   readonly seenBy?: string;
   /** Backend that stores the cluster state. Absent for Raft. */

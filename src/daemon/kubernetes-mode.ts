@@ -130,6 +130,7 @@ export function openKubectl(
     audit,
     log: log.child({ component: "custom-resources" }),
     copiesOn: (nodeId) => controller.leader().view()?.load(nodeId).held.size,
+    isAwaited: (nodeId) => (controller.leader().view()?.load(nodeId).awaited ?? 0) > 0,
   });
   return {
     close: () => {

@@ -41,6 +41,7 @@ const orders: Readonly<Record<NodeOrder, string>> = {
 const statusHealth: Readonly<Record<DataNodeRow["status"], Health>> = {
   healthy: "green",
   degraded: "yellow",
+  stopped: "yellow",
   unhealthy: "red",
   offline: "red",
 };

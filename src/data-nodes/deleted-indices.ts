@@ -11,6 +11,7 @@ import { diskStage } from "../placement/rules/capacity.js";
 import type { DiskFigures } from "../placement/view/leader-stats.js";
 import { keepDeletedMs } from "../state/allocation-settings.js";
 import { hasCapability, type Tombstone } from "../state/model.js";
+import { isEnabled } from "../state/versions.js";
 import { copiesOfDeleted } from "./deleted-copies.js";
 import { limits } from "./limits.js";
 import type { NodeTracker } from "./node-tracker.js";
@@ -19,6 +20,8 @@ import { StuckCopies, type StuckCopiesDeps } from "./stuck-copies.js";
 
 export type DeletedIndicesDeps = StuckCopiesDeps &
   Pick<Session, "controlPlane" | "trackers" | "proposer" | "clock" | "log">;
+
+const expired = "retention period expired";
 
 interface Freed {
   readonly bytes: number;
@@ -127,7 +130,7 @@ export class DeletedIndices {
   /** Proposes a purge, which the next `run` proposes again if this proposal is lost. */
   #purge({ reasons, isFull }: PurgeBatch): void {
     if (reasons.size === 0) return;
-    const { proposer, log, clock } = this.#deps;
+    const { proposer, log, clock, view } = this.#deps;
     for (const [indexUuid, why] of reasons) {
       const index = this.#restorable.get(indexUuid)?.name;
       log.info({ event: "index-purged", index, indexUuid, why }, "purging a deleted index");
@@ -138,7 +141,12 @@ export class DeletedIndices {
       // Continues at once, because clients can delete thousands of indices in a second.
       if (isApplied && isFull) this.run(clock.monotonicMs());
     };
-    proposer.propose({ kind: "index.purge", uuids: [...reasons.keys()] }).then(
+    const recorded = [...reasons.values()].map((why) => ({
+      reason: why,
+      isEarly: why !== expired,
+    }));
+    const details = isEnabled(view.state, "absences") && { reasons: recorded };
+    proposer.propose({ kind: "index.purge", uuids: [...reasons.keys()], ...details }).then(
       (result) => {
         settle(result?.ok === true);
       },
@@ -184,11 +192,7 @@ export class DeletedIndices {
         this.#restorable.size - purges.reasons.size > limits.keptIndicesCountMax ||
         shardsLeft > limits.keptShardsCountMax;
       if ((!isDue && !isTooMany) || purges.isFull) break;
-      purges.add(
-        uuid,
-        kept,
-        isDue ? "retention period expired" : "too many deleted indices are kept",
-      );
+      purges.add(uuid, kept, isDue ? expired : "too many deleted indices are kept");
       shardsLeft -= kept.shardsCount;
     }
     return purges;

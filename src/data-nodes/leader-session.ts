@@ -23,6 +23,7 @@ import { hasCapability, primaryOf } from "../state/model.js";
 import { NodeAgenda, type NodeTracker, Readiness } from "./node-tracker.js";
 import { Allocator, NewIndexPlacer } from "./allocator.js";
 import type { ControllerDeps, ControllerOptions, Session } from "./session.js";
+import { ExtraProbes } from "./extra-probes.js";
 import { ChangedStats, leaderStatsOf, ShardSizes } from "./leader-stats.js";
 import { LeadershipFence, Proposer } from "./leadership.js";
 import { limits } from "./limits.js";
@@ -57,6 +58,7 @@ export class LeaderSession {
   readonly #shardEvents: ShardEvents;
   readonly #orderDriver: OrderDriver;
   readonly #prober: Prober;
+  readonly #extraProbes: ExtraProbes;
   readonly #allocator: Allocator;
   readonly #statusProposer: NodeStatusProposer;
   readonly #checks: NodeChecks;
@@ -103,6 +105,7 @@ export class LeaderSession {
       this.#allocator.noteChange(nowMs);
     });
     this.#prober = new Prober(this.#session, this.#checks);
+    this.#extraProbes = new ExtraProbes(this.#session);
     this.#roster = new NodeRoster({ ...this.#session, dialDataNode: deps.dialDataNode });
   }
 
@@ -371,6 +374,7 @@ export class LeaderSession {
     for (const tracker of this.#session.trackers.values()) {
       if (tracker.refusals.size > 0) this.#expireRefusals(tracker, nowMs);
     }
+    this.#extraProbes.tick(nowMs);
     this.#checks.tick(nowMs);
     if (this.#session.workloads.isPlanDue(nowMs)) this.#allocator.noteChange(nowMs);
     this.#orderDriver.tick(nowMs);
@@ -398,6 +402,7 @@ export class LeaderSession {
     for (const tracker of agenda.changed) {
       if (trackers.get(tracker.nodeId) !== tracker) continue;
       this.#prober.note(tracker);
+      if (tracker.liveness.isPortClosed) this.#statusProposer.check(tracker, nowMs);
       if (!readiness.note(tracker)) continue;
       view.touchAllUnassigned();
       this.#allocator.noteChange(nowMs);

@@ -31,6 +31,10 @@ export function leaderStatsOf(sources: LeaderStatsSources, nowMs: number): Leade
     nowMs,
     isReady: (nodeId) => trackers.get(nodeId)?.ready === true,
     holds: (nodeId, ref) => hasUsableCopy(sources, nodeId, ref),
+    isSilentSince: (nodeId, sinceMs) => {
+      const liveness = trackers.get(nodeId)?.liveness;
+      return liveness !== undefined && (!liveness.reachable || liveness.answeredAtMs < sinceMs);
+    },
     isOpening: (nodeId, key) =>
       trackers
         .get(nodeId)

@@ -16,6 +16,9 @@ export const limits = {
   /** Time that the leader waits for an overdue heartbeat before it probes the node. */
   heartbeatLateMs: 100,
   probeDeadlineMs: 2_000,
+  /** Silence after which a node gets extra probes, and the time between them. */
+  extraProbeAfterMs: 2_000,
+  extraProbeGapMs: 250,
   /** Deadline of a probe that requests a report of all shards, which can be large. */
   reportDeadlineMs: 10_000,
   /**
@@ -25,14 +28,18 @@ export const limits = {
   probesInFlightCountMax: 1_024,
   /** Maximum number of probes in flight that request a full report. */
   reportsInFlightCountMax: 64,
-  /** Number of refused or reset connections in a row after which the process counts as ended. */
+  /**
+   * Number of refused or reset connections in a row after which a node without `peer_recovery`
+   * counts as ended. Other nodes do so after one refusal, or after `resetsCountMax` resets.
+   */
   refusalsCountMax: 2,
+  resetsCountMax: 3,
   suspectAfterMs: 5_000,
   /**
    * Default silence after which a node counts as lost. `lostWithoutRecoveryAfterMs` applies instead
    * to nodes without the capability `peer_recovery`, whose copies cannot be rebuilt elsewhere.
    */
-  lostAfterMs: 10_000,
+  lostAfterMs: 6_000,
   lostWithoutRecoveryAfterMs: 30_000,
   /**
    * Bounds of the silence after which a node is unhealthy (suspect) or lost, which liveness.ts
@@ -54,6 +61,12 @@ export const limits = {
   probesBeforeLossCount: 2,
   /** Time between probes after a connection was refused or closed. */
   refusedRetryMs: 500,
+  /**
+   * If all data nodes are silent for this long, the leader itself is probably cut off. Up to
+   * `isolationMsMax` of further silence do not count.
+   */
+  isolationMs: 2_500,
+  isolationMsMax: 20_000,
   /**
    * If the leader's own tick is at least this late, the delay does not count as silence of the
    * nodes.
@@ -158,6 +171,8 @@ export const limits = {
   /** Maximum number of restorable deleted indices, and of their shards. */
   keptIndicesCountMax: 5_000,
   keptShardsCountMax: 500_000,
+  /** Number of deleted indices on nodes after which one search for missing copies ends. */
+  deletedChecksCountMax: 2_000,
   purgeIndicesCountMax: 100,
   purgeShardsCountMax: 1_000,
   /** Time for data nodes to report the space that a purge has freed. */

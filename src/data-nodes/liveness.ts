@@ -17,6 +17,8 @@ export interface Liveness {
   readonly answeredAtMs: number;
   /** Number of refused or reset connections since the last sign of life. */
   readonly refusals: number;
+  /** True if the last of them was refused: the machine runs, but no process has the port. */
+  readonly isPortClosed: boolean;
   /**
    * True if the last probe was answered correctly. Only then does the leader send orders to create,
    * update or delete copies.
@@ -44,7 +46,7 @@ export type Sign =
   /** The answer came from another node, process or cluster. */
   | { readonly kind: "stranger"; readonly reason: string }
   /** The connection was refused or reset. */
-  | { readonly kind: "refused" }
+  | { readonly kind: "refused"; readonly isPortClosed?: boolean }
   /** There was no valid answer within the deadline. */
   | { readonly kind: "silent" };
 
@@ -61,6 +63,7 @@ export function initialLiveness(nowMs: number, status: NodeStatus): Liveness {
     heardAtMs: atMs,
     answeredAtMs: atMs,
     refusals: 0,
+    isPortClosed: false,
     reachable: false,
     wrongAnswer: "",
     disobedience: "",
@@ -84,9 +87,18 @@ export function observe(liveness: Liveness, sign: Sign, nowMs: number): Liveness
       return { ...alive, answeredAtMs: nowMs, reachable: true, wrongAnswer: "", disobedience };
     }
     case "stranger":
-      return { ...liveness, refusals: 0, reachable: false, wrongAnswer: sign.reason };
-    case "refused":
-      return { ...liveness, refusals: liveness.refusals + 1, reachable: false, wrongAnswer: "" };
+      return {
+        ...liveness,
+        refusals: 0,
+        isPortClosed: false,
+        reachable: false,
+        wrongAnswer: sign.reason,
+      };
+    case "refused": {
+      const { isPortClosed = false } = sign;
+      const refusals = liveness.refusals + 1;
+      return { ...liveness, refusals, isPortClosed, reachable: false, wrongAnswer: "" };
+    }
     case "silent":
       return { ...liveness, reachable: false };
   }
@@ -126,12 +138,20 @@ export function silenceLimits(
   return { suspectAfterMs, lostAfterMs: limits.lostAfterMs };
 }
 
+function hasEnded(
+  { refusals, isPortClosed }: Liveness,
+  { peerRecovery }: { readonly peerRecovery: boolean },
+): boolean {
+  if (!peerRecovery) return refusals >= limits.refusalsCountMax;
+  return isPortClosed || refusals >= limits.resetsCountMax;
+}
+
 export function judge(
   liveness: Liveness,
   node: { readonly peerRecovery: boolean },
   nowMs: number,
 ): Verdict {
-  if (liveness.refusals >= limits.refusalsCountMax) {
+  if (hasEnded(liveness, node)) {
     return { status: "offline", reason: "connection refused or reset" };
   }
   const { suspectAfterMs, lostAfterMs } = silenceLimits(liveness, node, nowMs);
@@ -159,7 +179,7 @@ export function isSurelyHealthy(liveness: Liveness, nowMs: number): boolean {
   return (
     nowMs - liveness.heardAtMs < limits.suspectFloorMs &&
     nowMs - liveness.answeredAtMs < limits.suspectAfterMs &&
-    liveness.refusals < limits.refusalsCountMax &&
+    liveness.refusals === 0 &&
     liveness.wrongAnswer === "" &&
     liveness.disobedience === ""
   );
@@ -178,6 +198,7 @@ function withSignOfLife(liveness: Liveness, nowMs: number): Liveness {
     ...liveness,
     heardAtMs: nowMs,
     refusals: 0,
+    isPortClosed: false,
     gaps: noteGap(liveness.gaps, nowMs - liveness.heardAtMs, nowMs),
     unansweredCount: 0,
     unansweredSinceMs: Infinity,
@@ -231,7 +252,8 @@ export function usualLimits(history: GapHistory, nowMs: number): SilenceLimits {
   const scaledMs = limits.silencePerGapFactor * longestMs;
   const floorMs = isKnown ? limits.lostFloorMs : limits.lostAfterMs;
   const lostAfterMs = Math.min(Math.max(scaledMs, floorMs), limits.lostCeilingMs);
-  return { lostAfterMs, suspectAfterMs: Math.max(lostAfterMs / 2, limits.suspectFloorMs) };
+  const suspectMinMs = isKnown ? limits.suspectFloorMs : limits.suspectAfterMs;
+  return { lostAfterMs, suspectAfterMs: Math.max(lostAfterMs / 2, suspectMinMs) };
 }
 
 function rotateSpans(history: GapHistory, nowMs: number): GapHistory {

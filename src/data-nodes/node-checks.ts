@@ -15,6 +15,7 @@ import { isDiskChanged, isHeatChanged, isSizeChanged } from "./leader-stats.js";
 import type { HeldShards } from "./held-shards.js";
 import { IntentKeeper, type IntentKeeperDeps } from "./intent-keeper.js";
 import { limits } from "./limits.js";
+import { MissingDeletedCopies, type MissingDeletedCopiesDeps } from "./missing-deleted-copies.js";
 import type { NodeTracker } from "./node-tracker.js";
 import type { Session } from "./session.js";
 import { discountPause, isNewVerdict, isSurelyHealthy, judge } from "./liveness.js";
@@ -24,6 +25,7 @@ import { sortedStrings } from "../base/sorted.js";
 export type NodeChecksDeps = DiskGuardDeps &
   IntentKeeperDeps &
   DeletedIndicesDeps &
+  MissingDeletedCopiesDeps &
   Pick<Session, "figures" | "sizes">;
 
 export class NodeChecks {
@@ -31,6 +33,7 @@ export class NodeChecks {
   readonly #diskGuard: DiskGuard;
   readonly #intents: IntentKeeper;
   readonly #deleted: DeletedIndices;
+  readonly #missing: MissingDeletedCopies;
   readonly #expiry: SettingsExpiry;
   readonly #versions: VersionWatch;
   readonly #onStatsChanged: (nowMs: number) => void;
@@ -43,6 +46,7 @@ export class NodeChecks {
     this.#diskGuard = new DiskGuard(session);
     this.#intents = new IntentKeeper(session);
     this.#deleted = new DeletedIndices(session);
+    this.#missing = new MissingDeletedCopies(session);
     this.#expiry = new SettingsExpiry(session);
     this.#versions = new VersionWatch(session.log);
     this.#runAtMs = session.clock.monotonicMs();
@@ -98,6 +102,8 @@ export class NodeChecks {
         return;
       case "cluster":
       case "backups":
+      case "purges":
+      case "absence":
       case "token":
       case "template":
       case "move":
@@ -122,6 +128,7 @@ export class NodeChecks {
     this.#diskGuard.run(nowMs);
     this.#intents.run(nowMs);
     this.#deleted.run(nowMs);
+    this.#missing.run();
     this.#expiry.run(nowMs);
     if (!this.#versionsDirty) return;
     this.#versionsDirty = false;
@@ -168,6 +175,7 @@ export class NodeChecks {
 export class NodeStatusProposer {
   readonly #session: Session;
   #tickAtMs: number;
+  #isolatedMs = 0;
 
   constructor(session: Session) {
     this.#session = session;
@@ -181,16 +189,31 @@ export class NodeStatusProposer {
   tick(nowMs: number): number {
     const lateMs = Math.max(0, nowMs - this.#tickAtMs - limits.tickMs);
     this.#tickAtMs = nowMs;
-    for (const tracker of this.#session.trackers.values()) {
-      if (lateMs >= limits.lateMs) {
-        tracker.liveness = discountPause(tracker.liveness, lateMs, nowMs);
-      }
-      this.#proposeStatus(tracker, nowMs);
-    }
+    const trackers = [...this.#session.trackers.values()];
+    if (lateMs >= limits.lateMs) discountFor(trackers, lateMs, nowMs);
+    this.#discountIsolation(trackers, nowMs);
+    for (const tracker of trackers) this.check(tracker, nowMs);
     return lateMs;
   }
 
-  #proposeStatus(tracker: NodeTracker, nowMs: number): void {
+  /** A promotion cannot help while no node responds, and the fault is more likely the leader's. */
+  #discountIsolation(all: readonly NodeTracker[], nowMs: number): void {
+    const running = all.filter(({ record }) => record.status !== "offline");
+    // The discount keeps the silence near the limit, which must not end the isolation.
+    const silentMinMs = this.#isolatedMs > 0 ? limits.isolationMs / 2 : limits.isolationMs;
+    const isSilent = ({ liveness }: NodeTracker): boolean =>
+      nowMs - liveness.heardAtMs >= silentMinMs && liveness.refusals === 0;
+    const isIsolated = running.length >= 2 && running.every(isSilent);
+    if (!isIsolated && this.#isolatedMs === 0) return;
+    const capable = running.filter(({ record }) => hasCapability(record, "peer_recovery"));
+    if (this.#isolatedMs < limits.isolationMsMax) {
+      // At the end, the other nodes need time to respond, too.
+      discountFor(capable, isIsolated ? limits.tickMs : limits.isolationMs, nowMs);
+    }
+    this.#isolatedMs = isIsolated ? this.#isolatedMs + limits.tickMs : 0;
+  }
+
+  check(tracker: NodeTracker, nowMs: number): void {
     const { status: knownStatus, statusReason } = tracker.record;
     const isKnownHealthy = knownStatus === "healthy" && statusReason === "";
     if (isKnownHealthy && isSurelyHealthy(tracker.liveness, nowMs)) return;
@@ -215,6 +238,11 @@ export class NodeStatusProposer {
       .propose({ kind: "node.verdict", epoch, nodeId, incarnation, status, reason })
       .then(settle, settle);
   }
+}
+
+function discountFor(trackers: readonly NodeTracker[], stalledMs: number, nowMs: number): void {
+  for (const tracker of trackers)
+    tracker.liveness = discountPause(tracker.liveness, stalledMs, nowMs);
 }
 
 export function countVersions(trackers: Iterable<NodeTracker>): Map<string, number> {

@@ -6,6 +6,7 @@
 import { shardKey } from "../placement/view/cluster-view.js";
 import { ownValue } from "../base/own-value.js";
 import type { Change } from "../state/changes.js";
+import { isFailedByPrimary } from "../state/holdings.js";
 import {
   formerPrimaries,
   isActive,
@@ -42,6 +43,8 @@ export class NodeRoster {
     switch (change.kind) {
       case "cluster":
       case "backups":
+      case "purges":
+      case "absence":
       case "settings":
       case "intent":
       case "token":
@@ -59,6 +62,7 @@ export class NodeRoster {
         this.#markShard(change.indexName, change.after);
         this.#noteFailedMove(change);
         this.#noteBroken(change);
+        this.#probeFailedReplicas(change);
         return;
       case "tombstone":
         this.#markHolders(change.before, change.after);
@@ -113,6 +117,15 @@ export class NodeRoster {
       const targetRemains = after?.copies.some((other) => other.allocationId === copy.allocationId);
       if (targetRemains === true) continue;
       this.#deps.trackers.get(copy.nodeId)?.refuseUntil(shardKey(indexName, shard), untilMs);
+    }
+  }
+
+  /** A replica that its primary has failed waits for a response of its node. */
+  #probeFailedReplicas({ before, after }: Extract<Change, { kind: "shard" }>): void {
+    for (const { nodeId, allocationId } of after?.copies.filter(isFailedByPrimary) ?? []) {
+      const was = before?.copies.find((copy) => copy.allocationId === allocationId);
+      if (was?.state === "UNASSIGNED") continue;
+      this.#deps.trackers.get(nodeId)?.probeAt(this.#deps.clock.monotonicMs());
     }
   }
 

@@ -70,6 +70,7 @@ export class NodeTracker {
   readonly #heat = new MeanNodeLoad();
   plannedFigures: PlannedFigures = { disk: undefined, heat: undefined, stage: undefined };
 
+  #disconnectedAtMs = -Infinity;
   probing = false;
   wantsReport = true;
   nextProbeAtMs: number;
@@ -238,11 +239,18 @@ export class NodeTracker {
     this.held?.doubt(key);
   }
 
-  /** Schedules an early probe, because the process of the node may have ended. */
-  noteDisconnect(nowMs: number): void {
-    const atMs = Math.max(nowMs, this.askedAtMs + limits.refusedRetryMs);
+  probeAt(atMs: number): void {
     this.nextProbeAtMs = Math.min(this.nextProbeAtMs, atMs);
     this.#agenda.changed.add(this);
+  }
+
+  /** Schedules an early probe, because the process of the node may have ended. */
+  noteDisconnect(nowMs: number): void {
+    // A peer that closes each connection must not cause a loop of probes.
+    const isFirst = nowMs - this.#disconnectedAtMs > limits.refusedRetryMs;
+    this.#disconnectedAtMs = nowMs;
+    const isFast = isFirst && hasCapability(this.record, "peer_recovery");
+    this.probeAt(isFast ? nowMs : Math.max(nowMs, this.askedAtMs + limits.refusedRetryMs));
   }
 
   noteHeartbeat(nowMs: number): void {

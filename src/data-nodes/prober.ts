@@ -182,7 +182,7 @@ export class Prober {
     if (!answer.ok) {
       if (includeShards) tracker.wantsReport = true;
       this.#observe(tracker, signOf(answer.failure), nowMs);
-      this.#probeAgainSoon(tracker, nowMs);
+      if (answer.failure.kind === "unreachable") this.#probeAgainSoon(tracker, nowMs);
       return;
     }
     const isOtherNode = answer.value.nodeId !== tracker.nodeId;
@@ -259,12 +259,15 @@ export class Prober {
   }
 
   /**
-   * Schedules an early probe after the first refused or reset connection, because the failure may
-   * be temporary.
+   * Schedules an early probe after a refused or reset connection. The first reset may mean that the
+   * process has ended, which only a new connection shows.
    */
   #probeAgainSoon(tracker: NodeTracker, nowMs: number): void {
-    if (tracker.liveness.refusals !== 1) return;
-    tracker.nextProbeAtMs = Math.min(tracker.nextProbeAtMs, nowMs + limits.refusedRetryMs);
+    const { refusals } = tracker.liveness;
+    if (tracker.record.status === "offline" || refusals === 0) return;
+    if (!hasCapability(tracker.record, "peer_recovery")) {
+      if (refusals === 1) tracker.probeAt(nowMs + limits.refusedRetryMs);
+    } else tracker.probeAt(refusals === 1 ? nowMs : nowMs + limits.refusedRetryMs);
   }
 
   #isCurrent(tracker: NodeTracker): boolean {
@@ -322,7 +325,11 @@ function internNames({ state }: ClusterView, shards: readonly MutableShard[]): v
 }
 
 function signOf(failure: CallFailure): Sign {
-  return failure.kind === "unreachable" ? { kind: "refused" } : { kind: "silent" };
+  if (failure.kind !== "unreachable") return { kind: "silent" };
+  return {
+    kind: "refused",
+    isPortClosed: /ECONNREFUSED|connection refused/i.test(failure.message),
+  };
 }
 
 /**

@@ -82,7 +82,7 @@ export interface ControllerDeps {
   /**
    * Returns a client for `address` (host:port) that connects at the first call. `tlsName` is the
    * node ID that the certificate of the node must contain. Without `tlsName`, the client uses plain
-   * text. `onDisconnect` is called if the node closes an idle connection.
+   * text. `onDisconnect` is called when an established connection ends.
    */
   readonly dialDataNode: (
     address: string,

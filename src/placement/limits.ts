@@ -8,6 +8,10 @@
 import { assert } from "../base/assert.js";
 
 export const limits = {
+  /** Interval at which a failed replica checks whether its node has responded. */
+  probeCheckMs: 100,
+  /** Time after which the leader has judged a silent node, whatever the delay of the index is. */
+  probeWaitMs: 60_000,
   /**
    * Delay after the first failed attempt to create a copy. Doubles with each further failure, up to
    * the maximum.

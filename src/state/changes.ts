@@ -3,6 +3,7 @@
  * and the allocator's indexes (`ClusterView`) are updated from these changes, so none of them
  * compares whole states.
  */
+import type { Absence } from "./absence.js";
 import type { AccessToken } from "./access-token.js";
 import type {
   ClusterState,
@@ -22,6 +23,13 @@ export type Change =
   | { readonly kind: "cluster" }
   | { readonly kind: "settings" }
   | { readonly kind: "backups" }
+  | { readonly kind: "purges" }
+  | {
+      readonly kind: "absence";
+      readonly nodeId: string;
+      readonly before: Absence | undefined;
+      readonly after: Absence | undefined;
+    }
   | {
       readonly kind: "node";
       readonly nodeId: string;
@@ -84,6 +92,25 @@ export type Change =
       readonly after: MoveRecord;
     };
 
+type Bookkeeping = Extract<
+  Change,
+  { readonly kind: "cluster" | "backups" | "purges" | "token" | "template" | "move" }
+>;
+
+/** True for a change that affects no node, no copy and no rule of placement. */
+export function isBookkeeping(change: Change): change is Bookkeeping {
+  return bookkeepingKinds.has(change.kind);
+}
+
+const bookkeepingKinds: ReadonlySet<Change["kind"]> = new Set<Bookkeeping["kind"]>([
+  "cluster",
+  "backups",
+  "purges",
+  "token",
+  "template",
+  "move",
+]);
+
 export interface StateDelta {
   readonly before: ClusterState;
   readonly after: ClusterState;
@@ -92,7 +119,7 @@ export interface StateDelta {
 
 export type StateHead = Omit<
   ClusterState,
-  "nodes" | "indices" | "tombstones" | "intents" | "tokens" | "templates" | "moves"
+  "nodes" | "absences" | "indices" | "tombstones" | "intents" | "tokens" | "templates" | "moves"
 >;
 
 /**
@@ -116,7 +143,7 @@ export function pastOf({ before, after, changes }: StateDelta, last?: PastDelta)
 
 function headOf(state: StateHead): StateHead {
   const { version, clusterUuid, clusterName, featureVersion, lastMoveSeq, home } = state;
-  const { settings, settingsHistory, backups, backendMove } = state;
+  const { settings, settingsHistory, backups, purges, backendMove } = state;
   const meta = { version, clusterUuid, clusterName, featureVersion, lastMoveSeq, home };
-  return { ...meta, settings, settingsHistory, backups, backendMove };
+  return { ...meta, settings, settingsHistory, backups, purges, backendMove };
 }

@@ -8,6 +8,7 @@ import { assert, assertDefined } from "../base/assert.js";
 import { counted } from "../base/counted.js";
 import type { PersistentMap } from "../base/persistent-map.js";
 import { sortedNumbers } from "../base/sorted.js";
+import { type Absence, isRemoved } from "./absence.js";
 import type { AccessToken } from "./access-token.js";
 import { keepDeletedMs } from "./allocation-settings.js";
 import type { Change } from "./changes.js";
@@ -95,7 +96,9 @@ export class Draft {
   #settings: Readonly<Record<string, string>>;
   #settingsHistory: SettingsHistory;
   #backups: ClusterState["backups"];
+  #purges: ClusterState["purges"];
   #nodes: PersistentMap<NodeRecord>;
+  #absences: PersistentMap<Absence>;
   #indices: PersistentMap<IndexRecord>;
   #tombstones: PersistentMap<Tombstone>;
   #intents: PersistentMap<NodeIntent>;
@@ -113,7 +116,9 @@ export class Draft {
     this.#settings = before.settings;
     this.#settingsHistory = before.settingsHistory;
     this.#backups = before.backups;
+    this.#purges = before.purges;
     this.#nodes = before.nodes;
+    this.#absences = before.absences;
     this.#indices = before.indices;
     this.#tombstones = before.tombstones;
     this.#intents = before.intents;
@@ -157,6 +162,19 @@ export class Draft {
     this.#changes.set("backups", { kind: "backups" });
   }
 
+  addPurges(records: ClusterState["purges"]): void {
+    this.#purges = [...this.#purges, ...records].slice(-limits.purgesCountMax);
+    this.#changes.set("purges", { kind: "purges" });
+  }
+
+  /** At `limits.absencesCountMax`, a record of an unregistered node evicts the oldest such record. */
+  setAbsence(nodeId: string, after: Absence | undefined): void {
+    if (after !== undefined && after.cause !== "lost") this.#forgetOldestAbsence(nodeId);
+    const before = this.before.absences.get(nodeId);
+    this.#absences = withValue(this.#absences, nodeId, after);
+    this.#changes.set(`absence/${nodeId}`, { kind: "absence", nodeId, before, after });
+  }
+
   /** Like all setters with the parameter `after`, removes the record if `after` is undefined. */
   setNode(nodeId: string, after: NodeRecord | undefined): void {
     const before = this.before.nodes.get(nodeId);
@@ -172,6 +190,15 @@ export class Draft {
     const before = this.before.tombstones.get(indexUuid);
     this.#tombstones = withValue(this.#tombstones, indexUuid, after);
     this.#changes.set(`tombstone/${indexUuid}`, { kind: "tombstone", indexUuid, before, after });
+  }
+
+  /** Records that the node has no files of a deleted index. The last node ends the tombstone. */
+  dropHolder(indexUuid: string, nodeId: string): void {
+    const tombstone = this.#tombstones.get(indexUuid);
+    if (tombstone === undefined || !Object.hasOwn(tombstone.holders, nodeId)) return;
+    const others = Object.entries(tombstone.holders).filter(([holder]) => holder !== nodeId);
+    const holders = Object.fromEntries(others);
+    this.setTombstone(indexUuid, others.length === 0 ? undefined : { ...tombstone, holders });
   }
 
   setIntent(key: string, after: NodeIntent | undefined): void {
@@ -203,7 +230,7 @@ export class Draft {
       const moves = history === undefined ? [] : this.#moveRecords(record, shard, history);
       for (const move of moves) this.#setMove(move);
       const lastMoveSeq = moves.at(-1)?.seq ?? shard.lastMoveSeq;
-      return { ...shard, version: this.version, lastMoveSeq };
+      return { ...this.#withoutRemovedNodes(shard), version: this.version, lastMoveSeq };
     });
     const after = { ...record, shards, version: this.version };
     this.#indices = this.#indices.set(record.name, after);
@@ -224,7 +251,7 @@ export class Draft {
     const before = assertDefined(this.before.indices.get(name), "the deleted index exists");
     this.#indices = this.#indices.delete(name);
     this.#changes.set(`index/${name}`, { kind: "index", name, before, after: undefined });
-    const holders = holdersOf(index);
+    const holders = holdersOf(index, this.before);
     if (Object.keys(holders).length === 0) return;
     const { nowMs } = this.context;
     const tombstone = { indexUuid: uuid, indexName: name, deletedAtMs: nowMs, holders };
@@ -244,7 +271,7 @@ export class Draft {
     const edited = this.#edit(name);
     const moves = history === undefined ? [] : this.#moveRecords(edited.record, shard, history);
     const lastMoveSeq = moves.at(-1)?.seq ?? shard.lastMoveSeq;
-    const after = { ...shard, version: this.version, lastMoveSeq };
+    const after = { ...this.#withoutRemovedNodes(shard), version: this.version, lastMoveSeq };
     edited.shards[shard.number] = after;
     this.#changes.set(`shard/${name}/${String(shard.number)}`, {
       kind: "shard",
@@ -270,7 +297,9 @@ export class Draft {
       settings: this.#settings,
       settingsHistory: this.#settingsHistory,
       backups: this.#backups,
+      purges: this.#purges,
       nodes: this.#nodes,
+      absences: this.#absences,
       indices: this.#indices,
       tombstones: this.#tombstones,
       intents: this.#intents,
@@ -323,6 +352,24 @@ export class Draft {
     return edited;
   }
 
+  /** A removed node never confirms that it has deleted its files. */
+  #withoutRemovedNodes(shard: ShardRecord): ShardRecord {
+    if (shard.superseded.length === 0) return shard;
+    const state = { absences: this.#absences };
+    const superseded = shard.superseded.filter(({ nodeId }) => !isRemoved(state, nodeId));
+    return superseded.length === shard.superseded.length ? shard : { ...shard, superseded };
+  }
+
+  #forgetOldestAbsence(exceptId: string): void {
+    if (this.#absences.size < limits.absencesCountMax) return;
+    const others = this.#absences
+      .sortedValues()
+      .filter(({ nodeId, cause }) => cause !== "lost" && nodeId !== exceptId);
+    if (others.length < limits.absencesCountMax) return;
+    const oldest = others.reduce((a, b) => (b.sinceMs < a.sinceMs ? b : a));
+    this.setAbsence(oldest.nodeId, undefined);
+  }
+
   #forgetOldestTombstone(): void {
     if (this.#tombstones.size < limits.tombstonesCountMax) return;
     let oldest: Tombstone | undefined;
@@ -338,11 +385,11 @@ function withValue<V>(map: PersistentMap<V>, key: string, value: V | undefined):
 }
 
 /** Shard numbers by node, for all copies that were assigned and are not confirmed as deleted. */
-function holdersOf(index: IndexRecord): Tombstone["holders"] {
+function holdersOf(index: IndexRecord, state: ClusterState): Tombstone["holders"] {
   const shardsOf = new Map<string, Set<number>>();
   for (const shard of index.shards) {
     for (const { nodeId } of [...shard.copies, ...formerPrimaries(shard), ...shard.superseded]) {
-      if (nodeId === "") continue;
+      if (nodeId === "" || isRemoved(state, nodeId)) continue;
       const numbers = shardsOf.get(nodeId) ?? new Set();
       shardsOf.set(nodeId, numbers.add(shard.number));
     }

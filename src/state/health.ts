@@ -168,6 +168,8 @@ function addChange(
       return changeIndex(totals, change.before, change.after);
     case "cluster":
     case "backups":
+    case "purges":
+    case "absence":
     case "settings":
     case "tombstone":
     case "intent":

@@ -9,15 +9,26 @@ import { assert, assertDefined } from "../base/assert.js";
 import { compareStrings } from "../base/sorted.js";
 import type { Change } from "./changes.js";
 import { limits } from "./limits.js";
-import type { ClusterState, IndexRecord, ShardRecord } from "./model.js";
+import type { ClusterState, IndexRecord, ShardCopy, ShardRecord, UnassignedCopy } from "./model.js";
 
 export interface HeldShard {
   readonly indexName: string;
   readonly shard: number;
 }
 
-/** Returns the shards with an assigned copy on a node, sorted by index name and shard number. */
+/**
+ * Returns the shards with a copy that the loss of a node changes: an assigned one, or one that its
+ * primary has failed. They are sorted by index name and shard number.
+ */
 export type HeldBy = (nodeId: string) => readonly HeldShard[];
+
+export function isFailedByPrimary(copy: ShardCopy): copy is UnassignedCopy {
+  return copy.state === "UNASSIGNED" && copy.reason === "primary_failed";
+}
+
+function isHeld(copy: ShardCopy): boolean {
+  return copy.state !== "UNASSIGNED" || copy.reason === "primary_failed";
+}
 
 export class Holdings {
   readonly #indexNames: string[] = [];
@@ -67,7 +78,7 @@ export class Holdings {
 
   heldBy(nodeId: string): readonly HeldShard[] {
     const refs = this.#refsByNode.get(nodeId) ?? [];
-    return refs
+    return [...new Set(refs)]
       .map((ref) => {
         const shard = ref % limits.shardsPerIndexCountMax;
         const number = (ref - shard) / limits.shardsPerIndexCountMax;
@@ -97,8 +108,9 @@ export class Holdings {
   }
 
   #add(ref: number, shard: ShardRecord): void {
-    for (const { state, nodeId } of shard.copies) {
-      if (state === "UNASSIGNED") continue;
+    for (const copy of shard.copies) {
+      if (!isHeld(copy)) continue;
+      const { nodeId } = copy;
       const refs = this.#refsByNode.get(nodeId);
       if (refs === undefined) this.#refsByNode.set(nodeId, [ref]);
       else refs.push(ref);
@@ -106,8 +118,9 @@ export class Holdings {
   }
 
   #remove(ref: number, shard: ShardRecord): void {
-    for (const { state, nodeId } of shard.copies) {
-      if (state === "UNASSIGNED") continue;
+    for (const copy of shard.copies) {
+      if (!isHeld(copy)) continue;
+      const { nodeId } = copy;
       const refs = assertDefined(this.#refsByNode.get(nodeId), "a removed copy was added before");
       const at = refs.indexOf(ref);
       const last = refs.pop();
@@ -124,8 +137,7 @@ function haveSameNodes(before: ShardRecord, after: ShardRecord): boolean {
   if (before.copies.length !== after.copies.length) return false;
   return before.copies.every((copy, at) => {
     const other = after.copies[at];
-    const isAssigned = copy.state !== "UNASSIGNED";
-    return copy.nodeId === other?.nodeId && isAssigned === (other.state !== "UNASSIGNED");
+    return copy.nodeId === other?.nodeId && isHeld(copy) === isHeld(other);
   });
 }
 
@@ -134,8 +146,8 @@ export function heldIn(state: ClusterState): HeldBy {
     const held: HeldShard[] = [];
     for (const { name, shards } of state.indices.sortedValues()) {
       for (const { number, copies } of shards) {
-        const isHeld = copies.some((one) => one.state !== "UNASSIGNED" && one.nodeId === nodeId);
-        if (isHeld) held.push({ indexName: name, shard: number });
+        const hasCopy = copies.some((one) => isHeld(one) && one.nodeId === nodeId);
+        if (hasCopy) held.push({ indexName: name, shard: number });
       }
     }
     return held;

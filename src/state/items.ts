@@ -6,6 +6,7 @@
 import { assertNever } from "../base/assert.js";
 import { counted } from "../base/counted.js";
 import { PersistentMap } from "../base/persistent-map.js";
+import { type Absence, absenceCodec } from "./absence.js";
 import { type AccessToken, tokenCodec } from "./access-token.js";
 import { backupsCodec } from "./backup-record.js";
 import type { Change, PastDelta, StateHead } from "./changes.js";
@@ -31,6 +32,7 @@ import {
   type Tombstone,
   tombstoneCodec,
 } from "./model.js";
+import { purgesCodec } from "./purge-record.js";
 import { noSettingsHistory, settingsHistoryCodec } from "./settings-history.js";
 import { type Template, templateCodec, templateKey } from "./template.js";
 import { featureVersionProblem } from "./versions.js";
@@ -56,6 +58,7 @@ const metaKey = "meta";
 const settingsKey = "settings";
 const historyKey = "settings-history";
 const backupsKey = "backups";
+const purgesKey = "purges";
 
 export function* itemsOf(state: ClusterState): Generator<Item, undefined> {
   for (const [key, text] of lazyItemsOf(state)) yield [key, text()];
@@ -66,6 +69,8 @@ function* lazyItemsOf(state: ClusterState): Generator<LazyItem, undefined> {
   yield metaItem(state);
   yield* settingsItems(state);
   yield* backupsItems(state);
+  yield* purgesItems(state);
+  for (const absence of state.absences.values()) yield absenceItem(absence);
   for (const node of state.nodes.values()) yield nodeItem(node);
   for (const index of state.indices.values()) {
     yield indexItem(index);
@@ -139,6 +144,10 @@ function itemsOfSide(
       return settingsItems(state);
     case "backups":
       return backupsItems(state);
+    case "purges":
+      return purgesItems(state);
+    case "absence":
+      return itemIf(change[side], absenceItem);
     case "node":
       return itemIf(change[side], nodeItem);
     case "index":
@@ -204,6 +213,14 @@ function backupsItems({ backups }: StateHead): readonly LazyItem[] {
   return backups.length === 0 ? [] : [[backupsKey, () => backupsCodec.text(backups)]];
 }
 
+function purgesItems({ purges }: StateHead): readonly LazyItem[] {
+  return purges.length === 0 ? [] : [[purgesKey, () => purgesCodec.text(purges)]];
+}
+
+function absenceItem(absence: Absence): LazyItem {
+  return [`absence/${absence.nodeId}`, () => absenceCodec.text(absence)];
+}
+
 function nodeItem(node: NodeRecord): LazyItem {
   return [`node/${node.nodeId}`, () => nodeCodec.text(node)];
 }
@@ -242,6 +259,8 @@ export class StateParts {
   #settings: ClusterState["settings"] | undefined;
   #settingsHistory = noSettingsHistory;
   #backups: ClusterState["backups"] = [];
+  #purges: ClusterState["purges"] = [];
+  readonly #absences = new Map<string, Absence>();
   readonly #nodes = new Map<string, NodeRecord>();
   readonly #indices = new Map<string, IndexMetadata>();
   readonly #shards = new Map<string, ShardRecord[]>();
@@ -295,6 +314,8 @@ export class StateParts {
       settings: this.#settings,
       settingsHistory: this.#settingsHistory,
       backups: this.#backups,
+      purges: this.#purges,
+      absences: PersistentMap.from(this.#absences),
       nodes: PersistentMap.from(this.#nodes),
       indices: PersistentMap.from(indices),
       tombstones: PersistentMap.from(this.#tombstones),
@@ -322,6 +343,8 @@ export class StateParts {
         );
       case "shard":
         return this.#addShard(name, parseSettledShard(value) ?? shardCodec.parse(value));
+      case "absence":
+        return addRecord(this.#absences, name, absenceCodec.parse(value), (one) => one.nodeId);
       case "tombstone":
         return addRecord(this.#tombstones, name, tombstoneCodec.parse(value), (t) => t.indexUuid);
       case "intent":
@@ -354,6 +377,11 @@ export class StateParts {
         const backups = backupsCodec.parse(value);
         this.#backups = backups ?? [];
         return backups !== undefined;
+      }
+      case purgesKey: {
+        const purges = purgesCodec.parse(value);
+        this.#purges = purges ?? [];
+        return purges !== undefined;
       }
       default:
         return false;

@@ -4,6 +4,7 @@
  * Detection uses only the replicated state, so a new leader finds the same loss. The state machine
  * does not use this file, so its rules may differ between releases.
  */
+import { asNodeRecord } from "./absence.js";
 import { allocationSettings } from "./allocation-settings.js";
 import { unregisteredDetail } from "./commands/nodes.js";
 import { indexHealth } from "./health.js";
@@ -24,8 +25,18 @@ const massLossDivisor = 5;
 /** One lost node is never a mass loss, even if it is a fifth of the cluster or a whole zone. */
 const lostCountMin = 2;
 
-/** Time and detail of the loss of a node, taken from its most recently unassigned copy. */
+/**
+ * Time and detail of the loss of a node. Without a record of its absence, as in older feature
+ * versions, both come from its most recently unassigned copy.
+ */
 export type NodeLoss = Pick<UnassignedCopy, "sinceMs" | "detail">;
+
+/** Returns the loss of a node if it counts although no copy waits for it. */
+export function recordedLoss({ absences }: ClusterState, nodeId: string): NodeLoss | undefined {
+  const absence = absences.get(nodeId);
+  if (absence === undefined || absence.cause === "removed") return undefined;
+  return absence.cause === "lost" || absence.hadCopies ? { ...absence, detail: "" } : undefined;
+}
 
 export function massLossDelayMs(settings: ClusterState["settings"]): number {
   const { key, form, fallback } = requestSettings.massLossDelay;
@@ -57,10 +68,12 @@ export function canWaitLonger({ settings }: IndexRecord, { copies }: ShardRecord
  * node that lost its copies by unregistering does not count, because it may only be restarting.
  */
 export function isRemovedAfterLoss(
-  { nodes }: ClusterState,
+  { nodes, absences }: ClusterState,
   nodeId: string,
   loss: NodeLoss,
 ): boolean {
+  const absence = absences.get(nodeId);
+  if (absence !== undefined) return absence.cause === "removed";
   return !nodes.has(nodeId) && loss.detail !== unregisteredDetail;
 }
 
@@ -78,14 +91,19 @@ export function findMassLoss(
     .sort((a, b) => a.sinceMs - b.sinceMs);
   if (lost.length < lostCountMin) return new Set();
   const registered = [...state.nodes.values()].filter(({ nodeType }) => nodeType === "data");
-  const nodesCount = registered.length + lost.filter((one) => !state.nodes.has(one.nodeId)).length;
+  // Nodes that stopped long before the last loss are no longer part of the cluster.
+  const recentMs = (lost.at(-1)?.sinceMs ?? 0) - massLossDelayMs(state.settings) - windowMs;
+  const members = lost.filter((one) => state.nodes.has(one.nodeId) || one.sinceMs >= recentMs);
+  const stopped = members.filter((one) => !state.nodes.has(one.nodeId));
+  const nodesCount = registered.length + stopped.length;
   const found = new Set(lostTogether(lost, Math.ceil(nodesCount / massLossDivisor)));
   for (const label of zoneLabels(state.settings)) {
     const running = registered.filter(({ status }) => status !== "offline");
     const runningZones = new Set(running.map((node) => labelOf(node, label)));
     const byZone = new Map<string, LostNode[]>();
-    for (const one of lost) {
-      const node = state.nodes.get(one.nodeId);
+    for (const one of members) {
+      const absence = state.absences.get(one.nodeId);
+      const node = state.nodes.get(one.nodeId) ?? (absence && asNodeRecord(absence));
       const zone = node && labelOf(node, label);
       if (zone === undefined || runningZones.has(zone)) continue;
       const inZone = byZone.get(zone) ?? [];
@@ -149,6 +167,10 @@ export function* scanMassLoss(
     )) {
       if (copy.sinceMs > (losses.get(copy.nodeId)?.sinceMs ?? -1)) losses.set(copy.nodeId, copy);
     }
+  }
+  for (const { nodeId, sinceMs } of state.absences.values()) {
+    const loss = losses.get(nodeId) ?? recordedLoss(state, nodeId);
+    if (loss !== undefined) losses.set(nodeId, { detail: loss.detail, sinceMs });
   }
   const lost = findMassLoss(state, losses);
   const oldestMs = nowMs - massLossDelayMs(state.settings);

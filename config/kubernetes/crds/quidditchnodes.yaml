@@ -35,6 +35,9 @@ spec:
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
+        - name: Message
+          type: string
+          jsonPath: .status.message
         - name: Address
           type: string
           jsonPath: .spec.address

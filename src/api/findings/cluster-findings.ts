@@ -7,12 +7,14 @@ import { noClusterYetPrefix } from "../../cluster/member.js";
 import { clusterHealth } from "../../state/health.js";
 import { copyFindings } from "./copy-findings.js";
 import type { ClusterFacts } from "./facts.js";
+import { indexFindings } from "./index-findings.js";
 import { intentFindings, nodeFindings } from "./node-findings.js";
 import { hasHappened, lossFindings } from "./loss-risks.js";
 import { masterFindings } from "./master-findings.js";
 import { nodeAccessFindings } from "./node-access.js";
 import { counted } from "./words.js";
 import { durationText } from "../../base/text.js";
+import { timeText } from "../../host/time-text.js";
 import type { ClusterState } from "../../state/model.js";
 
 const ranks: Readonly<Record<Severity, number>> = { critical: 0, warning: 1, info: 2 };
@@ -27,6 +29,7 @@ export function clusterFindings(facts: ClusterFacts): Finding[] {
     ...nodeAccessFindings(facts),
     ...copyFindings(facts),
     ...intentFindings(facts),
+    ...indexFindings(facts),
     ...lossFindings(facts.losses, (loss) => hasHappened(loss, state)),
     ...backupFindings(facts),
   ].sort((a, b) => ranks[a.severity] - ranks[b.severity]);
@@ -127,7 +130,7 @@ export function backupFindings({
   const intervalMs = usualIntervalMs(times);
   const startedMs = lastMs + overdueIntervalsCount * intervalMs;
   if (nowMs <= startedMs) return [];
-  const last = new Date(lastMs).toISOString().replace(/\.\d+Z$/, "Z");
+  const last = timeText(lastMs);
   const usual = durationText(intervalMs);
   return [
     {

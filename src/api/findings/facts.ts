@@ -3,6 +3,7 @@
  * cluster-findings.ts evaluates them.
  */
 import type { Finding } from "../../base/finding.js";
+import type { WaitingMaster } from "../../cluster/member.js";
 import type { DiskFigures, NodeConnectionProblem } from "../../placement/view/leader-stats.js";
 import type { ClusterState, Home } from "../../state/model.js";
 import type { LossResult } from "./loss-risks.js";
@@ -125,4 +126,5 @@ export interface ClusterFacts {
   readonly automaticChanges?: readonly string[];
   /** True if a lost master is not replaced because the masters run different releases. */
   readonly waitsForUpgrade?: boolean;
+  readonly waitingMasters?: readonly WaitingMaster[];
 }

@@ -7,7 +7,7 @@
  * is the reason why a master's API does not answer.
  */
 import type { Finding } from "../../base/finding.js";
-import type { OldMaster } from "../../cluster/member.js";
+import type { OldMaster, WaitingMaster } from "../../cluster/member.js";
 import { compareStrings } from "../../base/sorted.js";
 import type { ClusterFacts, MasterFacts } from "./facts.js";
 import { refusalKind } from "./refused-nodes.js";
@@ -125,6 +125,9 @@ function lostMasterFindings(facts: ClusterFacts): Finding[] {
   const silent = facts.masters.filter((master) => !master.isAnswering);
   const findings = silent.map((master): Finding => {
     const { nodeId, isPlaceholder, isSpare } = master;
+    const consequences = cannotLoseVoter && !isSpare ? [consequence] : [];
+    const waiting = facts.waitingMasters?.find((one) => one.nodeId === nodeId);
+    if (waiting !== undefined) return { ...emptyDiskFinding(waiting), consequences };
     return {
       kind: isPlaceholder ? "master_not_restored" : "master_lost",
       subjects: [nodeId],
@@ -132,7 +135,7 @@ function lostMasterFindings(facts: ClusterFacts): Finding[] {
       text: isPlaceholder
         ? `Master ${nodeId} has not joined since the cluster was restored from a backup`
         : silenceText(master),
-      consequences: cannotLoseVoter && !isSpare ? [consequence] : [],
+      consequences,
       advice: isPlaceholder
         ? "Start it with an empty data directory"
         : lostMasterAdvice(facts, master),
@@ -157,6 +160,18 @@ function lostMasterFindings(facts: ClusterFacts): Finding[] {
       commands: ["member add HOST:9300"],
     },
   ];
+}
+
+function emptyDiskFinding({ nodeId, untilMs }: WaitingMaster): Omit<Finding, "consequences"> {
+  const isManual = untilMs === undefined;
+  return {
+    kind: "master_lost",
+    subjects: [nodeId],
+    severity: "warning",
+    text: `Master ${nodeId} runs with an empty disk, and has no vote`,
+    advice: `If the disk is only unmounted, stop ${nodeId}${isManual ? ". Otherwise, restart it with --join, and replace it" : ""}`,
+    commands: ["member list", ...(isManual ? [`member replace ${nodeId} HOST:9300`] : [])],
+  };
 }
 
 /**

@@ -142,7 +142,11 @@ export class FindingsMonitor {
     const facts = await this.#collectFacts();
     const nowMs = clock.wallMs();
     const findings = this.#startTimes.stamp(clusterFindings(facts), nowMs);
-    const pending = pendingOperations(facts.state, facts.pendingMove !== undefined);
+    const pending = pendingOperations(
+      facts.state,
+      facts.pendingMove !== undefined,
+      facts.waitingMasters,
+    );
     return { findings, pending, seenBy: self.nodeId, nowMs };
   }
 
@@ -178,6 +182,7 @@ export class FindingsMonitor {
       canFinishUpgrade: upgrade !== undefined && canFinish(upgrade),
       automaticChanges: view?.automaticChanges ?? [],
       waitsForUpgrade: view?.waitsForUpgrade === true,
+      waitingMasters: view?.waitingMasters ?? [],
     };
   }
 

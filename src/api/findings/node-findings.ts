@@ -5,6 +5,7 @@
  * other cause.
  */
 import { durationText } from "../../base/text.js";
+import { timeText } from "../../host/time-text.js";
 import type { Finding, Severity } from "../../base/finding.js";
 import { isEmptying } from "../../placement/rules/node-selection.js";
 import { allocationSettings } from "../../state/allocation-settings.js";
@@ -70,7 +71,7 @@ function massLossFindings({ state, missing, massLossEndsMs, nowMs }: ClusterFact
   );
   if (groups.length === 0) return [];
   const endMs = Math.max(...groups.map(({ nodeId }) => massLossEndsMs?.get(nodeId) ?? 0));
-  const end = new Date(endMs).toISOString().replace(/\.\d+Z$/, "Z");
+  const end = timeText(endMs);
   const waitingCount = groups.reduce((sum, { canWaitCount }) => sum + canWaitCount, 0);
   return [
     {
@@ -369,7 +370,22 @@ function intentFinding(facts: ClusterFacts, intent: NodeIntent): Finding {
       ? `This was requested ${durationText(ageMs)} ago. If the node should stay in the cluster, cancel the intent`
       : "",
     commands: [isEmptying(intent) ? `node undrain ${nodeId}` : `node include ${nodeId}`],
+    ...retirementAdvice(facts, intent),
     startedMs: sinceMs,
+  };
+}
+
+function retirementAdvice(
+  { state: { absences }, missing }: ClusterFacts,
+  intent: NodeIntent,
+): Pick<Finding, "advice" | "commands"> | undefined {
+  const { nodeId } = intent;
+  if (!isEmptying(intent) || absences.get(nodeId)?.cause !== "stopped") return undefined;
+  // While copies wait for the node, it may have the last one, and its removal would be rejected.
+  if (missing.some((one) => one.nodeId === nodeId)) return undefined;
+  return {
+    advice: "If the node will not return, remove it. Otherwise, cancel the intent",
+    commands: [`node remove ${nodeId}`, `node undrain ${nodeId}`],
   };
 }
 

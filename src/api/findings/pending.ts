@@ -1,6 +1,7 @@
 /** Lists the operations that have begun and not ended, from the cluster state. */
 import { counted } from "../../base/counted.js";
 import { compareStrings } from "../../base/sorted.js";
+import type { WaitingMaster } from "../../cluster/member.js";
 import type { PendingOperation__Output as PendingOperation } from "../../net/protocol/gen/quidditch/master/PendingOperation.js";
 import { isEmptying } from "../../placement/rules/node-selection.js";
 import { type ClusterState, intentKey, type NodeIntent } from "../../state/model.js";
@@ -10,11 +11,16 @@ import { isTransientMark } from "../../state/transient-settings.js";
 export type { PendingOperation };
 
 /** The oldest first. `isMoving` is needed because the state of a move's destination does not show its end. */
-export function pendingOperations(state: ClusterState, isMoving: boolean): PendingOperation[] {
+export function pendingOperations(
+  state: ClusterState,
+  isMoving: boolean,
+  waitingMasters: readonly WaitingMaster[] = [],
+): PendingOperation[] {
   return [
     ...rolloutOf(state),
     ...[...state.intents.values()].map((intent) => intentOperation(intent, state)),
     ...expiringSettings(state),
+    ...waitingMasters.map(returnOperation),
     ...(isMoving && state.backendMove !== undefined ? [moveOperation(state.backendMove)] : []),
   ].sort((a, b) => a.since_ms - b.since_ms || compareStrings(a.text, b.text));
 }
@@ -76,6 +82,19 @@ function expiringSettings({ settings, settingsHistory }: ClusterState): PendingO
         value === null ? `settings unset ${key}` : `settings set ${shellWord(`${key}=${value}`)}`,
     };
   });
+}
+
+/** No command of `quidditch-admin` cancels it, so the text says how. */
+function returnOperation({ nodeId, sinceMs, untilMs = 0 }: WaitingMaster): PendingOperation {
+  return {
+    kind: "master_return",
+    subject: nodeId,
+    text: `return of ${nodeId} with an empty disk; to cancel it, run 'systemctl stop quidditch-master' there`,
+    owner: nodeId,
+    since_ms: sinceMs,
+    ends_at_ms: untilMs,
+    cancel_command: "",
+  };
 }
 
 function shellWord(text: string): string {

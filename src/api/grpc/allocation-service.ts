@@ -33,7 +33,7 @@ import {
 } from "./cluster-settings.js";
 import { listDeletedIndices, purgeIndex, undeleteIndex } from "./deleted-indices.js";
 import { adoptIndex, discardIndex } from "./dangling-indices.js";
-import { removeNode } from "./node-registration.js";
+import { removeNode } from "./node-removal.js";
 import {
   type Answer,
   type CallContext,

@@ -11,12 +11,17 @@ import type { PurgeIndexRequest__Output } from "../../net/protocol/gen/quidditch
 import type { PurgeIndexResponse } from "../../net/protocol/gen/quidditch/master/PurgeIndexResponse.js";
 import type { UndeleteIndexRequest__Output } from "../../net/protocol/gen/quidditch/master/UndeleteIndexRequest.js";
 import type { UndeleteIndexResponse } from "../../net/protocol/gen/quidditch/master/UndeleteIndexResponse.js";
-import { countUnavailableShards } from "../../placement/explain/last-copies.js";
+import {
+  countLostShards,
+  restorableIndex,
+  countUnavailableShards,
+} from "../../placement/explain/last-copies.js";
 import { keepDeletedMs } from "../../state/allocation-settings.js";
 import { laterIndexOf } from "../../state/commands/deleted-indices.js";
 import type { ClusterState } from "../../state/model.js";
-import { upgradeNeeded } from "../../state/versions.js";
+import { isEnabled, upgradeNeeded } from "../../state/versions.js";
 import { awaitState } from "../await-state.js";
+import { purgeText } from "../findings/index-findings.js";
 import type { CallContext } from "./call.js";
 import { requireText } from "./convert.js";
 import { writeOptions, type WriteDeps } from "./indices.js";
@@ -78,14 +83,17 @@ export async function purgeIndex(
       "`quidditch-admin index deleted`";
     throw new MasterError("invalid_argument", text, { index: name });
   }
-  const command = { kind: "index.purge", uuids: [uuid] } as const;
+  const why = "an operator requested it";
+  const isRecorded = isEnabled(deps.controlPlane.local().state, "absences");
+  const details = isRecorded && { reasons: [{ reason: why, isEarly: false }] };
+  const command = { kind: "index.purge", uuids: [uuid], ...details } as const;
   const { version } = await deps.writer.write(command, writeOptions(context));
   if (deps.controlPlane.local().state.indices.get(name)?.uuid === uuid) {
     const text = `index [${name}] was restored in the meantime; nothing was purged`;
     throw new MasterError("version_conflict", text, { index: name });
   }
   const fields = { event: "index-purged", index: name, indexUuid: uuid, origin: context.origin };
-  deps.log.info({ ...fields, why: "an operator requested it" }, "purging a deleted index");
+  deps.log.info({ ...fields, why }, "purging a deleted index");
   return { index, cluster_version: version };
 }
 
@@ -93,9 +101,10 @@ export async function purgeIndex(
 export function deletedIndices(state: ClusterState): DeletedIndex[] {
   const { tombstones, settings } = state;
   const keepMs = keepDeletedMs(settings);
-  const found = [...tombstones.values()].flatMap(({ kept, deletedAtMs }) =>
-    kept === undefined ? [] : [{ kept, deletedAtMs }],
-  );
+  const found = [...tombstones.values()].flatMap((tombstone) => {
+    const kept = restorableIndex(tombstone);
+    return kept === undefined ? [] : [{ kept, deletedAtMs: tombstone.deletedAtMs }];
+  });
   found.sort((a, b) => b.deletedAtMs - a.deletedAtMs || b.kept.version - a.kept.version);
   return found.map(({ kept, deletedAtMs }) => ({
     index_name: kept.name,
@@ -105,7 +114,18 @@ export function deletedIndices(state: ClusterState): DeletedIndex[] {
     deleted_at_ms: deletedAtMs,
     kept_until_ms: deletedAtMs + keepMs,
     unavailable_shards_count: countUnavailableShards(state, kept),
+    ...(isEnabled(state, "absences") && { lost_shards_count: countLostShards(state, kept) }),
   }));
+}
+
+function notFoundReason({ indices, purges }: ClusterState, index: string): string {
+  const purge = purges.findLast((one) => one.indexName === index || one.indexUuid === index);
+  const purged = purge && `it was ${purgeText(purge)}`;
+  if (!indices.has(index)) {
+    return purged ?? "the name is wrong, or it was purged, or no data node ever had it";
+  }
+  const earlier = purge === undefined ? "" : `, and an earlier one was ${purgeText(purge)}`;
+  return `an index with this name exists and is not deleted${earlier}`;
 }
 
 async function findDeleted(
@@ -121,11 +141,8 @@ async function findDeleted(
     (one) => one.index_name === index || one.index_uuid === index,
   );
   if (first !== undefined) return [first, ...others];
-  const reason = state.indices.has(index)
-    ? "an index with this name exists and is not deleted"
-    : "the name is wrong, or it was purged, or no data node ever had it";
   const text =
-    `deleted index not found: ${index}; ${reason}; to list the deleted indices: ` +
+    `deleted index not found: ${index}; ${notFoundReason(state, index)}; to list the deleted indices: ` +
     "`quidditch-admin index deleted`";
   throw new MasterError("index_not_found", text, { index });
 }

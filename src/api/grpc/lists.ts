@@ -8,6 +8,7 @@ import type { NodeFigures, ShardFigures } from "../../placement/view/leader-stat
 import { causesOfHighWorkload } from "../../placement/rules/workload.js";
 import { MasterError } from "../../base/errors.js";
 import { sortedBy, sortedStrings } from "../../base/sorted.js";
+import { allExpectedBack, asNodeRecord } from "../../state/absence.js";
 import { limits as stateLimits } from "../../state/limits.js";
 import {
   type ClusterState,
@@ -80,6 +81,7 @@ export function listDataNodes(
     next_page_token: rest.length > page.length && last !== undefined ? last.nodeId : "",
     cluster_version: view.state.version,
     versions: Object.fromEntries(leaderQueries.versionCounts()),
+    stopped_nodes: rest.length > page.length ? [] : stoppedNodes(view),
   };
   function* parts(): Generator<ListDataNodesResponse, undefined> {
     const means = meanWorkloads(
@@ -96,6 +98,14 @@ export function listDataNodes(
   }
   const { responseSerialize } = wire.AllocationAdmin.service.ListDataNodes;
   return encodedParts(parts(), responseSerialize, clock);
+}
+
+function stoppedNodes(view: ClusterView): DataNode[] {
+  return allExpectedBack(view.state, (nodeId) => view.load(nodeId).awaited > 0).map((absence) => ({
+    ...toDataNode(asNodeRecord(absence), view, undefined),
+    process_id: "",
+    last_seen_ms: absence.sinceMs,
+  }));
 }
 
 /**

@@ -1,8 +1,8 @@
 /**
- * Handlers of the calls with which nodes join, leave and send heartbeats, and of RemoveNode, with
- * which an operator removes a lost node. A node reports capabilities (optional functions, such as
- * `tls`) when it registers. The cluster stores a new kind of capability only when its feature
- * version, a number that rises after all masters are upgraded, is high enough.
+ * Handlers of the calls with which nodes join, leave and send heartbeats. A node reports
+ * capabilities (optional functions, such as `tls`) when it registers. The cluster stores a new kind
+ * of capability only when its feature version, a number that rises after all masters are upgraded,
+ * is high enough.
  */
 import { isIPv4, isIPv6 } from "node:net";
 
@@ -21,7 +21,7 @@ import type { UnregisterNodeResponse } from "../../net/protocol/gen/quidditch/ma
 import { callBudgetDefaultMs, heartbeatForwardMs, registerRetryMs } from "../limits.js";
 import { forwardedMarker } from "../request-origin.js";
 import { type Answer, type CallContext, withLimits } from "./call.js";
-import type { AtLeader, HeartbeatForwarder, LeaderCalls } from "./leader-calls.js";
+import type { HeartbeatForwarder, LeaderCalls } from "./leader-calls.js";
 import { type WriteDeps, writeOptions } from "./indices.js";
 import {
   capabilityNames,
@@ -34,10 +34,6 @@ import {
   unknownCapabilities,
 } from "./convert.js";
 import { pause } from "../../host/pause.js";
-import { type LastCopy, lastCopiesOn } from "../../placement/explain/last-copies.js";
-import type { RemoveNodeRequest__Output } from "../../net/protocol/gen/quidditch/master/RemoveNodeRequest.js";
-import type { RemoveNodeResponse } from "../../net/protocol/gen/quidditch/master/RemoveNodeResponse.js";
-import type { AllocationDeps } from "./allocation-deps.js";
 
 export interface NodeDeps extends WriteDeps {
   readonly forwarder: Pick<HeartbeatForwarder, "forward">;
@@ -425,78 +421,4 @@ export class LateCapabilities {
     if (isDue) this.#reported.delete(node.nodeId);
     return isDue;
   }
-}
-
-const namedShardsMax = 10;
-
-/** Removes a lost node, unless it still responds or has the last in-sync copy of a shard. */
-export async function removeNode(
-  request: RemoveNodeRequest__Output,
-  { context, leader }: AtLeader,
-  deps: AllocationDeps,
-): Promise<RemoveNodeResponse> {
-  const nodeId = requireText(request.node_id, "node_id");
-  const node = leader.view.state.nodes.get(nodeId);
-  if (node === undefined) {
-    const text = `node not found: ${nodeId}; 'node list' shows the registered nodes`;
-    throw new MasterError("node_not_found", text, { nodeId });
-  }
-  requireOffline(node);
-  const lastCopies = lastCopiesOn(leader, nodeId, (otherId) =>
-    leader.view.state.nodes.has(otherId),
-  );
-  requireNoLastCopy(lastCopies, nodeId);
-  if (await deps.nodeReports.answers(nodeId))
-    throw stillAliveError(nodeId, "it responds at its address");
-  const { incarnation, processUuid } = node;
-  const { state } = leader.view;
-  const command = {
-    kind: "node.unregister",
-    nodeId,
-    ...(processUuid === "" ? {} : { processUuid }),
-    ...(isEnabled(state, "unregisterOne") ? { incarnation } : {}),
-  } as const;
-  const { version } = await deps.writer.write(command, writeOptions(context));
-  const fields = { event: "node-removed", nodeId, origin: context.origin };
-  deps.log.info(fields, "a node was removed by an operator");
-  const warnings = [...new Set(lastCopies.map(removalWarning))].slice(0, namedShardsMax);
-  return { cluster_version: version, warnings };
-}
-
-/**
- * Rejects the removal of a data node that is not offline. The leader does not monitor nodes of
- * other types, so their status is not checked.
- */
-function requireOffline({ nodeId, nodeType, status }: NodeRecord): void {
-  if (nodeType !== "data" || status === "offline") return;
-  throw stillAliveError(nodeId, `it is ${status}, not offline`);
-}
-
-function stillAliveError(nodeId: string, how: string): MasterError {
-  const text = `node [${nodeId}] may still be running: ${how}; stop it first, and try again in a moment`;
-  return new MasterError("wrong_state", text, { nodeId });
-}
-
-/**
- * Rejects the removal of a node that has the last in-sync (complete) copy of a shard, because the
- * cluster would forget where that copy is.
- */
-function requireNoLastCopy(lastCopies: readonly LastCopy[], nodeId: string): void {
-  const shards = lastCopies
-    .filter(({ isDeleted, isOutdated }) => !isDeleted && !isOutdated)
-    .map(({ indexName, shard }) => `[${indexName}][${String(shard)}]`);
-  if (shards.length === 0) return;
-  const named = shards.sort().slice(0, namedShardsMax).join(", ");
-  const rest = shards.length - namedShardsMax;
-  const more = rest > 0 ? ` and ${String(rest)} more` : "";
-  const text =
-    `node [${nodeId}] has the only complete copy of ${named}${more}; start it again, or accept ` +
-    "data loss: delete the index, or see 'shard allocate-stale-primary --help'";
-  throw new MasterError("wrong_state", text, { nodeId, shardsCount: shards.length });
-}
-
-function removalWarning({ indexName, isDeleted }: LastCopy): string {
-  return isDeleted
-    ? `the node had the last copy of a shard of the deleted index [${indexName}], so a restore of that index would be incomplete`
-    : `the node has an outdated copy of a shard of [${indexName}], which has no complete copy now: keep its disk`;
 }

@@ -299,6 +299,7 @@ function toPlan(plan: WhatIfPlan, nowMs: number): AllocationPlan {
     })),
     unassigned_count: plan.unassignedCount,
     unusable_shards_count: plan.unusableShardsCount,
+    lost_deleted_shards_count: plan.lostDeletedShardsCount,
     imbalance_before: plan.imbalanceBefore,
     imbalance_after: plan.imbalanceAfter,
     is_complete: plan.isComplete,

@@ -145,6 +145,8 @@ function statePieces(change: Change, after: StateHead): TypedPiece[] {
         ? []
         : [shardChangePiece({ ...change, after: change.after })];
     case "backups":
+    case "purges":
+    case "absence":
     case "tombstone":
     case "intent":
     case "token":

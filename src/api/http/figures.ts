@@ -116,12 +116,14 @@ async function listShards(
 export async function listNodes(
   { api, clock }: FiguresDeps,
   context: CallContext,
+  { withStopped = false }: { readonly withStopped?: boolean } = {},
 ): Promise<NodeFiguresById> {
   const found = new Map<string, DataNode__Output>();
   await eachPage(clock, async (page_token) => {
     const request = { page_size: nodesPerStatsPageCount, page_token };
     const page = await api.call("ListDataNodes", request, context);
-    for (const node of page.nodes) found.set(node.node_id, node);
+    const stopped = withStopped ? page.stopped_nodes : [];
+    for (const node of [...page.nodes, ...stopped]) found.set(node.node_id, node);
     return page.next_page_token;
   });
   return found;

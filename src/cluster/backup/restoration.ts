@@ -123,6 +123,7 @@ async function testCopyOf(
   });
   const withoutNodes = {
     nodes: PersistentMap.empty<never>(),
+    absences: PersistentMap.empty<never>(),
     intents: PersistentMap.empty<never>(),
   };
   return {

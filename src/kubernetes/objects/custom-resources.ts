@@ -10,7 +10,8 @@ import type { ControlPlane, Subscription } from "../../cluster/control-plane.js"
 import { RetryAfterApi, retryAfterMsOf } from "../client/retry-after.js";
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import { customPath, type CustomResource } from "../client/paths.js";
-import type { Change, StateDelta } from "../../state/changes.js";
+import { asNodeRecord, expectedBack } from "../../state/absence.js";
+import { type Change, isBookkeeping, type StateDelta } from "../../state/changes.js";
 import type { ShardRecord } from "../../state/model.js";
 import { clusterStatusOf, nodeSpecOf, nodeStatusOf, ViewReconciler } from "./views.js";
 import { IndexClaims, type IndexObject, isView } from "./index-object.js";
@@ -209,6 +210,7 @@ class ResourceController {
   }
 
   #noteChange(change: Change): void {
+    if (isBookkeeping(change)) return;
     switch (change.kind) {
       case "index":
         this.#add(`index/${change.name}`);
@@ -219,18 +221,14 @@ class ResourceController {
         this.#addNodesOf([change.before, change.after]);
         return;
       case "node":
+      case "absence":
         this.#add(`node/${change.nodeId}`);
         return;
       case "intent":
         this.#add(`node/${change.key.slice(change.key.indexOf("/") + 1)}`);
         return;
-      case "cluster":
-      case "backups":
       case "settings":
       case "tombstone":
-      case "token":
-      case "template":
-      case "move":
         return;
     }
   }
@@ -337,7 +335,8 @@ class ResourceController {
     if (!mirror.isReady) return;
     const { controlPlane, clock, copiesOn } = this.#deps;
     const { state } = controlPlane.local();
-    const node = state.nodes.get(nodeId);
+    const stopped = expectedBack(state, nodeId, (id) => this.#deps.isAwaited?.(id) === true);
+    const node = state.nodes.get(nodeId) ?? (stopped && asNodeRecord(stopped));
     // A name is taken if the object with that name shows another node.
     const name = viewNameOf(nodeId, (one) => {
       const spec = (mirror.get(one)?.spec ?? { nodeId }) as { readonly nodeId?: string };
@@ -439,6 +438,8 @@ interface CustomResourcesDeps {
   readonly nodeId: string;
   /** Number of shard copies on a node, or undefined if this member does not know it. */
   readonly copiesOn: (nodeId: string) => number | undefined;
+  /** Returns true if unassigned copies wait for this node. */
+  readonly isAwaited?: (nodeId: string) => boolean;
   /** `setImmediate` in the daemon. */
   readonly defer: (callback: () => void) => void;
   readonly onBug: (thrown: unknown) => void;

@@ -130,11 +130,13 @@ export function nodeStatusOf(
   const { state, copies, wallMs } = found;
   const { conditions } = (object.status ?? {}) as { readonly conditions?: readonly Condition[] };
   const { nodeId, status, statusReason } = node;
+  // Older CustomResourceDefinitions reject a new value of `state`.
+  const cause = state.nodes.has(nodeId) ? status : "stopped";
   const isReady = status === "healthy";
   const message = isReady ? "it answers" : statusReason;
   const observedGeneration = object.metadata.generation ?? 0;
   const ready = { type: "Ready", status: isReady ? "True" : "False", message } as const;
-  const reason = `${status.charAt(0).toUpperCase()}${status.slice(1)}`;
+  const reason = `${cause.charAt(0).toUpperCase()}${cause.slice(1)}`;
   return {
     observedGeneration,
     state: status.toUpperCase(),

@@ -38,7 +38,7 @@ export interface UnaryClientOptions<Failure> {
   /** With many calls, pass a SharedTimer, so that their deadlines share one system timer. */
   readonly clock: Clock;
   readonly answerBytesMax: number;
-  /** Called when the server closes an idle connection. */
+  /** Called when an established connection ends. */
   readonly onDisconnect?: (() => void) | undefined;
   readonly failureOf: (status: CallStatus) => Failure;
 }
@@ -112,8 +112,7 @@ export class UnaryClient<Failure> implements ClientConnectionOwner, CallOwner {
   onGone(connection: ClientConnection, problem: string | undefined): void {
     if (connection !== this.#current?.connection) return;
     this.#current = undefined;
-    const isIdle = connection.streams.size + this.#waiting.size === 0;
-    if (isIdle && problem === undefined && !this.#isClosed) this.#options.onDisconnect?.();
+    if (connection.heardCount > 0 && !this.#isClosed) this.#options.onDisconnect?.();
     for (const call of [...this.#waiting]) {
       if (problem === undefined) this.#retryOnce(call, "the connection was closed");
       else call.end({ code: grpcCodes.UNAVAILABLE, details: problem });

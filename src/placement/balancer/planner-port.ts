@@ -5,7 +5,7 @@
  * the state, which the allocator updates. Updates share the records of the cluster state instead of
  * cloning them, so they are fast to create.
  */
-import type { StateDelta } from "../../state/changes.js";
+import { isBookkeeping, type StateDelta } from "../../state/changes.js";
 import type {
   ClusterState,
   IndexRecord,
@@ -157,14 +157,10 @@ function feedOfMove({ event, indexName, indexUuid, shard, toNode, atMs }: MoveRe
 export function feedOfDelta(delta: StateDelta, nowMs: number): FeedItem[] {
   const items: FeedItem[] = [{ kind: "version", version: delta.after.version, nowMs }];
   for (const change of delta.changes) {
+    if (change.kind === "move") items.push(...feedOfMove(change.after));
+    if (isBookkeeping(change)) continue;
     switch (change.kind) {
-      case "cluster":
-      case "backups":
-      case "token":
-      case "template":
-        break;
-      case "move":
-        items.push(...feedOfMove(change.after));
+      case "absence":
         break;
       case "settings":
         items.push({ kind: "settings", settings: delta.after.settings });

@@ -4,11 +4,15 @@
  * be restored.
  */
 import { compareStrings } from "../../base/sorted.js";
+import { isRemoved } from "../../state/absence.js";
 import {
   type ClusterState,
   type IndexRecord,
   isActive,
+  missingOn,
+  type ShardCopy,
   type ShardRecord,
+  type Tombstone,
 } from "../../state/model.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import type { LeaderStats } from "../view/leader-stats.js";
@@ -41,7 +45,7 @@ export function lastCopiesOn(
   const found: LastCopy[] = [];
   const check = (index: IndexRecord, shard: ShardRecord, isDeleted: boolean): void => {
     const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
-    // The state does not record that a node has lost its copy of a deleted index.
+    // The report of a node shows a lost copy before the state does.
     const holders = completeHolders(shard).filter(
       (id) => id === nodeId || leaderStats.lacks?.(id, ref) !== true,
     );
@@ -55,27 +59,61 @@ export function lastCopiesOn(
     if (place !== undefined) check(place.index, place.shard, false);
   }
   for (const uuid of [...deleted.values()].flatMap((uuids) => [...uuids])) {
-    const { kept } = view.state.tombstones.get(uuid) ?? {};
+    const tombstone = view.state.tombstones.get(uuid);
+    const kept = tombstone && restorableIndex(tombstone);
     if (kept !== undefined) for (const shard of kept.shards) check(kept, shard, true);
   }
   return found.sort(compareLastCopies);
+}
+
+/** Returns the deleted index, in which a copy that its node lacks does not count as in-sync. */
+export function restorableIndex(tombstone: Tombstone): IndexRecord | undefined {
+  const { kept, missing } = tombstone;
+  if (kept === undefined || missing === undefined) return kept;
+  const shards = kept.shards.map((shard) => {
+    const lacking = shard.copies
+      .filter(({ nodeId }) => missingOn(tombstone, nodeId).includes(shard.number))
+      .map(({ allocationId }) => allocationId);
+    return { ...shard, inSync: shard.inSync.filter((id) => !lacking.includes(id)) };
+  });
+  return { ...kept, shards };
+}
+
+/** Returns the shards of deleted indices whose last complete copies are on these nodes. */
+export function deletedLostWithout(facts: LastCopyFacts, nodeIds: ReadonlySet<string>): LastCopy[] {
+  const stays = (id: string): boolean => !nodeIds.has(id) && !isRemoved(facts.view.state, id);
+  const found = [...nodeIds]
+    .flatMap((nodeId) => lastCopiesOn(facts, nodeId, stays))
+    .filter(({ isDeleted }) => isDeleted);
+  return [...new Map(found.map((one) => [`${one.indexUuid}/${String(one.shard)}`, one])).values()];
 }
 
 /** Counts the shards of a deleted index that have no complete copy on a running node. */
 export function countUnavailableShards({ nodes }: ClusterState, index: IndexRecord): number {
   const isRunning = (nodeId: string): boolean =>
     (nodes.get(nodeId)?.status ?? "offline") !== "offline";
-  return index.shards.filter(
-    (shard) => shard.everStarted && !completeHolders(shard).some(isRunning),
-  ).length;
+  return index.shards.filter((shard) => isLostWithout(shard, (id) => !isRunning(id))).length;
+}
+
+/** Counts the shards of a deleted index whose complete copies are all gone for good. */
+export function countLostShards(state: ClusterState, index: IndexRecord): number {
+  return index.shards.filter((shard) => isLostWithout(shard, (id) => isRemoved(state, id))).length;
+}
+
+/** True if the shard has had documents, and each complete copy is on a node that `isGone`. */
+export function isLostWithout(shard: ShardRecord, isGone: (nodeId: string) => boolean): boolean {
+  return shard.everStarted && completeHolders(shard).every(isGone);
 }
 
 /** An unassigned copy does not count if its node has returned without it. */
-function completeHolders({ copies, inSync }: ShardRecord): string[] {
+export function completeCopies({ copies, inSync }: ShardRecord): ShardCopy[] {
   return copies
     .filter((copy) => inSync.includes(copy.allocationId))
-    .filter((copy) => copy.state !== "UNASSIGNED" || copy.reason !== "copy_missing")
-    .map(({ nodeId }) => nodeId);
+    .filter((copy) => copy.state !== "UNASSIGNED" || copy.reason !== "copy_missing");
+}
+
+export function completeHolders(shard: ShardRecord): string[] {
+  return completeCopies(shard).map(({ nodeId }) => nodeId);
 }
 
 /** True if the shard has no active copy, and an operator may need the files on this node. */

@@ -27,6 +27,7 @@ import {
   type Usage,
   type UsageSample,
 } from "./growth.js";
+import { isLostWithout } from "./last-copies.js";
 
 /**
  * Maximum number of times that one search checks whether a node can take a copy. That many checks
@@ -312,7 +313,9 @@ function simulateLoss(base: ClusterView, { label, nodes: lost }: LostNodes): Sce
     const eligible = eligibleNodes({ view, index });
     const primary = primaryOf(shard);
     if (primary === undefined || !isActive(primary)) {
-      if (before.copies.filter(isActive).length > 1 && eligible.nodes.length > 0) destroyedCount++;
+      const isDestroyed = isLostWithout(before, (nodeId) => lostIds.has(nodeId));
+      const hadSeveral = before.copies.filter(isActive).length > 1;
+      if (isDestroyed && hadSeveral && eligible.nodes.length > 0) destroyedCount++;
       continue;
     }
     const holders = shard.copies.filter(isActive).flatMap(({ nodeId }) => nodes.get(nodeId) ?? []);

@@ -26,7 +26,10 @@ import type {
   WhatIfUnassigned,
 } from "./what-if-types.js";
 
-export type Rehearsed = Omit<WhatIfPlan, "id" | "version" | "hypothetical">;
+export type Rehearsed = Omit<
+  WhatIfPlan,
+  "id" | "version" | "hypothetical" | "lostDeletedShardsCount"
+>;
 
 /** Simulates the steps of one plan, and must be used only once. */
 export class Rehearsal {

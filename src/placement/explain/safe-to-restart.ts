@@ -8,6 +8,7 @@ import { sortedStrings } from "../../base/sorted.js";
 import { type IndexRecord, isActive, type ShardCopy, type ShardRecord } from "../../state/model.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import type { LeaderStats } from "../view/leader-stats.js";
+import { completeCopies } from "./last-copies.js";
 import { limits } from "../limits.js";
 import { assert, assertDefined } from "../../base/assert.js";
 
@@ -116,9 +117,7 @@ class RestartCheck {
   }
 
   add(index: IndexRecord, shard: ShardRecord): void {
-    const usable = shard.copies.filter(
-      (copy) => isActive(copy) && shard.inSync.includes(copy.allocationId),
-    );
+    const usable = completeCopies(shard).filter(isActive);
     const at = { indexName: index.name, shard: shard.number };
     if (usable.length === 0) addRisk(this.#down, { ...at, why: "already_down" });
     for (const { nodeId } of usable) {

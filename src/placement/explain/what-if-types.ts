@@ -94,6 +94,8 @@ export interface WhatIfPlan {
   readonly unassignedCount: number;
   /** Number of shards whose primary stays unassigned. */
   readonly unusableShardsCount: number;
+  /** Number of shards of deleted indices that could no longer be restored. */
+  readonly lostDeletedShardsCount: number;
   /**
    * False if the simulation stopped at its limit of rounds or searches, so more steps may follow.
    */

@@ -6,7 +6,7 @@
  */
 import { assert } from "../../base/assert.js";
 import { compareStrings } from "../../base/sorted.js";
-import type { Change, StateDelta } from "../../state/changes.js";
+import { type Change, isBookkeeping, type StateDelta } from "../../state/changes.js";
 import {
   type ClusterState,
   type IndexRecord,
@@ -20,6 +20,7 @@ import {
   type Tombstone,
   type UnassignedCopy,
 } from "../../state/model.js";
+import { indexIntents, type IntentIndex } from "./intent-index.js";
 import { type LoadOrder, LoadOrders } from "./load-order.js";
 import { LostNodes } from "./lost-nodes.js";
 import {
@@ -91,15 +92,6 @@ interface CountedCopy {
   readonly sign: 1 | -1;
 }
 
-/**
- * Lookup tables for intents: requests of operators for a node, such as a drain. They are rebuilt
- * after each change, because there are few intents.
- */
-interface IntentIndex {
-  readonly byNode: ReadonlyMap<string, readonly NodeIntent[]>;
-  readonly byReplacement: ReadonlyMap<string, readonly NodeIntent[]>;
-}
-
 /** Time at which this leader first saw a copy unassigned for the reason that `marker` encodes. */
 interface Observation {
   readonly marker: string;
@@ -136,6 +128,7 @@ export class ClusterView {
   constructor(state: ClusterState, nowMs: number) {
     this.#state = state;
     this.#topologyAtMs = nowMs;
+    for (const nodeId of state.absences.keys()) this.lostNodes.noteAbsence(nodeId, nowMs, 0);
     for (const index of state.indices.sortedValues()) this.#addIndex(index, nowMs);
     for (const tombstone of state.tombstones.values()) this.#countTombstone(tombstone, 1);
     this.lostNodes.update(nowMs);
@@ -155,8 +148,10 @@ export class ClusterView {
     nowMs: number,
     timeMs: number = 0,
   ): Generator<undefined, ClusterView> {
-    const view = new ClusterView({ ...state, indices: initialState().indices }, nowMs);
+    const { indices, absences } = initialState();
+    const view = new ClusterView({ ...state, indices, absences }, nowMs);
     view.#state = state;
+    for (const nodeId of state.absences.keys()) view.lostNodes.noteAbsence(nodeId, nowMs, timeMs);
     for (const index of state.indices.sortedValues()) {
       view.#addIndex(index, nowMs, timeMs);
       yield;
@@ -331,9 +326,11 @@ export class ClusterView {
   }
 
   #applyChange(change: Change, nowMs: number): void {
+    if (isBookkeeping(change)) return;
     switch (change.kind) {
-      case "cluster":
-      case "backups":
+      case "absence":
+        this.lostNodes.noteAbsence(change.nodeId, nowMs, 0);
+        this.touchAllUnassigned();
         return;
       case "settings":
         this.#topologyChanged(nowMs);
@@ -358,10 +355,6 @@ export class ClusterView {
         this.#intentIndex = undefined;
         this.#topologyChanged(nowMs);
         this.#invalidateChoices();
-        return;
-      case "token":
-      case "template":
-      case "move":
         return;
     }
   }
@@ -548,22 +541,6 @@ export class ClusterView {
 }
 
 const none: readonly NodeIntent[] = [];
-
-function indexIntents(intents: Iterable<NodeIntent>): IntentIndex {
-  const byNode = new Map<string, NodeIntent[]>();
-  const byReplacement = new Map<string, NodeIntent[]>();
-  for (const intent of intents) {
-    addToList(byNode, intent.nodeId, intent);
-    if (intent.kind === "replace") addToList(byReplacement, intent.replacementId, intent);
-  }
-  return { byNode, byReplacement };
-}
-
-function addToList<V>(lists: Map<string, V[]>, key: string, value: V): void {
-  const list = lists.get(key);
-  if (list === undefined) lists.set(key, [value]);
-  else list.push(value);
-}
 
 /** Returns true if the change affects which copies the node may have. */
 function affectsPlacement(before: NodeRecord | undefined, after: NodeRecord | undefined): boolean {

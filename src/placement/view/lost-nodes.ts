@@ -9,6 +9,7 @@ import {
   isUnassignedByNodeLoss,
   massLossDelayMs,
   type NodeLoss,
+  recordedLoss,
 } from "../../state/mass-loss.js";
 import {
   type ClusterState,
@@ -104,11 +105,23 @@ export class LostNodes {
    * calculated, or 0 to count the node as lost just now.
    */
   note(indexName: string, copy: UnassignedCopy, nowMs: number, timeMs: number): void {
-    const { nodeId, sinceMs, detail } = copy;
+    const { nodeId, detail } = copy;
     if (!isUnassignedByNodeLoss(copy)) return;
     const delayMs = this.#view.state.indices.get(indexName)?.settings.delayedTimeoutMs ?? 0;
     const untilMs = nowMs + Math.min(delayMs, limits.awaitedNodeMsMax);
     this.#awaitedUntilMs.set(nodeId, Math.max(this.#awaitedUntilMs.get(nodeId) ?? 0, untilMs));
+    const { sinceMs } = this.#view.state.absences.get(nodeId) ?? copy;
+    this.#noteLoss(nodeId, { sinceMs, detail }, nowMs, timeMs);
+  }
+
+  /** Like {@link note}, for a new or changed record of absence. */
+  noteAbsence(nodeId: string, nowMs: number, timeMs: number): void {
+    const loss = recordedLoss(this.#view.state, nodeId);
+    if (loss !== undefined) this.#noteLoss(nodeId, loss, nowMs, timeMs);
+    this.#needsUpdate = true;
+  }
+
+  #noteLoss(nodeId: string, { sinceMs, detail }: NodeLoss, nowMs: number, timeMs: number): void {
     if (sinceMs <= (this.#entries.get(nodeId)?.sinceMs ?? -1)) return;
     const atMs = nowMs - Math.max(0, timeMs - sinceMs);
     this.#entries.set(nodeId, { sinceMs, detail, atMs, isAnnounced: false, latestMs: undefined });
@@ -151,9 +164,10 @@ export class LostNodes {
     const { state } = this.#view;
     const unannounced = new Map<string, LostNode>();
     for (const [nodeId, entry] of this.#entries) {
-      // An offline node counts as lost even after its copies were rebuilt elsewhere.
+      // A node that is away counts as lost even after its copies were rebuilt elsewhere.
       const isOffline = state.nodes.get(nodeId)?.status === "offline";
-      const isResolved = !isOffline && this.#view.load(nodeId).awaited === 0;
+      const isAway = isOffline || recordedLoss(state, nodeId) !== undefined;
+      const isResolved = !isAway && this.#view.load(nodeId).awaited === 0;
       entry.isAnnounced ||= state.intents.has(intentKey("restart", nodeId));
       if (isResolved || isRemovedAfterLoss(state, nodeId, entry)) this.#entries.delete(nodeId);
       else if (!entry.isAnnounced) unannounced.set(nodeId, entry);

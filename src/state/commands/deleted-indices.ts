@@ -2,14 +2,17 @@
  * Commands that delete, restore and purge an index. If data nodes have files of a deleted index, a
  * tombstone lists these nodes (`holders`) and, if restoring is enabled, has the index record
  * (`kept`). A purge removes `kept`, so that the files are deleted and the index can no longer be
- * restored. The shard copies do not change while the index is deleted, so its in-sync sets are
- * still correct at a restore.
+ * restored. A deleted index accepts no writes, so its in-sync sets stay correct. `missing` lists
+ * the copies that their nodes have lost since.
  */
 import { assertDefined } from "../../base/assert.js";
-import { boolean, list, natural, optional, string } from "../codec.js";
-import { deleteBlock, findIndex, type Draft, type IndexTarget } from "../draft.js";
+import { isRemoved } from "../absence.js";
+import { boolean, list, natural, object, optional, string } from "../codec.js";
+import { deleteBlock, findIndex, staleEpoch, type Draft, type IndexTarget } from "../draft.js";
+import { limits } from "../limits.js";
 import {
   isActive,
+  missingOn,
   type ClusterState,
   type IndexRecord,
   type ShardCopy,
@@ -17,6 +20,7 @@ import {
   type Tombstone,
 } from "../model.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
+import type { PurgeRecord } from "../purge-record.js";
 import {
   copyInSlot,
   loseCopy,
@@ -25,8 +29,14 @@ import {
   type History,
   type Step,
 } from "../shard-copies.js";
-import { batchProblem, indexTargetProblem, indexUuidProblem } from "../validation.js";
-import { introducedBy } from "../versions.js";
+import {
+  batchProblem,
+  indexTargetProblem,
+  indexUuidProblem,
+  naturalProblem,
+  nodeIdProblem,
+} from "../validation.js";
+import { introducedBy, upgradeNeeded } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 import { newIndexConflict } from "./indices.js";
 
@@ -44,9 +54,26 @@ export interface IndexUndelete {
 export interface IndexPurge {
   readonly kind: "index.purge";
   readonly uuids: readonly string[];
+  /** In the order of `uuids`. An index without a reason gets no record. */
+  readonly reasons?: readonly PurgeReason[];
 }
 
-export const deletedIndexCommands: CommandTable<IndexDelete | IndexUndelete | IndexPurge> = {
+export type PurgeReason = Pick<PurgeRecord, "reason" | "isEarly">;
+
+/** Sets the shards of a deleted index that a node lacks. An empty list says that it has all. */
+export interface ShardMissing {
+  readonly kind: "shard.missing";
+  readonly epoch: number;
+  readonly nodeId: string;
+  readonly indexUuid: string;
+  /** The command has no effect on a later deletion of the same index. */
+  readonly deletedAtMs: number;
+  readonly shards: readonly number[];
+}
+
+export const deletedIndexCommands: CommandTable<
+  IndexDelete | IndexUndelete | IndexPurge | ShardMissing
+> = {
   "index.delete": {
     codec: { name: string, expectedVersion: optional(natural), expectedUuid: optional(string) },
     validate: indexTargetProblem,
@@ -66,26 +93,76 @@ export const deletedIndexCommands: CommandTable<IndexDelete | IndexUndelete | In
     since: introducedBy("undelete", "restoring a deleted index"),
   },
   "index.purge": {
-    codec: { uuids: list(string) },
+    codec: {
+      uuids: list(string),
+      reasons: optional(list(object<PurgeReason>({ reason: string, isEarly: boolean }))),
+    },
     validate: ({ uuids }) => batchProblem(uuids, indexUuidProblem),
     apply: purge,
-    since: introducedBy("undelete", "purging a deleted index"),
+    since: (state, { reasons }) =>
+      upgradeNeeded(state, reasons ? "absences" : "undelete", "purging a deleted index"),
+  },
+  "shard.missing": {
+    codec: {
+      epoch: natural,
+      nodeId: string,
+      indexUuid: string,
+      deletedAtMs: natural,
+      shards: list(natural),
+    },
+    validate: ({ epoch, nodeId, indexUuid, deletedAtMs, shards }) =>
+      naturalProblem("epoch", epoch) ??
+      nodeIdProblem(nodeId) ??
+      indexUuidProblem(indexUuid) ??
+      naturalProblem("time of deletion", deletedAtMs) ??
+      batchProblem(shards, (shard) => naturalProblem("shard", shard)),
+    apply: noteMissing,
+    since: introducedBy("absences", "tracking the copies of a deleted index"),
   },
 };
 
-function purge(draft: Draft, { uuids }: IndexPurge): CommandResult {
-  for (const uuid of uuids) {
+const missingCopy = { reason: "copy_missing", detail: "the node does not have the shard" } as const;
+const leftNode = { reason: "node_left", detail: "" } as const;
+
+function purge(draft: Draft, { uuids, reasons }: IndexPurge): CommandResult {
+  const records: PurgeRecord[] = [];
+  for (const [at, uuid] of uuids.entries()) {
     const tombstone = draft.tombstones.get(uuid);
     if (tombstone?.kept === undefined) continue;
     const { indexUuid, indexName, deletedAtMs, holders } = tombstone;
     draft.setTombstone(indexUuid, { indexUuid, indexName, deletedAtMs, holders });
+    for (const nodeId of Object.keys(holders)) {
+      if (isRemoved(draft.before, nodeId)) draft.dropHolder(indexUuid, nodeId);
+    }
+    const why = reasons?.[at];
+    if (why === undefined) continue;
+    const reason = why.reason.slice(0, limits.moveReasonLengthMax);
+    records.push({ indexName, indexUuid, atMs: draft.context.nowMs, reason, isEarly: why.isEarly });
   }
+  if (records.length > 0) draft.addPurges(records);
+  return done();
+}
+
+function noteMissing(draft: Draft, command: ShardMissing): CommandResult {
+  const { nodeId, indexUuid, deletedAtMs, shards } = command;
+  const stale = staleEpoch(draft, command.epoch);
+  if (stale !== undefined) return rejected(stale);
+  const tombstone = draft.tombstones.get(indexUuid);
+  if (tombstone?.kept === undefined || tombstone.deletedAtMs !== deletedAtMs) return done();
+  const sorted = [...new Set(shards)].sort((a, b) => a - b);
+  if (sorted.join() === missingOn(tombstone, nodeId).join()) return done();
+  const { missing = {}, ...rest } = tombstone;
+  const entries = Object.entries(missing).filter(([otherId]) => otherId !== nodeId);
+  if (sorted.length > 0) entries.push([nodeId, sorted]);
+  const marked = entries.length === 0 ? rest : { ...rest, missing: Object.fromEntries(entries) };
+  draft.setTombstone(indexUuid, marked);
   return done();
 }
 
 function undelete(draft: Draft, { uuid, withoutAliases }: IndexUndelete): CommandResult {
-  const kept = draft.tombstones.get(uuid)?.kept;
-  if (kept === undefined) {
+  const tombstone = draft.tombstones.get(uuid);
+  const kept = tombstone?.kept;
+  if (tombstone === undefined || kept === undefined) {
     const text = `deleted index not found: ${uuid}; it was purged or restored`;
     return rejected(rejection("index_not_found", text, { indexUuid: uuid }));
   }
@@ -99,7 +176,7 @@ function undelete(draft: Draft, { uuid, withoutAliases }: IndexUndelete): Comman
     origin: "operator",
   };
   const shards = index.shards.map((before) => {
-    const { shard, steps } = withLostCopiesUnassigned(draft, before);
+    const { shard, steps } = withLostCopiesUnassigned(draft, before, tombstone);
     if (steps.length > 0) histories.set(shard.number, { steps, cause });
     return shard;
   });
@@ -158,12 +235,14 @@ export function laterIndexOf(
 
 /**
  * For a restored shard, cancels recoveries, and unassigns the copies on nodes that were lost after
- * the deletion. If all copies are lost, the one that is unassigned last stays in-sync. So copies on
- * registered nodes are unassigned after the others, and within each group the primary comes last.
+ * the deletion, or that lack them. If all copies are lost, the one that is unassigned last stays
+ * in-sync. So the order is: removed nodes, nodes that lack the copy, unregistered nodes, registered
+ * nodes. Within each group, the primary comes last.
  */
 function withLostCopiesUnassigned(
   draft: Draft,
   before: ShardRecord,
+  tombstone: Tombstone,
 ): { readonly shard: ShardRecord; readonly steps: readonly Step[] } {
   const { nowMs } = draft.context;
   const steps: Step[] = [];
@@ -173,16 +252,22 @@ function withLostCopiesUnassigned(
     shard = loseCopy(shard, copy, { reason: "allocation_cancelled", nowMs, detail: "" });
     steps.push(stepFrom("cancelled", copy));
   }
-  const lost = shard.copies.filter(
-    (copy) => isActive(copy) && (draft.node(copy.nodeId)?.status ?? "offline") === "offline",
-  );
-  const rankOf = ({ nodeId, role }: ShardCopy): number =>
-    (draft.node(nodeId) === undefined ? 0 : 2) + Number(role === "primary");
+  const isMissing = ({ nodeId }: ShardCopy): boolean =>
+    missingOn(tombstone, nodeId).includes(before.number);
+  const isAway = ({ nodeId }: ShardCopy): boolean =>
+    (draft.node(nodeId)?.status ?? "offline") === "offline";
+  const lost = shard.copies.filter((copy) => isActive(copy) && (isAway(copy) || isMissing(copy)));
+  const groupOf = (copy: ShardCopy): number => {
+    if (isRemoved(draft.before, copy.nodeId)) return 0;
+    if (isMissing(copy)) return 1;
+    return draft.node(copy.nodeId) === undefined ? 2 : 3;
+  };
+  const rankOf = (copy: ShardCopy): number => 2 * groupOf(copy) + Number(copy.role === "primary");
   lost.sort((a, b) => rankOf(a) - rankOf(b));
   for (const { slot } of lost) {
     // The copy is read again, because an earlier iteration may have promoted it.
     const copy = assertDefined(copyInSlot(shard, slot), "a lost copy keeps its slot");
-    const after = loseCopy(shard, copy, { reason: "node_left", nowMs, detail: "" });
+    const after = loseCopy(shard, copy, { ...(isMissing(copy) ? missingCopy : leftNode), nowMs });
     steps.push(...lossSteps("lost", copy, shard, after));
     shard = after;
   }

@@ -3,7 +3,6 @@
  * (shards on their disks that the cluster state does not know). The code that proposes these
  * commands decides whether a node may use an ID or address, and when a node counts as lost.
  */
-import { assert } from "../../base/assert.js";
 import { sortedStrings } from "../../base/sorted.js";
 import { integer, list, natural, optional, string } from "../codec.js";
 import { sortedRecord, staleEpoch, type Draft } from "../draft.js";
@@ -30,7 +29,6 @@ import {
   type CommandResult,
   type Rejection,
 } from "../outcome.js";
-import { lossSteps, loseCopy, type Cause } from "../shard-copies.js";
 import {
   firstOf,
   integerProblem,
@@ -41,7 +39,9 @@ import {
   textProblem,
   wordProblem,
 } from "../validation.js";
+import { introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
+import { endAbsence, forgetNode, leave, markRemoved } from "./node-loss.js";
 
 /**
  * Failure text (`detail`) of the shard copies that become unassigned when their node unregisters.
@@ -74,6 +74,14 @@ export interface NodeUnregister {
   readonly incarnation?: number;
 }
 
+/** Declares that a node will not return, so that nothing waits for it. */
+export interface NodeRemove {
+  readonly kind: "node.remove";
+  readonly nodeId: string;
+  /** The command is rejected if the node is registered with another incarnation. 0 for none. */
+  readonly incarnation: number;
+}
+
 /**
  * Sets the status of a node, as judged by the leader. The copies of an offline node are unassigned.
  */
@@ -102,7 +110,7 @@ export interface NodeDangling {
 const wildcards: readonly string[] = ["0.0.0.0", "::", "[::]", "*", "::0", "0:0:0:0:0:0:0:0"];
 
 export const nodeCommands: CommandTable<
-  NodeRegister | NodeUnregister | NodeVerdict | NodeDangling
+  NodeRegister | NodeUnregister | NodeRemove | NodeVerdict | NodeDangling
 > = {
   "node.register": {
     codec: {
@@ -132,6 +140,13 @@ export const nodeCommands: CommandTable<
       return wordProblem("process uuid", processUuid, limits.uuidLengthMax);
     },
     apply: unregister,
+  },
+  "node.remove": {
+    codec: { nodeId: string, incarnation: natural },
+    validate: ({ nodeId, incarnation }) =>
+      nodeIdProblem(nodeId) ?? naturalProblem("incarnation", incarnation),
+    apply: remove,
+    since: introducedBy("absences", "removing a node that is not registered"),
   },
   "node.verdict": {
     codec: {
@@ -217,6 +232,7 @@ function register(draft: Draft, command: NodeRegister): CommandResult {
     joinedAtMs: known?.joinedAtMs ?? draft.context.nowMs,
     dangling: known?.dangling ?? [],
   });
+  endAbsence(draft, command.nodeId);
   return done();
 }
 
@@ -229,8 +245,25 @@ function unregister(draft: Draft, command: NodeUnregister): CommandResult {
   }
   if ((command.processUuid ?? node.processUuid) !== node.processUuid) return done();
   draft.setNode(nodeId, undefined);
-  const cause = { reason: `node ${nodeId} unregistered`, plan: "", origin: `node ${nodeId}` };
-  loseCopiesOf(draft, nodeId, { detail: unregisteredDetail, cause });
+  const history = { reason: `node ${nodeId} unregistered`, plan: "", origin: `node ${nodeId}` };
+  leave(draft, node, { cause: "stopped", detail: unregisteredDetail, history });
+  return done();
+}
+
+function remove(draft: Draft, { nodeId, incarnation }: NodeRemove): CommandResult {
+  const node = draft.node(nodeId);
+  if (node === undefined) markRemoved(draft, nodeId);
+  else if (node.incarnation !== incarnation) {
+    return rejected(staleIncarnation(node, "it is not removed"));
+  } else if (node.nodeType === "data" && node.status !== "offline") {
+    const text = `node [${nodeId}] is ${node.status}, not offline; stop it first`;
+    return rejected(rejection("wrong_state", text, { nodeId }));
+  } else {
+    draft.setNode(nodeId, undefined);
+    const history = { reason: `node ${nodeId} was removed`, plan: "", origin: "operator" };
+    leave(draft, node, { cause: "removed", detail: unregisteredDetail, history });
+  }
+  forgetNode(draft, nodeId);
   return done();
 }
 
@@ -248,30 +281,15 @@ function setStatus(draft: Draft, command: NodeVerdict): CommandResult {
   draft.setNode(nodeId, { ...node, status, statusReason });
   if (status === "offline" && node.status !== "offline") {
     const why = statusReason === "" ? "" : `: ${statusReason}`;
-    const cause = { reason: `node ${nodeId} is offline${why}`, plan: "", origin: "leader" };
-    loseCopiesOf(draft, nodeId, { detail: statusReason, cause });
-  }
+    const history = { reason: `node ${nodeId} is offline${why}`, plan: "", origin: "leader" };
+    leave(draft, node, { cause: "lost", detail: statusReason, history });
+  } else if (status !== "offline") endAbsence(draft, nodeId);
   return done();
 }
 
 function staleIncarnation({ nodeId, incarnation }: NodeRecord, advice: string): Rejection {
   const text = `node [${nodeId}] has registered again since this command was created; ${advice}`;
   return rejection("wrong_state", text, { nodeId, currentIncarnation: incarnation });
-}
-
-function loseCopiesOf(
-  draft: Draft,
-  nodeId: string,
-  { detail, cause }: { readonly detail: string; readonly cause: Cause },
-): void {
-  const loss = { reason: "node_left", nowMs: draft.context.nowMs, detail } as const;
-  for (const { indexName, shard: number } of draft.heldBy(nodeId)) {
-    const shard = draft.before.indices.get(indexName)?.shards[number];
-    const copy = shard?.copies.find((one) => one.state !== "UNASSIGNED" && one.nodeId === nodeId);
-    assert(shard !== undefined && copy !== undefined, "heldBy lists only assigned copies");
-    const after = loseCopy(shard, copy, loss);
-    draft.setShard(indexName, after, { steps: lossSteps("lost", copy, shard, after), cause });
-  }
 }
 
 function setDangling(draft: Draft, command: NodeDangling): CommandResult {

@@ -448,14 +448,7 @@ function clean(draft: Draft, command: ShardCleaned): CommandResult {
     if (superseded.length === found.shard.superseded.length) continue;
     draft.setShard(ref.indexName, { ...found.shard, superseded });
   }
-  for (const indexUuid of command.tombstones) {
-    const tombstone = draft.tombstones.get(indexUuid);
-    if (tombstone === undefined || !Object.hasOwn(tombstone.holders, nodeId)) continue;
-    const others = Object.entries(tombstone.holders).filter(([holder]) => holder !== nodeId);
-    const isDone = others.length === 0;
-    const after = isDone ? undefined : { ...tombstone, holders: Object.fromEntries(others) };
-    draft.setTombstone(indexUuid, after);
-  }
+  for (const indexUuid of command.tombstones) draft.dropHolder(indexUuid, nodeId);
   return done();
 }
 

@@ -78,7 +78,7 @@ describe("recorded commands", () => {
     expect([...accepted].sort()).toEqual(Object.keys(commandArbitraries).sort());
     const maps = ["index", "intent", "move", "node", "shard", "template", "token", "tombstone"];
     expect([...itemKinds].sort()).toEqual(
-      [...maps, "backups", "meta", "settings", "settings-history"].sort(),
+      [...maps, "absence", "backups", "purges", "meta", "settings", "settings-history"].sort(),
     );
   });
 });

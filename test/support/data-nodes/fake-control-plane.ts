@@ -65,7 +65,11 @@ export class FakeControlPlane implements ControlPlane {
     this.#isLost = false;
     this.lead(false);
     const { epoch, nowMs, isThorough } = this.cluster;
-    this.cluster = Object.assign(TestCluster.from(state), { epoch, nowMs, isThorough });
+    this.cluster = Object.assign(TestCluster.from(state, this.cluster), {
+      epoch,
+      nowMs,
+      isThorough,
+    });
   }
 
   completeCommands(complete: (command: Command) => Command): Subscription {

@@ -137,7 +137,19 @@ export const commandArbitraries: {
   }),
   "cluster.expireSettings": fc.record({ kind: is("cluster.expireSettings"), untilMs: count }),
   "index.undelete": fc.record({ kind: is("index.undelete"), uuid: text, withoutAliases: flag }),
-  "index.purge": fc.record({ kind: is("index.purge"), uuids: few(text) }),
+  "index.purge": fields(
+    { kind: is("index.purge"), uuids: few(text) },
+    { reasons: few(fc.record({ reason: text, isEarly: fc.boolean() })) },
+  ),
+  "node.remove": fc.record({ kind: is("node.remove"), nodeId: text, incarnation: count }),
+  "shard.missing": fc.record({
+    kind: is("shard.missing"),
+    epoch: count,
+    nodeId: text,
+    indexUuid: text,
+    deletedAtMs: count,
+    shards: few(count),
+  }),
   "node.register": fc.record({
     kind: is("node.register"),
     nodeId: text,

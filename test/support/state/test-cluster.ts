@@ -60,8 +60,10 @@ export class TestCluster {
   }
 
   /** A cluster that goes on from a state. */
-  static from(state: ClusterState): TestCluster {
+  static from(state: ClusterState, previous?: TestCluster): TestCluster {
     const cluster = new TestCluster();
+    // A cluster that follows another one does not issue the same UUIDs again.
+    if (previous !== undefined) cluster.#ids = previous.#ids;
     cluster.state = state;
     cluster.#hash = hashState(state, textHash);
     cluster.#holdings = Holdings.of(state);

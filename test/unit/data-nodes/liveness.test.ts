@@ -24,8 +24,20 @@ function after(...signs: readonly (readonly [atMs: number, sign: Sign["kind"]])[
 
 describe("judging a node", () => {
   it.each([
-    ["one refusal says nothing", after([0, "answered"], [1000, "refused"]), 1000, "healthy"],
-    ["two in a row: lost", after([1000, "refused"], [2000, "refused"]), 2000, "offline"],
+    ["one reset says nothing", after([0, "answered"], [1000, "refused"]), 1000, "healthy"],
+    ["nor do two", after([1000, "refused"], [2000, "refused"]), 2000, "healthy"],
+    [
+      "three in a row: lost",
+      after([1000, "refused"], [1001, "refused"], [2000, "refused"]),
+      2000,
+      "offline",
+    ],
+    [
+      "a closed port: lost",
+      observe(after(), { kind: "refused", isPortClosed: true }, 10),
+      10,
+      "offline",
+    ],
     [
       "an answer between them starts afresh",
       after([1000, "refused"], [1500, "answered"], [2000, "refused"]),
@@ -41,7 +53,7 @@ describe("judging a node", () => {
     ["short silence", after([0, "answered"], [2000, "silent"]), 4999, "healthy"],
     ["suspect at 5 s", after([0, "answered"], [2000, "silent"]), 5000, "unhealthy"],
     ["still suspect", after([0, "answered"]), limits.lostAfterMs - 1, "unhealthy"],
-    ["lost at 10 s", after([0, "answered"]), limits.lostAfterMs, "offline"],
+    ["lost at 6 s", after([0, "answered"]), limits.lostAfterMs, "offline"],
     ["heard again", after([0, "answered"], [20_000, "answered"]), 20_000, "healthy"],
     ["another node answers", after([0, "answered"], [1000, "stranger"]), 1000, "unhealthy"],
     ["and went on answering", after([0, "answered"], [9000, "stranger"]), 10_000, "offline"],

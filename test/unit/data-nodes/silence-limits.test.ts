@@ -30,16 +30,16 @@ function heard(gapMs: number, count: number, ...more: readonly number[]): [GapHi
 
 describe("patience", () => {
   it.each([
-    ["nothing heard yet", heard(1000, 0), 5000, 10_000],
-    ["too short a history", heard(1000, 59), 5000, 10_000],
-    ["a long one with too few gaps", heard(3000, 29), 5000, 10_000],
+    ["nothing heard yet", heard(1000, 0), 5000, 6000],
+    ["too short a history", heard(1000, 59), 5000, 6000],
+    ["a long one with too few gaps", heard(3000, 29), 5000, 9000],
     ["an even rhythm: the floor", heard(1000, 60), limits.suspectFloorMs, limits.lostFloorMs],
     ["slow answers: three times as long", heard(2000, 40), limits.suspectFloorMs, 6000],
     ["one pause counts", heard(1000, 60, 2500), 3750, 7500],
     ["one pause counts before the rhythm is known", heard(1000, 5, 5000), 7500, 15_000],
     ["long pauses, one longer than the other", heard(1000, 60, 3000, 8000), 10_000, 20_000],
-    ["an absence counts only to the fixed patience", heard(1000, 60, 60_000), 5000, 10_000],
-    ["a second absence too", heard(1000, 60, 60_000, 60_000), 5000, 10_000],
+    ["an absence counts only to the fixed patience", heard(1000, 60, 60_000), 3300, 6000],
+    ["a second absence too", heard(1000, 60, 60_000, 60_000), 3300, 6000],
   ] as const)("%s", (_name, [rhythm, nowMs], suspectAfterMs, lostAfterMs) => {
     expect(usualLimits(rhythm, nowMs)).toEqual({ suspectAfterMs, lostAfterMs });
   });

@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 
 import { primaryOf, type ShardCopy } from "../../../src/state/model.js";
 import { documentIdsOn, writeDocument } from "../../support/devnode/documents.js";
@@ -115,13 +115,37 @@ describe("a primary of files that are known to lack documents", () => {
     expect(cluster.losses(index)).toEqual([]);
   });
 
-  it("is not given up by a crash of its node in the middle", async () => {
+  it("keeps its files as dangling if its node is lost in the middle", async () => {
     const { complete, stale } = await lose();
     cluster.node(stale.nodeId).setFaults({ crashAt: "create-done" });
     await force("stalePrimary", stale.nodeId);
-    await cluster.clock.passUntil(() => !cluster.node(stale.nodeId).isUp, 20_000);
-    expect(cluster.node(stale.nodeId).isUp).toBe(false);
+    await cluster.clock.pass(1000);
     await start(stale.nodeId);
+    await start(complete.nodeId);
+    expect(await cluster.untilComplete(index)).toBe(true);
+    expect(idsOn(copyOf("primary").nodeId)).toEqual(["early", "late"]);
+    expect(idsOn(stale.nodeId)).toEqual(["early"]);
+    expect(cluster.plane.cluster.state.nodes.get(stale.nodeId)?.dangling).toHaveLength(1);
+  });
+
+  it("is not given up by a crash of its node that the leader does not notice", async () => {
+    const { complete, stale } = await lose();
+    const node = cluster.node(stale.nodeId);
+    node.setFaults({ crashAt: "create-done" });
+    // A refused probe would show the loss at once.
+    const crash = node.crash.bind(node);
+    vi.spyOn(node, "crash").mockImplementationOnce(() => {
+      cluster.cuts.add(`master ${stale.nodeId}`);
+      crash();
+    });
+    await force("stalePrimary", stale.nodeId);
+    await cluster.clock.passUntil(() => !node.isUp, 20_000);
+    expect(node.isUp).toBe(false);
+    const started = node.start();
+    await cluster.clock.pass(100);
+    cluster.cuts.clear();
+    await cluster.clock.pass(5000);
+    await started;
     await start(complete.nodeId);
     await cluster.clock.passUntil(() => cluster.isComplete(index), 120_000);
     await cluster.clock.pass(30_000);

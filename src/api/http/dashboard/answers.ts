@@ -113,7 +113,7 @@ export interface DataNodeRow {
   readonly address: string;
   readonly version: string;
   readonly tier: string;
-  readonly status: "healthy" | "degraded" | "unhealthy" | "offline";
+  readonly status: "healthy" | "degraded" | "unhealthy" | "offline" | "stopped";
   readonly statusReason: string;
   readonly diskStage: DiskStage;
   /** The disk sizes, the CPU usage and the numbers of copies are null if they are unknown. */

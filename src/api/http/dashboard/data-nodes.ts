@@ -4,6 +4,7 @@
  * operators, such as a drain).
  */
 import { sortedBy } from "../../../base/sorted.js";
+import { allExpectedBack, asNodeRecord } from "../../../state/absence.js";
 import { allocationSettings, type AllocationSettings } from "../../../state/allocation-settings.js";
 import type { ClusterState, NodeRecord } from "../../../state/model.js";
 import { addressOf } from "../../../state/node-attributes.js";
@@ -27,9 +28,16 @@ export function dataNodeRows(
     if (intent !== undefined) intentsOf.set(nodeId, [...(intentsOf.get(nodeId) ?? []), intent]);
   }
   const nodes = [...state.nodes.values()].filter((node) => node.nodeType === "data");
-  return sortedBy(nodes, (node) => node.nodeId).map((node) =>
-    toRow(node, reported.get(node.nodeId), { settings, intents: intentsOf.get(node.nodeId) ?? [] }),
-  );
+  const rowOf = (node: NodeRecord): DataNodeRow =>
+    toRow(node, reported.get(node.nodeId), { settings, intents: intentsOf.get(node.nodeId) ?? [] });
+  // The leader lists the stopped nodes that copies wait for.
+  const isAwaited = (nodeId: string): boolean => reported.has(nodeId);
+  const stopped = allExpectedBack(state, isAwaited).map((absence): DataNodeRow => ({
+    ...rowOf(asNodeRecord(absence)),
+    status: "stopped",
+    statusReason: "",
+  }));
+  return sortedBy([...nodes.map(rowOf), ...stopped], (row) => row.nodeId);
 }
 
 function toRow(
@@ -110,7 +118,7 @@ export function nodeTotals(rows: readonly DataNodeRow[], reported: NodeFiguresBy
 }
 
 /** Status, disk and intents share one scale, from 0 (worst, listed first) to 4 (no problem). */
-const statusRanks = { offline: 0, unhealthy: 1, degraded: 2, healthy: 4 } as const;
+const statusRanks = { offline: 0, stopped: 1, unhealthy: 1, degraded: 2, healthy: 4 } as const;
 const diskRanks = { flood: 0, high: 1, low: 3, ok: 4, unknown: 4 } as const;
 
 function severityRankOf({ status, diskStage, intents }: DataNodeRow): number {

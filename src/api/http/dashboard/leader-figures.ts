@@ -72,7 +72,9 @@ export class LeaderFigures {
     this.#deps = deps;
     const { clock } = deps;
     this.members = new LeaderValue(clock, (signal) => this.#loadMembers(signal));
-    this.nodes = new LeaderValue(clock, (signal) => listNodes(deps, this.#context(signal)));
+    this.nodes = new LeaderValue(clock, (signal) =>
+      listNodes(deps, this.#context(signal), { withStopped: true }),
+    );
     this.intents = new LeaderValue(clock, async (signal) => {
       const context = this.#context(signal);
       return (await deps.api.call("ListNodeIntents", {}, context)).intents;

@@ -26,7 +26,10 @@ import {
   steadyChecksMin,
   successorLagEntriesMax,
   successorWaitMs,
+  staleContactMs,
 } from "../../limits.js";
+import type { MembersView, WaitingMaster } from "../../member.js";
+import { EmptyDisks, emptyDiskText } from "./empty-disks.js";
 import type { Replica } from "../replica/replica.js";
 import { MemberWatch } from "./member-watch.js";
 import {
@@ -76,6 +79,7 @@ export class LeaderAdmin {
   readonly #watch = new MemberWatch();
   #timer: TimerHandle | undefined;
   #isBusy = false;
+  readonly #emptyDisks: EmptyDisks;
   #lastDecision: Decision | undefined;
   #lastChange: { readonly what: string; readonly atMs: number } | undefined;
   /** Last reason why an automatic change failed, so that each is logged once. */
@@ -83,6 +87,7 @@ export class LeaderAdmin {
 
   constructor(deps: LeaderAdminDeps) {
     this.#deps = deps;
+    this.#emptyDisks = new EmptyDisks(deps.clock);
   }
 
   start(): void {
@@ -113,7 +118,7 @@ export class LeaderAdmin {
     }
   }
 
-  describe(): MembersDescription {
+  describe(): MembersDescription & Pick<MembersView, "waitingMasters"> {
     const { replica, clusterUuid } = this.#deps;
     const { directory } = replica;
     const view = replica.view();
@@ -140,8 +145,9 @@ export class LeaderAdmin {
       };
     });
     const isJoint = directory.membership.votersOutgoing.length > 0;
-    const automaticChanges = replica.leader().isSelf ? this.#describeAutomaticChanges() : [];
     const { removed } = directory;
+    const waitingMasters = this.#emptyDisks.waitingIn(directory, (id) => this.#isReachable(id));
+    const automaticChanges = replica.leader().isSelf ? this.#describeChanges(waitingMasters) : [];
     const waitsForUpgrade =
       this.#lastDecision?.kind === "none" &&
       this.#lastDecision.reason === mixedReleasesReason &&
@@ -149,6 +155,7 @@ export class LeaderAdmin {
     return {
       ...{ clusterUuid, epoch: view.term, members, isJoint, removed, automaticChanges },
       ...(waitsForUpgrade && { waitsForUpgrade }),
+      ...(waitingMasters.length > 0 && { waitingMasters }),
     };
   }
 
@@ -157,7 +164,7 @@ export class LeaderAdmin {
     return voters.every((voter) => this.#isReachable(voter));
   }
 
-  #describeAutomaticChanges(): string[] {
+  #describeChanges(waiting: readonly WaitingMaster[]): string[] {
     const { clock } = this.#deps;
     const texts: string[] = [];
     if (this.#lastChange !== undefined) {
@@ -165,6 +172,7 @@ export class LeaderAdmin {
       const ago = timeText((clock.monotonicMs() - atMs) / memberCheckIntervalMs);
       texts.push(`Last automatic change, ${ago} ago: ${what}.`);
     }
+    if (waiting.length > 0) return [...texts, ...waiting.map(emptyDiskText)];
     if (this.#areAllVotersReachable || this.#lastDecision?.kind !== "none") return texts;
     const { reason = "the leader must check all members first", earliestInChecks } =
       this.#lastDecision;
@@ -220,7 +228,9 @@ export class LeaderAdmin {
         const { awayChecks = 0 } = this.#watch.members.get(request.memberId) ?? {};
         const absence = { awayChecks, lostAfterChecks: this.#lostAfterChecks() };
         const message = emptyDiskProblem(view, request, absence);
-        return message === undefined ? plan : { kind: "refuse", code: "wrong_state", message };
+        if (message === undefined) return plan;
+        this.#emptyDisks.onRequest(view.directory, request, absence);
+        return { kind: "refuse", code: "wrong_state", message };
       }
       case "update": {
         const found = await this.#probe(request.peerAddress);
@@ -523,8 +533,10 @@ export class LeaderAdmin {
     const { replica, clock } = this.#deps;
     if (memberId === replica.identity.memberId) return 0;
     const heardMs = replica.roster.heardMs(memberId);
-    const isCurrent = heardMs !== undefined && heardMs >= replica.ledSinceMs;
-    return isCurrent ? clock.monotonicMs() - heardMs : undefined;
+    if (heardMs === undefined) return undefined;
+    const ageMs = clock.monotonicMs() - heardMs;
+    // A recent message from before this leadership must not count as contact with this leader.
+    return heardMs >= replica.ledSinceMs || ageMs > staleContactMs ? ageMs : undefined;
   }
 
   #positionsOf(

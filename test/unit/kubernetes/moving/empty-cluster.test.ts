@@ -6,9 +6,9 @@ import { isEmpty } from "../../../../src/kubernetes/moving/api-log.js";
 import { initialState } from "../../../../src/state/model.js";
 
 const state = initialState();
-// `moves` is only the history of copies that no longer exist.
+// `moves` and `absences` are only the history of copies and nodes that are gone.
 const kinds = Object.entries(state).flatMap(([key, value]) =>
-  value instanceof PersistentMap && key !== "moves" ? [key] : [],
+  value instanceof PersistentMap && !["moves", "absences"].includes(key) ? [key] : [],
 );
 
 it("counts a new cluster as empty, and one with a setting as used", () => {

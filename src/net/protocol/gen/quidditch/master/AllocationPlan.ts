@@ -23,6 +23,7 @@ export interface AllocationPlan {
   'can_be_applied'?: (boolean);
   'changes'?: (_quidditch_master_LastingChange)[];
   'unusable_shards_count'?: (number | string | Long);
+  'lost_deleted_shards_count'?: (number | string | Long);
 }
 
 export interface AllocationPlan__Output {
@@ -41,4 +42,5 @@ export interface AllocationPlan__Output {
   'can_be_applied': (boolean);
   'changes': (_quidditch_master_LastingChange__Output)[];
   'unusable_shards_count': (number);
+  'lost_deleted_shards_count': (number);
 }

@@ -10,7 +10,9 @@ export interface DeletedIndex {
   'deleted_at_ms'?: (number | string | Long);
   'kept_until_ms'?: (number | string | Long);
   'unavailable_shards_count'?: (number);
+  'lost_shards_count'?: (number);
   '_unavailable_shards_count'?: "unavailable_shards_count";
+  '_lost_shards_count'?: "lost_shards_count";
 }
 
 export interface DeletedIndex__Output {
@@ -21,5 +23,7 @@ export interface DeletedIndex__Output {
   'deleted_at_ms': (number);
   'kept_until_ms': (number);
   'unavailable_shards_count'?: (number);
+  'lost_shards_count'?: (number);
   '_unavailable_shards_count'?: "unavailable_shards_count";
+  '_lost_shards_count'?: "lost_shards_count";
 }

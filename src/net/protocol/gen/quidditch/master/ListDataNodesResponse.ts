@@ -8,6 +8,7 @@ export interface ListDataNodesResponse {
   'next_page_token'?: (string);
   'cluster_version'?: (number | string | Long);
   'versions'?: ({[key: string]: number});
+  'stopped_nodes'?: (_quidditch_master_DataNode)[];
 }
 
 export interface ListDataNodesResponse__Output {
@@ -15,4 +16,5 @@ export interface ListDataNodesResponse__Output {
   'next_page_token': (string);
   'cluster_version': (number);
   'versions': ({[key: string]: number});
+  'stopped_nodes': (_quidditch_master_DataNode__Output)[];
 }

@@ -1,0 +1,68 @@
+/** Findings about whole indices: write blocks of the leader, and purges before their time. */
+import type { Finding } from "../../base/finding.js";
+import { floodBlockSetting } from "../../data-nodes/disk-guard.js";
+import { timeText } from "../../host/time-text.js";
+import type { ClusterState } from "../../state/model.js";
+import type { PurgeRecord } from "../../state/purge-record.js";
+import { counted, listed } from "./words.js";
+
+/** As long as a deleted index is kept by default. */
+const purgeShownMs = 24 * 3_600_000;
+const namedIndicesMax = 20;
+
+export function indexFindings({
+  state,
+  nowMs,
+}: {
+  readonly state: ClusterState;
+  readonly nowMs: number;
+}): Finding[] {
+  return [...blockFindings(state), ...purgeFindings(state, nowMs)];
+}
+
+export function purgeText({ atMs, reason }: PurgeRecord): string {
+  return `purged at ${timeText(atMs)} (${reason})`;
+}
+
+function blockFindings({ indices }: ClusterState): Finding[] {
+  const names: string[] = [];
+  for (const { name, settings } of indices.values()) {
+    if (settings.custom[floodBlockSetting] === "true") names.push(name);
+  }
+  if (names.length === 0) return [];
+  const subjects = names.sort().slice(0, namedIndicesMax);
+  const shown = listed(subjects, names.length - subjects.length);
+  return [
+    {
+      kind: "indices_blocked",
+      subjects,
+      severity: "warning",
+      text: `${counted(names.length, "index rejects", "indices reject")} documents because of a full disk: ${shown}`,
+      consequences: [],
+      advice: "The block ends when all disks of the index are below the high watermark",
+      commands: ["node list"],
+    },
+  ];
+}
+
+function purgeFindings({ purges }: ClusterState, nowMs: number): Finding[] {
+  const early = purges.filter(({ isEarly, atMs }) => isEarly && nowMs - atMs < purgeShownMs);
+  const last = early.at(-1);
+  if (last === undefined) return [];
+  const others = early.length - 1;
+  return [
+    {
+      kind: "index_purged_early",
+      subjects: [last.indexName],
+      severity: "info",
+      text: `The deleted index ${last.indexName} cannot be restored: it was ${purgeText(last)}`,
+      consequences:
+        others === 0
+          ? []
+          : [`${counted(others, "other index was", "other indices were")} purged early, too`],
+      advice: "",
+      commands: ["index deleted"],
+      startedMs: last.atMs,
+    },
+  ];
+}

@@ -1,0 +1,102 @@
+/** Changes of the state when a data node is lost, stops, returns or is removed. */
+import { assert } from "../../base/assert.js";
+import { type Absence, isRemoved } from "../absence.js";
+import type { Draft } from "../draft.js";
+import { isFailedByPrimary } from "../holdings.js";
+import type { NodeAttributes, NodeRecord, ShardRecord } from "../model.js";
+import { type Cause, loseCopy, lossSteps, withCopy } from "../shard-copies.js";
+import { isEnabled } from "../versions.js";
+
+const noAttributes: NodeAttributes = {
+  storageTier: "",
+  maxShards: 0,
+  simdEnabled: false,
+  version: "",
+  labels: {},
+};
+
+interface Departure {
+  readonly cause: Absence["cause"];
+  /** Failure text of the copies that become unassigned. */
+  readonly detail: string;
+  readonly history: Cause;
+}
+
+/** Unassigns the copies of the node, and records its absence. */
+export function leave(draft: Draft, node: NodeRecord, departure: Departure): void {
+  const { nodeId, nodeType, bindAddr, grpcPort, attributes, status } = node;
+  const isRecorded = isEnabled(draft.before, "absences");
+  const held = draft.heldBy(nodeId);
+  if (isRecorded && nodeType === "data") {
+    const first = status === "offline" ? draft.before.absences.get(nodeId) : undefined;
+    const { sinceMs = draft.context.nowMs, hadCopies = held.length > 0 } = first ?? {};
+    const { cause } = departure;
+    draft.setAbsence(nodeId, { nodeId, cause, sinceMs, hadCopies, bindAddr, grpcPort, attributes });
+  }
+  const loss = {
+    reason: "node_left",
+    nowMs: draft.context.nowMs,
+    detail: departure.detail,
+  } as const;
+  for (const { indexName, shard: number } of held) {
+    const before = draft.before.indices.get(indexName)?.shards[number];
+    assert(before !== undefined, "heldBy lists only existing shards");
+    const shard = isRecorded ? withFailuresAsLosses(before, nodeId, loss.nowMs) : before;
+    const copy = shard.copies.find((one) => one.state !== "UNASSIGNED" && one.nodeId === nodeId);
+    if (copy !== undefined) {
+      const after = loseCopy(shard, copy, loss);
+      const steps = lossSteps("lost", copy, shard, after);
+      draft.setShard(indexName, after, { steps, cause: departure.history });
+    } else if (shard !== before) draft.setShard(indexName, shard);
+  }
+}
+
+/** A primary gives up on a replica before the leader gives up on the node of that replica. */
+function withFailuresAsLosses(before: ShardRecord, nodeId: string, nowMs: number): ShardRecord {
+  return before.copies
+    .filter(isFailedByPrimary)
+    .filter((copy) => copy.nodeId === nodeId)
+    .reduce((shard, copy) => {
+      const sinceMs = Math.max(copy.sinceMs, nowMs);
+      return withCopy(shard, { ...copy, reason: "node_left", sinceMs });
+    }, before);
+}
+
+export function endAbsence(draft: Draft, nodeId: string): void {
+  if (draft.before.absences.has(nodeId)) draft.setAbsence(nodeId, undefined);
+}
+
+/** Ends everything that waits for a removed node: its intents, and deletions of its files. */
+export function forgetNode(draft: Draft, nodeId: string): void {
+  const { intents, indices, tombstones } = draft.before;
+  for (const [key, intent] of [...intents.entries()].sort(([a], [b]) => (a < b ? -1 : 1))) {
+    if (intent.nodeId === nodeId) draft.setIntent(key, undefined);
+  }
+  for (const index of indices.sortedValues()) {
+    for (const shard of draft.index(index.name)?.shards ?? []) {
+      if (!shard.superseded.some((old) => old.nodeId === nodeId)) continue;
+      const superseded = shard.superseded.filter((old) => old.nodeId !== nodeId);
+      draft.setShard(index.name, { ...shard, superseded });
+    }
+  }
+  // A restorable index stays listed, as incomplete. Its purge drops the node.
+  for (const { indexUuid, kept } of tombstones.sortedValues()) {
+    if (kept === undefined) draft.dropHolder(indexUuid, nodeId);
+  }
+}
+
+/** A node that stopped before absences were recorded has no record yet. */
+export function markRemoved(draft: Draft, nodeId: string): void {
+  if (isRemoved(draft.before, nodeId)) return;
+  const sinceMs = draft.context.nowMs;
+  const unknown = {
+    nodeId,
+    sinceMs,
+    hadCopies: false,
+    bindAddr: "",
+    grpcPort: 0,
+    attributes: noAttributes,
+  };
+  const absence = draft.before.absences.get(nodeId) ?? unknown;
+  draft.setAbsence(nodeId, { ...absence, cause: "removed" });
+}

@@ -1,0 +1,295 @@
+/** The state records when and why a node has left, and the delays and lists follow that record. */
+import { status } from "@grpc/grpc-js";
+import { describe, expect, it, vi } from "vitest";
+
+import { CallError } from "../../../src/devnode/call-error.js";
+import type { ListDataNodesResponse__Output as Nodes } from "../../../src/net/protocol/gen/quidditch/master/ListDataNodesResponse.js";
+import type { ListDeletedIndicesResponse__Output as Deleted } from "../../../src/net/protocol/gen/quidditch/master/ListDeletedIndicesResponse.js";
+import { clusterHealth } from "../../../src/state/health.js";
+import { findMassLoss, recordedLoss } from "../../../src/state/mass-loss.js";
+import { inBackground } from "../../support/cli/simulated-rollout.js";
+import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
+import { nodeOffline, nodeRegister } from "../../support/state/commands.js";
+import { TestCluster } from "../../support/state/test-cluster.js";
+
+function stateOf({
+  cluster,
+}: OperatedCluster): OperatedCluster["cluster"]["plane"]["cluster"]["state"] {
+  return cluster.plane.cluster.state;
+}
+
+async function kindsOf(operated: OperatedCluster): Promise<string[]> {
+  return (await operated.report()).findings.map(({ kind }) => kind);
+}
+
+async function leave(operated: OperatedCluster, how: string, nodeId: string): Promise<void> {
+  const node = operated.cluster.node(nodeId);
+  if (how === "stop") await operated.finish(node.stop());
+  else node.crash();
+}
+
+/** The node reports no shards for a while, as if its disk were not mounted. */
+async function restartWithoutShards(operated: OperatedCluster, nodeId: string): Promise<void> {
+  const node = operated.cluster.node(nodeId);
+  const handle = node.handle.bind(node);
+  const spy = vi.spyOn(node, "handle").mockImplementation(async (method, ...rest) => {
+    const answer = await handle(method, ...rest);
+    return method === "GetNodeStats" ? { ...answer, shards: [], total_shards: 0 } : answer;
+  });
+  await operated.finish(node.restart());
+  await operated.cluster.clock.pass(5000);
+  spy.mockRestore();
+}
+
+async function cutUnderWrites(
+  operated: OperatedCluster,
+  lostIds: readonly string[],
+): Promise<void> {
+  const { cluster } = operated;
+  const others = ["master", "client", ...cluster.nodes.keys()].filter(
+    (id) => !lostIds.includes(id),
+  );
+  for (const lost of lostIds) for (const other of others) cluster.cut(lost, other);
+  for (let second = 0; second < 20; second += 1) {
+    for (const { number } of cluster.plane.cluster.index("logs").shards) {
+      inBackground(cluster.write("logs", number, { id: `d${String(second)}`, body: "x" }));
+    }
+    await cluster.clock.pass(1000);
+  }
+}
+
+describe("a replica that its primary has failed", () => {
+  it.each([[["n1"]], [["n1", "n2"]]])(
+    "waits for %j like the copy of a lost node",
+    async (lostIds) => {
+      const operated = await OperatedCluster.start(6);
+      await operated.createIndex("logs", 6, 2);
+      await cutUnderWrites(operated, lostIds);
+      const copies =
+        stateOf(operated)
+          .indices.get("logs")
+          ?.shards.flatMap((shard) => shard.copies) ?? [];
+      const waiting = copies.flatMap((copy) => (copy.state === "UNASSIGNED" ? [copy.reason] : []));
+      expect(waiting).toEqual(Array.from({ length: 3 * lostIds.length }, () => "node_left"));
+    },
+  );
+
+  it("is rebuilt at once if its node still responds to the leader", async () => {
+    const operated = await OperatedCluster.start(3);
+    const { cluster } = operated;
+    await operated.createIndex("logs", 1, 1);
+    const [one = "", other = ""] = cluster.shard("logs").copies.map(({ nodeId }) => nodeId);
+    cluster.cut(one, other);
+    expect(await operated.finish(cluster.write("logs", 0, { id: "d", body: "x" }))).toBe(true);
+    cluster.cuts.clear();
+    expect(await cluster.untilComplete("logs", 3000)).toBe(true);
+  });
+});
+
+describe.each(["crash", "stop"])("after a %s of nodes", (how) => {
+  it("an undelete does not turn two separate losses into a mass loss", async () => {
+    const operated = await OperatedCluster.start(5);
+    await operated.createIndex("logs", 5, 2);
+    await operated.propose({ kind: "index.delete", name: "logs" });
+    for (const nodeId of ["n1", "n2"]) {
+      await leave(operated, how, nodeId);
+      await operated.cluster.clock.pass(150_000);
+    }
+    await operated.call("UndeleteIndex", { index: "logs" });
+    await operated.cluster.clock.pass(70_000);
+    expect(await kindsOf(operated)).not.toContain("copying_delayed");
+    expect(clusterHealth(stateOf(operated)).status).toBe("GREEN");
+  });
+
+  it("a new leader continues the delay, although the copies of one node are rebuilt", async () => {
+    const operated = await OperatedCluster.start(5);
+    const { cluster } = operated;
+    await operated.createIndex("three", 1, 2);
+    await operated.createIndex("two", 1, 1);
+    await operated.propose({
+      kind: "cluster.settings",
+      changes: { "cluster.routing.rebalance.enable": "none" },
+    });
+    for (const name of ["three", "two"])
+      await leave(operated, how, cluster.shard(name).copies[0]?.nodeId ?? "");
+    await cluster.clock.pass(120_000);
+    expect(cluster.isComplete("two")).toBe(true);
+    cluster.plane.lead(false);
+    cluster.plane.lead(true);
+    await cluster.clock.pass(90_000);
+    expect(await kindsOf(operated)).toContain("copying_delayed");
+    expect(cluster.isComplete("three")).toBe(false);
+  });
+
+  it.each(["before", "after"])(
+    "nothing waits for a node that is removed %s a deletion",
+    async (when) => {
+      const operated = await OperatedCluster.start(3);
+      await operated.createIndex("logs", 3, 1);
+      await operated.setIntent("drain", "n1");
+      await leave(operated, how, "n1");
+      await operated.cluster.clock.pass(3000);
+      if (when === "before") await operated.call("RemoveNode", { node_id: "n1" });
+      await operated.cluster.clock.pass(70_000);
+      await operated.propose({ kind: "index.delete", name: "logs" });
+      await operated.call("PurgeIndex", { index: "logs" });
+      if (when === "after") await operated.call("RemoveNode", { node_id: "n1" });
+      await operated.cluster.clock.pass(5000);
+      const { tombstones, intents } = stateOf(operated);
+      expect([tombstones.size, intents.size]).toEqual([0, 0]);
+      await expect(operated.call("RemoveNode", { node_id: "n1" })).rejects.toThrow(
+        "node not found",
+      );
+    },
+  );
+});
+
+it("lists a stopped node only while the cluster expects it back", async () => {
+  const operated = await OperatedCluster.start(3);
+  const stoppedIds = async (): Promise<string[]> =>
+    (await operated.call<Nodes>("ListDataNodes")).stopped_nodes.map((node) => node.node_id);
+  await operated.createIndex("logs", 3, 1);
+  await leave(operated, "stop", "n1");
+  expect(await stoppedIds()).toEqual(["n1"]);
+  expect(clusterHealth(stateOf(operated)).numberOfDataNodes).toBe(2);
+  await operated.cluster.clock.pass(90_000);
+  expect(await stoppedIds()).toEqual([]);
+  await operated.setIntent("restart", "n1");
+  expect(await stoppedIds()).toEqual(["n1"]);
+  await operated.finish(operated.cluster.node("n1").start());
+  await operated.cluster.clock.pass(2000);
+  expect(await stoppedIds()).toEqual([]);
+});
+
+it("rebuilds a failed replica whose node sends heartbeats but answers no call", async () => {
+  const operated = await OperatedCluster.start(3);
+  const { cluster } = operated;
+  await operated.createIndex("logs", 1, 1);
+  const replica = cluster.shard("logs").copies.find(({ role }) => role === "replica");
+  const never = new Promise<never>(() => undefined);
+  vi.spyOn(cluster.node(replica?.nodeId ?? ""), "handle").mockReturnValue(never);
+  await operated.finish(cluster.write("logs", 0, { id: "d", body: "x" }));
+  expect(await cluster.untilComplete("logs", 120_000)).toBe(true);
+});
+
+it.each(["INTERNAL", "UNAVAILABLE", "RESOURCE_EXHAUSTED"] as const)(
+  "does not probe in a loop if a reset is followed by %s",
+  async (code) => {
+    const { cluster } = await OperatedCluster.start(3);
+    const calls = vi
+      .spyOn(cluster.node("n1"), "handle")
+      .mockRejectedValue(new CallError(status[code], "failed"))
+      .mockRejectedValueOnce(new CallError(status.UNAVAILABLE, "reset"));
+    await cluster.clock.pass(5000);
+    expect(calls.mock.calls.length).toBeLessThan(20);
+  },
+);
+
+it("finds the loss of a zone in which other nodes stopped days ago", () => {
+  const cluster = new TestCluster();
+  cluster.upgrade();
+  const register = (nodeId: string, zone: string): void => {
+    const command = nodeRegister(nodeId);
+    cluster.ok({ ...command, attributes: { ...command.attributes, labels: { zone } } });
+  };
+  for (const nodeId of ["n1", "n2"]) register(nodeId, "a");
+  cluster.startedIndex("logs", 1);
+  for (const nodeId of ["n1", "n2"]) {
+    cluster.ok({ kind: "node.unregister", nodeId });
+    cluster.nowMs += 86_400_000;
+  }
+  for (const nodeId of ["a1", "a2"]) register(nodeId, "a");
+  for (let at = 0; at < 10; at += 1) register(`o${String(at)}`, `z${String(at % 5)}`);
+  for (const nodeId of ["a1", "a2"]) cluster.ok(nodeOffline(nodeId));
+  const losses = [...cluster.state.absences.keys()].flatMap((nodeId) => {
+    const loss = recordedLoss(cluster.state, nodeId);
+    return loss === undefined ? [] : [[nodeId, loss] as const];
+  });
+  expect([...findMassLoss(cluster.state, new Map(losses))].sort()).toEqual(["a1", "a2"]);
+});
+
+describe("a deleted index", () => {
+  it("is incomplete after the node with its last copy has returned with an empty disk", async () => {
+    const operated = await OperatedCluster.start(2);
+    const { cluster } = operated;
+    await operated.createIndex("logs", 2, 0);
+    await operated.propose({ kind: "index.delete", name: "logs" });
+    const listed = async (): Promise<unknown> =>
+      (await operated.call<Deleted>("ListDeletedIndices")).indices;
+    expect(await listed()).toMatchObject([{ unavailable_shards_count: 0, lost_shards_count: 0 }]);
+    cluster.node("n1").crash();
+    await cluster.clock.pass(3000);
+    expect(await listed()).toMatchObject([{ unavailable_shards_count: 1, lost_shards_count: 0 }]);
+    cluster.files.get("n1")?.wipe();
+    await operated.finish(cluster.node("n1").start());
+    await cluster.clock.pass(5000);
+    expect(await listed()).toMatchObject([{ unavailable_shards_count: 1, lost_shards_count: 1 }]);
+    const { warnings } = await operated.call<{ warnings: string[] }>("UndeleteIndex", {
+      index: "logs",
+    });
+    expect(warnings.join()).toContain("1 shard has no copy");
+  });
+
+  it.each([
+    ["primary", "stops"],
+    ["primary", "starts once without its files"],
+    ["replica", "stops"],
+    ["replica", "starts once without its files"],
+  ])("is restored if the node of the %s is removed and the other node %s", async (role, how) => {
+    const operated = await OperatedCluster.start(3);
+    const { cluster } = operated;
+    await operated.createIndex("logs", 1, 1);
+    await operated.finish(cluster.write("logs", 0, { id: "d", body: "x" }));
+    const { copies } = cluster.shard("logs");
+    const removedId = copies.find((copy) => copy.role === role)?.nodeId ?? "";
+    const otherId = copies.find((copy) => copy.role !== role)?.nodeId ?? "";
+    await operated.propose({ kind: "index.delete", name: "logs" });
+    cluster.node(removedId).crash();
+    await cluster.clock.pass(3000);
+    await operated.call("RemoveNode", { node_id: removedId });
+    if (how !== "stops") await restartWithoutShards(operated, otherId);
+    await operated.finish(cluster.node(otherId).stop());
+    await operated.call("UndeleteIndex", { index: "logs" });
+    await operated.finish(cluster.node(otherId).start());
+    expect(await cluster.untilComplete("logs", 120_000)).toBe(true);
+  });
+
+  it("is complete again when a node returns with the copy that it lacked", async () => {
+    const operated = await OperatedCluster.start(1);
+    const listed = async (): Promise<unknown> =>
+      (await operated.call<Deleted>("ListDeletedIndices")).indices;
+    await operated.createIndex("logs", 1, 0);
+    await operated.propose({ kind: "index.delete", name: "logs" });
+    await restartWithoutShards(operated, "n1");
+    expect(await listed()).toMatchObject([{ lost_shards_count: 1 }]);
+    await operated.finish(operated.cluster.node("n1").restart());
+    await operated.cluster.clock.pass(5000);
+    expect(await listed()).toMatchObject([{ unavailable_shards_count: 0, lost_shards_count: 0 }]);
+  });
+
+  it("does not wait for a removed node that stopped before the upgrade", () => {
+    const cluster = TestCluster.withNodes(2);
+    cluster.ok({ kind: "cluster.init", clusterUuid: "cluster-uuid-----------", clusterName: "t" });
+    cluster.ok({ kind: "cluster.upgrade", featureVersion: 13 });
+    cluster.startedIndex("logs", 0);
+    const { uuid } = cluster.index("logs");
+    cluster.ok({ kind: "index.delete", name: "logs" });
+    cluster.ok({ kind: "node.unregister", nodeId: "n1" });
+    cluster.ok({ kind: "cluster.upgrade", featureVersion: 14 });
+    cluster.ok({ kind: "node.remove", nodeId: "n1", incarnation: 0 });
+    cluster.ok({ kind: "index.purge", uuids: [uuid] });
+    expect(cluster.state.tombstones.size).toBe(0);
+  });
+
+  it("names the time and the reason of its purge", async () => {
+    const operated = await OperatedCluster.start(1, { equipment: { diskBytes: 100_000_000 } });
+    await operated.createIndex("logs", 1, 0);
+    await operated.propose({ kind: "index.delete", name: "logs" });
+    operated.cluster.node("n1").setFaults({ ballastBytes: 87_000_000 });
+    await operated.cluster.clock.pass(10_000);
+    await expect(operated.call("UndeleteIndex", { index: "logs" })).rejects.toThrow(
+      /purged at \S+Z \(the disk of n1 is above the low watermark\)/,
+    );
+    expect(await kindsOf(operated)).toContain("index_purged_early");
+  });
+});

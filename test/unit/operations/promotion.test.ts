@@ -1,0 +1,99 @@
+/** The leader promotes a replica soon after a real failure, and never after a harmless fault. */
+import { status } from "@grpc/grpc-js";
+import { describe, expect, it } from "vitest";
+
+import { createRandom } from "../../../src/base/random.js";
+import { CallError } from "../../../src/devnode/call-error.js";
+import { pause } from "../../../src/host/pause.js";
+import { primaryOf } from "../../../src/state/model.js";
+import { casesCount } from "../../support/cases.js";
+import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
+import type { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+
+function primaryNode(cluster: SimulatedCluster): string {
+  return primaryOf(cluster.shard("logs"))?.nodeId ?? "";
+}
+
+function lossesOf({ plane }: SimulatedCluster): unknown[] {
+  return plane.proposed.filter((one) => one.kind === "node.verdict" && one.status === "offline");
+}
+
+async function startWithIndex(nodesCount: number, ageMs = 0): Promise<SimulatedCluster> {
+  const operated = await OperatedCluster.start(nodesCount);
+  operated.cluster.plane.cluster.isThorough = false;
+  await operated.createIndex("logs", nodesCount, 1);
+  await operated.cluster.clock.pass(ageMs);
+  return operated.cluster;
+}
+
+describe.each([0, 120_000])("a node that is %i ms old", (ageMs) => {
+  it("loses its primary at the first refused connection", async () => {
+    const cluster = await startWithIndex(3, ageMs);
+    const node = cluster.node(primaryNode(cluster));
+    const handle = node.handle.bind(node);
+    let probesCount = 0;
+    node.handle = (method, request) => {
+      probesCount += 1;
+      return handle(method, request);
+    };
+    node.crash();
+    await cluster.clock.passUntil(() => probesCount > 0, 3000);
+    expect(await cluster.clock.passUntil(() => primaryNode(cluster) !== node.nodeId, 10)).toBe(
+      true,
+    );
+  });
+
+  it("loses its primary within 6.2 s of a freeze", async () => {
+    const cluster = await startWithIndex(3, ageMs);
+    const nodeId = primaryNode(cluster);
+    cluster.cut(nodeId, "master");
+    expect(await cluster.clock.passUntil(() => primaryNode(cluster) !== nodeId, 6200)).toBe(true);
+  });
+
+  it.each([5000, 15_000])("is kept by a leader that is cut off for %i ms", async (cutMs) => {
+    const cluster = await startWithIndex(5, ageMs);
+    for (const nodeId of cluster.nodes.keys()) cluster.cut(nodeId, "master");
+    await cluster.clock.pass(cutMs);
+    cluster.cuts.clear();
+    await cluster.clock.pass(20_000);
+    expect(lossesOf(cluster)).toEqual([]);
+  });
+});
+
+it("declares all nodes lost if they stay silent", async () => {
+  const cluster = await startWithIndex(3);
+  for (const nodeId of cluster.nodes.keys()) cluster.cut(nodeId, "master");
+  await cluster.clock.pass(30_000);
+  expect(lossesOf(cluster)).toHaveLength(3);
+});
+
+const nodesCount = casesCount({ all: 20, long: 100 });
+const minutesCount = casesCount({ all: 10, long: 60 });
+
+/** A lost message is gone, which is worse than a lost packet, because TCP repeats that. */
+it(`promotes nothing in ${String(minutesCount)} minutes of pauses, resets and 5 % loss on ${String(nodesCount)} nodes`, async () => {
+  const cluster = await startWithIndex(nodesCount);
+  const { clock } = cluster;
+  const random = createRandom(7);
+  let paused = { nodeId: "", untilMs: 0 };
+  for (const node of cluster.nodes.values()) {
+    const handle = node.handle.bind(node);
+    node.handle = async (method, request) => {
+      if (paused.nodeId === node.nodeId)
+        await pause(clock, paused.untilMs - clock.monotonicMs() + 1);
+      if (random.below(200) === 0) throw new CallError(status.UNAVAILABLE, "read ECONNRESET");
+      return handle(method, request);
+    };
+  }
+  cluster.weather = { delayMsMax: 2, lostOf1000: 50 };
+  while (clock.monotonicMs() < minutesCount * 60_000) {
+    const nodeId = `n${String(1 + random.below(nodesCount))}`;
+    paused = { nodeId, untilMs: clock.monotonicMs() + 2000 };
+    cluster.cuts.add(`${nodeId} master`);
+    await clock.pass(2000);
+    cluster.cuts.clear();
+    paused = { nodeId: "", untilMs: 0 };
+    await clock.pass(3000 + random.below(2000));
+  }
+  expect(lossesOf(cluster)).toEqual([]);
+}, 900_000);
