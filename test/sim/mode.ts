@@ -1,12 +1,20 @@
 /**
  * The modes of the simulator: masters over Raft, the same with lost masters that are replaced,
- * masters on the Kubernetes API, and both kinds of masters with moves or with disasters.
+ * masters on the Kubernetes API, both kinds of masters with moves or with disasters, and the
+ * operations on data nodes.
  */
 import type { Plan } from "./plan.js";
 import type { Violation } from "./violation.js";
 
 /** As they are called in a command. */
-export const modeNames = ["raft", "lost-masters", "kubernetes", "move", "disaster"] as const;
+export const modeNames = [
+  "raft",
+  "lost-masters",
+  "kubernetes",
+  "move",
+  "disaster",
+  "system",
+] as const;
 
 /** See {@link modeNames}. */
 export type ModeName = (typeof modeNames)[number];

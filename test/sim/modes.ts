@@ -9,6 +9,7 @@ import type { ModeName, SimMode } from "./mode.js";
 import { disasterMode } from "./disaster/parts.js";
 import { moveParts } from "./move/parts.js";
 import { modeOf } from "./site/simulation.js";
+import { systemMode } from "./system/simulation.js";
 import { drawPlan } from "./plan.js";
 import { simulate, simulateLosses } from "./simulation.js";
 
@@ -46,4 +47,5 @@ export const modes: Readonly<Record<ModeName, SimMode>> = {
   },
   move: modeOf("move", moveParts),
   disaster: disasterMode,
+  system: systemMode,
 };

@@ -7,6 +7,7 @@ import { moveMutants } from "./move-mutants.js";
 import type { Mutant } from "./mutant.js";
 import { raftMutants } from "./raft-mutants.js";
 import { shellMutants } from "./shell-mutants.js";
+import { systemMutants } from "./system-mutants.js";
 
 /** See the file comment. */
 export const allMutants: readonly Mutant[] = [
@@ -17,4 +18,5 @@ export const allMutants: readonly Mutant[] = [
   ...kubernetesMutants,
   ...incarnationMutants,
   ...moveMutants,
+  ...systemMutants,
 ];

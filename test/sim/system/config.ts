@@ -1,0 +1,52 @@
+/** Draws the cluster and the steps of a run in the mode `system`. */
+import type { Drawn } from "../mode.js";
+import type { Fault } from "../plan.js";
+import { between, chance, exponential, pick, streamOf, wholeBetween } from "../seeded.js";
+
+export interface SystemConfig {
+  readonly mastersCount: number;
+  readonly indicesCount: number;
+  readonly nodesCount: number;
+  readonly hasZones: boolean;
+  readonly recoveryMs: number;
+  /** Time for which a restarted node reports its copies as initializing. */
+  readonly openingMs: number;
+  readonly writeEveryMs: number;
+  readonly stepEveryMs: number;
+  readonly stormMs: number;
+}
+
+const minuteMs = 60_000;
+
+export function drawSystem(
+  seed: number,
+  kinds: readonly string[],
+): Drawn & { config: SystemConfig } {
+  const random = streamOf(seed, "system");
+  const isLong = chance(random, 0.03);
+  const stepEveryMs = isLong ? 60_000 : pick(random, [1000, 2500, 5000]);
+  const config = {
+    mastersCount: 1,
+    indicesCount: 3,
+    nodesCount: wholeBetween(random, 2, 6),
+    hasZones: chance(random, 0.5),
+    recoveryMs: pick(random, [0, 500, 5000]),
+    openingMs: pick(random, [0, 0, 20_000]),
+    writeEveryMs: isLong ? 5000 : pick(random, [300, 1500]),
+    stepEveryMs,
+    stormMs: isLong ? 120 * minuteMs : Math.min(100 * stepEveryMs, 5 * minuteMs),
+  };
+  const chosen = kinds.filter((kind) => kind === "CreateIndex" || chance(random, 0.55));
+  const faults: Fault<string>[] = [];
+  for (let atMs = 0; atMs < config.stormMs; atMs += exponential(random, stepEveryMs)) {
+    faults.push({
+      no: faults.length + 1,
+      atMs,
+      kind: faults.length < 3 ? "CreateIndex" : pick(random, chosen),
+      who: random.below(2 ** 30),
+      amount: between(random, 0, 1),
+      lastsMs: between(random, 100, pick(random, [1500, 15_000, 100_000])),
+    });
+  }
+  return { config, plan: { faults, requests: [] } };
+}

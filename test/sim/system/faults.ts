@@ -1,0 +1,100 @@
+/** Faults of data nodes, of the network and of the masters. */
+import { pick } from "../seeded.js";
+import { gib } from "./machines.js";
+import { type Action, type Scene, shardsOf, type Step } from "./scene.js";
+
+const calmWeather = { delayMsMax: 2, lostOf1000: 0 };
+
+async function crash(scene: Scene, nodeIds: readonly string[], step: Step): Promise<void> {
+  const { machines } = scene;
+  for (const nodeId of nodeIds) machines.crash(nodeId, pick(step.random, ["process", "power"]));
+  await scene.wait(step.lastsMs);
+  for (const nodeId of nodeIds) machines.start(nodeId);
+}
+
+function someZone({ machines }: Scene, { random }: Step): string[] {
+  const zone = random.below(3);
+  return machines.ids.filter((_, at) => at % 3 === zone);
+}
+
+function someNode({ machines }: Scene, { random }: Step): string {
+  return pick(random, machines.ids);
+}
+
+async function withFaults(scene: Scene, step: Step, faults: object): Promise<void> {
+  const node = scene.cluster.node(someNode(scene, step));
+  if (!node.isUp) return;
+  scene.note(`${node.nodeId} has ${JSON.stringify(faults)}`);
+  node.setFaults(faults);
+  await scene.wait(step.lastsMs);
+  if (scene.machines.isUp(node.nodeId)) node.setFaults({});
+}
+
+/** Excuses the shards that the node has, because the leader learns of the loss only later. */
+async function loseDisk(scene: Scene, step: Step): Promise<void> {
+  const nodeId = someNode(scene, step);
+  const { state, excused, machines } = scene;
+  const kept = [...state.tombstones.values()].flatMap((one) => one.kept ?? []);
+  for (const { uuid, shards } of [...state.indices.values(), ...kept]) {
+    for (const { number, copies } of shards) {
+      if (copies.some((copy) => copy.nodeId === nodeId)) excused.add(`${uuid}/${String(number)}`);
+    }
+  }
+  machines.wipe(nodeId);
+  await crash(scene, [nodeId], step);
+}
+
+export async function restoreBackup(scene: Scene): Promise<void> {
+  const { backup, cluster, machines, excused } = scene;
+  if (backup === undefined || !scene.hasLeader) return;
+  scene.note(`restoring the backup of version ${String(backup.version)}`);
+  machines.disturb();
+  // A node that the restore cannot reach may have the only copy with the newest documents.
+  const isPartial = machines.ids.some((nodeId) => machines.dead.has(nodeId));
+  for (const { index, shard } of shardsOf(backup)) {
+    const isDeleted = scene.state.indices.get(index.name)?.uuid !== index.uuid;
+    if (isDeleted || isPartial) excused.add(`${index.uuid}/${String(shard.number)}`);
+  }
+  await cluster.restore(backup);
+  machines.disturb();
+  scene.note("restored the backup");
+  scene.coverage.count("backup restored");
+}
+
+export const faultActions: Readonly<Record<string, Action>> = {
+  crash: (scene, step) => crash(scene, [someNode(scene, step)], step),
+  crashZone: (scene, step) => crash(scene, someZone(scene, step), step),
+  stop: async (scene, step) => {
+    const nodeId = someNode(scene, step);
+    await scene.machines.stop(nodeId);
+    await scene.wait(step.lastsMs);
+    scene.machines.start(nodeId);
+  },
+  cutNode: (scene, step) => scene.machines.cutOff([someNode(scene, step)], step.lastsMs),
+  cutZone: (scene, step) => scene.machines.cutOff(someZone(scene, step), 2 * step.lastsMs),
+  loseDisk: (scene, step) => (step.amount < 0.3 ? loseDisk(scene, step) : undefined),
+  fillDisk: (scene, step) =>
+    withFaults(scene, step, { ballastBytes: pick(step.random, [84, 91, 96]) * gib }),
+  failCopies: (scene, step) =>
+    withFaults(scene, step, pick(step.random, [{ failCreate: true }, { failRecoveryPercent: 50 }])),
+  badNetwork: async (scene, { random, lastsMs }) => {
+    const durationMs = Math.min(lastsMs, 15_000);
+    scene.machines.disturb(durationMs);
+    scene.cluster.weather = { delayMsMax: pick(random, [20, 200, 1000]), lostOf1000: 20 };
+    await scene.wait(durationMs);
+    scene.cluster.weather = calmWeather;
+  },
+  newLeader: async (scene, { amount }) => {
+    if (!scene.hasLeader) return;
+    scene.note("the leader steps down");
+    scene.machines.disturb();
+    scene.cluster.plane.lead(false);
+    await scene.wait(amount * 2000);
+    scene.cluster.plane.lead(true);
+  },
+  backUp: (scene) => {
+    if (scene.hasLeader) scene.backup = scene.state;
+    return scene.propose({ kind: "cluster.backedUp", version: scene.state.version });
+  },
+  restoreBackup: (scene, { amount }) => (amount < 0.3 ? restoreBackup(scene) : undefined),
+};

@@ -1,0 +1,133 @@
+/** Lists what is left to do in a cluster in which some nodes stay dead, and some drains stay active. */
+import {
+  type IndexRecord,
+  isActive,
+  type NodeRecord,
+  type ShardRecord,
+} from "../../../src/state/model.js";
+import { protectedDocuments } from "./claims.js";
+import { rolloutOf } from "./operator.js";
+import { type Scene, shardsOf } from "./scene.js";
+
+export function openWork(scene: Scene): string[] {
+  const { state, machines } = scene;
+  const rollout = rolloutOf(scene);
+  const expiring = [...state.intents.values()].filter(({ expiresAtMs }) => expiresAtMs > 0);
+  const unhealthy = machines.ids.filter(
+    (nodeId) => !machines.dead.has(nodeId) && state.nodes.get(nodeId)?.status !== "healthy",
+  );
+  return [
+    ...(rollout?.exit === -1 ? [`the rollout has failed: ${rollout.error}`] : []),
+    ...expiring.map(({ kind, nodeId }) => `the ${kind} of ${nodeId} has not expired`),
+    ...Object.keys(state.settingsHistory.expiries).map((key) => `${key} has not expired`),
+    ...unhealthy.map((nodeId) => `${nodeId} is not healthy`),
+    ...shardsOf(state).flatMap(({ index, shard }) =>
+      shardProblems(scene, index, shard).map(
+        (text) => `${index.name}/${String(shard.number)} ${text}`,
+      ),
+    ),
+    ...leftovers(scene),
+  ];
+}
+
+function shardProblems(scene: Scene, index: IndexRecord, shard: ShardRecord): string[] {
+  const { state, machines, cluster } = scene;
+  const isUsable = shard.copies.some(isActive);
+  const waiting = shard.copies.filter((copy) => copy.state === "UNASSIGNED");
+  const free = state.nodes.sortedValues().find((node) => isFree(scene, node, index, shard));
+  const returned = waiting.find(
+    (copy) =>
+      shard.inSync.includes(copy.allocationId) &&
+      state.nodes.has(copy.nodeId) &&
+      cluster
+        .node(copy.nodeId)
+        .heldShards()
+        .some((one) => one.allocationId === copy.allocationId),
+  );
+  const isPlaceable = (isUsable || !shard.everStarted) && waiting.length > 0 && free !== undefined;
+  const conditions: readonly (readonly [boolean, string])[] = [
+    [index.settings.custom["index.blocks.read_only_allow_delete"] === "true", "is blocked"],
+    [shard.copies.some((copy) => copy.state === "INITIALIZING"), "has a copy that does not start"],
+    [isPlaceable, `has an unassigned copy, although ${free?.nodeId ?? ""} is free`],
+    [!isUsable && returned !== undefined, `does not use its copy on ${returned?.nodeId ?? ""}`],
+    [isUsable && !cluster.takesWrites(shard), "accepts no writes"],
+    [
+      shard.superseded.some(
+        ({ nodeId }) => (isUsable && machines.isUp(nodeId)) || isRemoved(scene, nodeId),
+      ),
+      "waits for the deletion of an old copy",
+    ],
+  ];
+  return conditions.filter(([holds]) => holds).map(([, text]) => text);
+}
+
+function isRemoved({ state }: Scene, nodeId: string): boolean {
+  return state.absences.get(nodeId)?.cause === "removed";
+}
+
+/** True only if each rule surely allows the node. */
+function isFree(
+  { state, config }: Scene,
+  node: NodeRecord,
+  index: IndexRecord,
+  shard: ShardRecord,
+): boolean {
+  const { nodeId, status, dangling } = node;
+  const zoneOf = (id: string): string | undefined => state.nodes.get(id)?.attributes.labels["zone"];
+  const holders = shard.copies
+    .filter((copy) => copy.state !== "UNASSIGNED")
+    .map((copy) => copy.nodeId);
+  return (
+    status === "healthy" &&
+    ![...state.intents.values()].some((intent) => intent.nodeId === nodeId) &&
+    !dangling.some(({ indexName }) => indexName === index.name) &&
+    !holders.some((id) => id === nodeId || (config.hasZones && zoneOf(id) === zoneOf(nodeId)))
+  );
+}
+
+/** The files on the running nodes must equal the state. */
+function leftovers(scene: Scene): string[] {
+  const { state, machines, cluster } = scene;
+  const known = new Set(
+    shardsOf(state).flatMap(({ shard }) =>
+      [...shard.copies, ...shard.superseded].map((one) => one.allocationId),
+    ),
+  );
+  const files = machines.ids.flatMap((nodeId) =>
+    cluster
+      .node(nodeId)
+      .heldShards()
+      .filter(
+        ({ allocationId, indexUuid }) =>
+          !known.has(allocationId) && !state.tombstones.get(indexUuid)?.kept,
+      )
+      .filter(
+        ({ indexUuid }) =>
+          !state.nodes.get(nodeId)?.dangling.some((one) => one.indexUuid === indexUuid),
+      )
+      .map(
+        ({ indexName, shard }) => `${nodeId} has unlisted files of ${indexName}/${String(shard)}`,
+      ),
+  );
+  const tombstones = [...state.tombstones.values()].flatMap(({ indexName, kept, holders }) =>
+    Object.keys(holders)
+      .filter((nodeId) => kept === undefined && (isRemoved(scene, nodeId) || machines.isUp(nodeId)))
+      .map((nodeId) => `the tombstone of ${indexName} waits for ${nodeId}`),
+  );
+  return [...files, ...tombstones];
+}
+
+/** Acknowledged documents that an active copy lacks. */
+export function lostDocuments(scene: Scene): string[] {
+  const { state, machines } = scene;
+  const documents = protectedDocuments(scene);
+  const disks = new Map(machines.ids.map((nodeId) => [nodeId, machines.documentsOn(nodeId)]));
+  return shardsOf(state).flatMap(({ index, shard }) => {
+    const own = documents.filter((key) => key.startsWith(`${index.uuid}/${String(shard.number)}/`));
+    return shard.copies
+      .filter(isActive)
+      .flatMap(({ nodeId }) =>
+        own.filter((key) => !disks.get(nodeId)?.has(key)).map((key) => `${nodeId} lacks ${key}`),
+      );
+  });
+}
