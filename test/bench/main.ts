@@ -21,6 +21,7 @@ import { benchNodeCalls } from "./node-calls.js";
 import { benchOrders } from "./orders.js";
 import { benchPlan } from "./plan.js";
 import { baselineFolder } from "./programs.js";
+import { benchPromotion } from "./promotion/promotion.js";
 import { benchReady } from "./ready/ready.js";
 import { formatVerdicts, type Part } from "./report.js";
 import { benchScale } from "./scale.js";
@@ -46,6 +47,7 @@ const benchmarks: ReadonlyMap<string, Benchmark> = new Map([
   ["orders", { run: benchOrders, defaultRounds: 1 }],
   ["node-calls", { run: benchNodeCalls, defaultRounds: 5 }],
   ["failover", { run: benchFailover, defaultRounds: 10, turnRounds: 5 }],
+  ["promotion", { run: benchPromotion, defaultRounds: 5 }],
   ["hand-over", { run: benchHandOver, defaultRounds: 10, turnRounds: 5 }],
   ["memory", { run: benchMemory, defaultRounds: 1 }],
   ["kubernetes", { run: benchKubernetes, defaultRounds: 5 }],

@@ -1,5 +1,6 @@
 /** Peers and other programs that the environment names for a run. */
-const { BASELINE, GO_MASTER, ETCD, LOAD_CLIENT, OPENSEARCH } = globalThis.process.env;
+const { BASELINE, GO_MASTER, ETCD, LOAD_CLIENT, OPENSEARCH, OPENSEARCH_PROGRAM } =
+  globalThis.process.env;
 
 /** Folder of another build of this project. A run then uses no other peer. */
 export const baselineFolder: string | undefined = BASELINE === "" ? undefined : BASELINE;
@@ -16,3 +17,6 @@ export const opensearchUrls: readonly string[] = ((hasPeers ? OPENSEARCH : undef
   .split(",")
   .map((url) => url.trim().replace(/\/+$/, ""))
   .filter((url) => url !== "");
+
+/** Runs one node of OpenSearch in the foreground, with settings as `-Ekey=value`. */
+export const opensearchProgram: string | undefined = OPENSEARCH_PROGRAM || undefined;
