@@ -8,10 +8,9 @@ import type { DiskFigures } from "../placement/view/leader-stats.js";
 import { diskStage } from "../placement/rules/capacity.js";
 import { allocationSettings } from "../state/allocation-settings.js";
 import type { IndexRecord } from "../state/model.js";
+import { floodBlockSetting } from "../state/settings-table.js";
 import { limits } from "./limits.js";
 import type { Session } from "./session.js";
-
-export const floodBlockSetting = "index.blocks.read_only_allow_delete";
 
 export type DiskGuardDeps = Pick<Session, "view" | "trackers" | "proposer" | "log">;
 

@@ -3,7 +3,6 @@
  * and the allocator's indexes (`ClusterView`) are updated from these changes, so none of them
  * compares whole states.
  */
-import type { Absence } from "./absence.js";
 import type { AccessToken } from "./access-token.js";
 import type {
   ClusterState,
@@ -14,6 +13,7 @@ import type {
   ShardRecord,
   Tombstone,
 } from "./model.js";
+import type { Absence } from "./node-facts.js";
 import type { Template } from "./template.js";
 
 /**

@@ -8,7 +8,7 @@ import { assert, assertDefined } from "../base/assert.js";
 import { counted } from "../base/counted.js";
 import type { PersistentMap } from "../base/persistent-map.js";
 import { sortedNumbers } from "../base/sorted.js";
-import { type Absence, isRemoved } from "./absence.js";
+import { isRemoved } from "./absence.js";
 import type { AccessToken } from "./access-token.js";
 import { keepDeletedMs } from "./allocation-settings.js";
 import type { Change } from "./changes.js";
@@ -29,6 +29,7 @@ import {
   type ShardRef,
   type Tombstone,
 } from "./model.js";
+import type { Absence } from "./node-facts.js";
 import {
   epochMismatch,
   indexNotFound,

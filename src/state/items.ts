@@ -6,7 +6,6 @@
 import { assertNever } from "../base/assert.js";
 import { counted } from "../base/counted.js";
 import { PersistentMap } from "../base/persistent-map.js";
-import { type Absence, absenceCodec } from "./absence.js";
 import { type AccessToken, tokenCodec } from "./access-token.js";
 import { backupsCodec } from "./backup-record.js";
 import type { Change, PastDelta, StateHead } from "./changes.js";
@@ -32,6 +31,7 @@ import {
   type Tombstone,
   tombstoneCodec,
 } from "./model.js";
+import { type Absence, absenceCodec } from "./node-facts.js";
 import { purgesCodec } from "./purge-record.js";
 import { noSettingsHistory, settingsHistoryCodec } from "./settings-history.js";
 import { type Template, templateCodec, templateKey } from "./template.js";

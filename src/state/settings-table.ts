@@ -18,6 +18,9 @@ import {
   type Watermark,
 } from "./setting-values.js";
 
+/** The block that the leader sets on the indices of a node with a full disk. */
+export const floodBlockSetting = "index.blocks.read_only_allow_delete";
+
 export interface OwnedSetting<T = unknown> {
   readonly key: string;
   readonly form: SettingForm<T>;
@@ -274,7 +277,7 @@ export const indexSettings: SettingsTable<{
   writeBlock: row("index.blocks.write", switchForm, false, "if true, clients cannot write"),
   readOnlyBlock: row("index.blocks.read_only", switchForm, false, "if true, clients cannot write"),
   readOnlyAllowDelete: row(
-    "index.blocks.read_only_allow_delete",
+    floodBlockSetting,
     switchForm,
     false,
     "if true, clients can only delete the index; the master sets it while a disk is too full",

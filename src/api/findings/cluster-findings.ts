@@ -14,7 +14,7 @@ import { masterFindings } from "./master-findings.js";
 import { nodeAccessFindings } from "./node-access.js";
 import { counted } from "./words.js";
 import { durationText } from "../../base/text.js";
-import { timeText } from "../../host/time-text.js";
+import { timeText } from "./time-text.js";
 import type { ClusterState } from "../../state/model.js";
 
 const ranks: Readonly<Record<Severity, number>> = { critical: 0, warning: 1, info: 2 };

@@ -1,7 +1,7 @@
 /** Findings about whole indices: write blocks of the leader, and purges before their time. */
 import type { Finding } from "../../base/finding.js";
-import { floodBlockSetting } from "../../data-nodes/disk-guard.js";
-import { timeText } from "../../host/time-text.js";
+import { floodBlockSetting } from "../../state/settings-table.js";
+import { timeText } from "./time-text.js";
 import type { ClusterState } from "../../state/model.js";
 import type { PurgeRecord } from "../../state/purge-record.js";
 import { counted, listed } from "./words.js";

@@ -5,7 +5,7 @@
  * other cause.
  */
 import { durationText } from "../../base/text.js";
-import { timeText } from "../../host/time-text.js";
+import { timeText } from "./time-text.js";
 import type { Finding, Severity } from "../../base/finding.js";
 import { isEmptying } from "../../placement/rules/node-selection.js";
 import { allocationSettings } from "../../state/allocation-settings.js";

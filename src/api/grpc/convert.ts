@@ -8,7 +8,6 @@ import {
   type FieldMapping,
   type IndexRecord,
   type IndexSettings,
-  type NodeAttributes,
   type NodeRecord,
   type NodeStatus,
   type NodeType,
@@ -16,6 +15,7 @@ import {
   type ShardCopy,
   type ShardRecord,
 } from "../../state/model.js";
+import type { NodeAttributes } from "../../state/node-facts.js";
 import { type HealthStatus, whyUnassigned } from "../../state/health.js";
 import { toFieldMappings } from "../../state/mapping.js";
 import type { LeaderView } from "../../cluster/control-plane.js";

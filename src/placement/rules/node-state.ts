@@ -6,11 +6,11 @@ import { limits } from "../../state/limits.js";
 import {
   hasCapability,
   primaryOf,
-  type NodeAttributes,
   type NodeIntent,
   type NodeIntentKind,
   type NodeRecord,
 } from "../../state/model.js";
+import type { NodeAttributes } from "../../state/node-facts.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import { yes, type DeciderCode, type Decision, type NodeQuestion } from "./decision.js";
 import { isEmptying } from "./node-selection.js";

@@ -1,9 +1,10 @@
 /** Changes of the state when a data node is lost, stops, returns or is removed. */
 import { assert } from "../../base/assert.js";
-import { type Absence, isRemoved } from "../absence.js";
+import { isRemoved } from "../absence.js";
 import type { Draft } from "../draft.js";
 import { isFailedByPrimary } from "../holdings.js";
-import type { NodeAttributes, NodeRecord, ShardRecord } from "../model.js";
+import type { NodeRecord, ShardRecord } from "../model.js";
+import type { Absence, NodeAttributes } from "../node-facts.js";
 import { type Cause, loseCopy, lossSteps, withCopy } from "../shard-copies.js";
 import { isEnabled } from "../versions.js";
 

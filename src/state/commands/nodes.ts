@@ -9,17 +9,16 @@ import { sortedRecord, staleEpoch, type Draft } from "../draft.js";
 import { limits } from "../limits.js";
 import {
   capabilityCodec,
-  nodeAttributesCodec,
   nodeStatusCodec,
   nodeTypeCodec,
   shardRefCodec,
   type Capability,
   type DanglingShard,
-  type NodeAttributes,
   type NodeRecord,
   type NodeStatus,
   type NodeType,
 } from "../model.js";
+import { nodeAttributesCodec, type NodeAttributes } from "../node-facts.js";
 import {
   done,
   epochMismatch,

@@ -3,18 +3,21 @@ import type { Finding } from "../../../src/base/finding.js";
 import type { StateDelta } from "../../../src/state/changes.js";
 import { canWaitLonger } from "../../../src/state/mass-loss.js";
 import { type ClusterState, intentKey, type UnassignedCopy } from "../../../src/state/model.js";
-import type { Scene } from "./scene.js";
+import type { Machines } from "./machines.js";
+import type { World } from "./world.js";
+
+type WorldWithMachines = World & { readonly machines: Machines };
 
 export const massLossDelayMs = 240_000;
 /** Losses within a minute are a mass loss, and the leader detects each within this time. */
 const detectionMs = 50_000;
 
 export class Delays {
-  readonly #scene: Scene;
+  readonly #scene: WorldWithMachines;
   /** The nodes for which `status` has announced a delay, and the state at that time. */
   #announced: { readonly nodeIds: readonly string[]; readonly state: ClusterState } | undefined;
 
-  constructor(scene: Scene) {
+  constructor(scene: WorldWithMachines) {
     this.#scene = scene;
   }
 

@@ -2,7 +2,7 @@
 import type { DataNodeStats__Output } from "../../../src/net/protocol/gen/quidditch/data/DataNodeStats.js";
 import type { CrashKind } from "../../support/devnode/memory-files.js";
 import type { SimulatedNode } from "../../support/devnode/simulated-node.js";
-import type { Scene } from "./scene.js";
+import type { World } from "./world.js";
 
 export const gib: number = 2 ** 30;
 const stopMs = 5000;
@@ -11,7 +11,7 @@ const detectionMs = 25_000;
 
 export class Machines {
   readonly ids: readonly string[];
-  readonly #scene: Scene;
+  readonly #scene: World;
   /** Nodes that never start again. */
   readonly dead: Set<string> = new Set<string>();
   readonly #stopping = new Set<string>();
@@ -23,7 +23,7 @@ export class Machines {
   readonly #disks = new Map<string, ReadonlySet<string>>();
   #disturbedUntilMs = 0;
 
-  constructor(scene: Scene) {
+  constructor(scene: World) {
     this.#scene = scene;
     const { cluster, config } = scene;
     this.ids = Array.from({ length: config.nodesCount }, (_, at) => `n${String(at + 1)}`);

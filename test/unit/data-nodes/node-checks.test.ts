@@ -1,6 +1,6 @@
 /** Figures of nodes, full disks, intents and versions, as one leadership sees to them. */
 import { describe, expect, it } from "vitest";
-import { floodBlockSetting } from "../../../src/data-nodes/disk-guard.js";
+import { floodBlockSetting } from "../../../src/state/settings-table.js";
 import { limits } from "../../../src/data-nodes/limits.js";
 import { intentKey } from "../../../src/state/model.js";
 import { Harness } from "../../support/data-nodes/harness.js";

@@ -1,6 +1,5 @@
 /** The masters that have returned with an empty disk, and wait to replace their previous identity. */
 import type { Clock } from "../../../base/clock.js";
-import { timeText } from "../../../host/time-text.js";
 import { memberCheckIntervalMs } from "../../limits.js";
 import type { MemberRecord } from "../../machine/member-directory.js";
 import type { WaitingMaster } from "../../member.js";
@@ -56,6 +55,6 @@ export function emptyDiskText({ nodeId, untilMs }: WaitingMaster): string {
   const plan =
     untilMs === undefined
       ? "waits until an operator replaces its previous identity"
-      : `replaces its previous identity at ${timeText(untilMs)}`;
+      : `replaces its previous identity at ${new Date(untilMs).toISOString()}`;
   return `${nodeId} has an empty disk and ${plan}. If the disk is only unmounted, stop ${nodeId}.`;
 }

@@ -1,0 +1,58 @@
+/** The facts about a node that outlast its registration: its attributes and its absence. */
+import {
+  boolean,
+  type Codec,
+  natural,
+  object,
+  oneOf,
+  record,
+  string,
+  type TextCodec,
+  withText,
+} from "./codec.js";
+
+export interface NodeAttributes {
+  readonly storageTier: string;
+  /** Maximum number of shard copies on the node, or 0 for no limit. */
+  readonly maxShards: number;
+  readonly simdEnabled: boolean;
+  readonly version: string;
+  readonly labels: Readonly<Record<string, string>>;
+}
+export const nodeAttributesCodec: Codec<NodeAttributes> = object<NodeAttributes>({
+  storageTier: string,
+  maxShards: natural,
+  simdEnabled: boolean,
+  version: string,
+  labels: record(string),
+});
+
+/** A data node that is away. Its registration or its return from `offline` deletes this record. */
+export interface Absence {
+  readonly nodeId: string;
+  /**
+   * - `lost`: the node is registered, and offline.
+   * - `stopped`: the node has unregistered.
+   * - `removed`: an operator has declared that the node will not return.
+   */
+  readonly cause: "lost" | "stopped" | "removed";
+  /** Time at which the node left. A later stop or removal does not change it. */
+  readonly sinceMs: number;
+  /** True if copies were assigned to the node at that time. */
+  readonly hadCopies: boolean;
+  readonly bindAddr: string;
+  readonly grpcPort: number;
+  readonly attributes: NodeAttributes;
+}
+
+export const absenceCodec: TextCodec<Absence> = withText(
+  object<Absence>({
+    nodeId: string,
+    cause: oneOf("lost", "stopped", "removed"),
+    sinceMs: natural,
+    hadCopies: boolean,
+    bindAddr: string,
+    grpcPort: natural,
+    attributes: nodeAttributesCodec,
+  }),
+);

@@ -1,0 +1,16 @@
+/** The part of a scene that its machines and its check of delays need. */
+import type { ClusterState } from "../../../src/state/model.js";
+import type { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import type { Coverage, Findings } from "../violation.js";
+import type { SystemConfig } from "./config.js";
+
+export interface World {
+  readonly cluster: SimulatedCluster;
+  readonly config: SystemConfig;
+  readonly findings: Findings;
+  readonly coverage: Coverage;
+  readonly state: ClusterState;
+  readonly nowMs: number;
+  note(text: string): void;
+  wait(delayMs: number): Promise<void>;
+}
