@@ -40,12 +40,11 @@ export async function removeNode(
   return { cluster_version: version, warnings };
 }
 
-/** A node that stopped in an older feature version has no record, but other records may name it. */
+/** A node that stopped in an older feature version has no record, but its copies may name it. */
 function isKnownAsStopped(view: ClusterView, nodeId: string): boolean {
   if (!isEnabled(view.state, "absences")) return false;
   const { returning, superseded, deleted } = view.load(nodeId);
-  const isNamed =
-    returning.size + superseded.size + deleted.size + view.intentsOf(nodeId).length > 0;
+  const isNamed = returning.size + superseded.size + deleted.size > 0;
   const cause = view.state.absences.get(nodeId)?.cause;
   return cause === undefined ? isNamed : cause === "stopped";
 }
