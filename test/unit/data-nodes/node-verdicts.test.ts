@@ -84,7 +84,7 @@ describe("a node that is lost", () => {
   });
 
   it("is waited for as long as before when nothing is known of it", async () => {
-    const harness = await Harness.leading({ capable: 1, go: 1 });
+    const harness = await Harness.leading({ capable: 2, go: 1 });
     await harness.clock.advance(20_000);
     harness.node("n1").condition = "silent";
     harness.node("g1").condition = "silent";
@@ -92,6 +92,18 @@ describe("a node that is lost", () => {
     const moreMs = await untilOffline(harness, "g1");
     expect(moreMs).toBeGreaterThan(
       limits.lostWithoutRecoveryAfterMs - limits.lostAfterMs - 2 * limits.probeIntervalMs,
+    );
+  });
+
+  it("is waited for longer if all nodes are silent, unless it is a Go node", async () => {
+    const harness = await Harness.leading({ capable: 1, go: 1 });
+    await harness.clock.advance(20_000);
+    harness.node("n1").condition = "silent";
+    harness.node("g1").condition = "silent";
+    const firstMs = await untilOffline(harness, "n1");
+    expect(firstMs).toBeGreaterThan(limits.isolationMsMax);
+    expect(firstMs + (await untilOffline(harness, "g1"))).toBeLessThan(
+      limits.lostWithoutRecoveryAfterMs + 2 * limits.probeIntervalMs,
     );
   });
 
