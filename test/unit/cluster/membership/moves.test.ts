@@ -58,6 +58,7 @@ describe("members that all moved", () => {
     await move(members, addresses);
     await members.leader();
     expect(members.members.map((at) => members.idOf(at))).toEqual(ids);
+    await members.agreement();
     expect(members.plane(1).local().state.indices.has("before")).toBe(true);
     await members.until("the log says where they are", () =>
       members.members.every((at) => String(recorded(members, at)) === String(addresses)),
