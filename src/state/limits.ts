@@ -96,7 +96,7 @@ export const limits = {
   templatesLengthMax: 33_554_432,
   /** Records of backups, enough for several per master if each master makes its own backups. */
   backupsCountMax: 32,
-  /** Records of nodes that have stopped or were removed. Those of lost nodes are not limited. */
+  /** Records of nodes that have stopped or were removed. Records of lost nodes have no limit. */
   absencesCountMax: 2_000,
   purgesCountMax: 200,
 } as const;
