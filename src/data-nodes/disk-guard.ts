@@ -18,8 +18,8 @@ export class DiskGuard {
   readonly #deps: DiskGuardDeps;
   readonly #blocked = new Set<string>();
   readonly #proposed = new Set<string>();
-  /** By index name: the earliest monotonic time for the next change of its block. */
-  readonly #cooldownUntilMs = new Map<string, number>();
+  /** By index name: the last proposed change of its block, and the monotonic end of its cooldown. */
+  readonly #cooldowns = new Map<string, { readonly isBlock: boolean; readonly untilMs: number }>();
 
   constructor(deps: DiskGuardDeps) {
     this.#deps = deps;
@@ -32,8 +32,8 @@ export class DiskGuard {
   }
 
   run(nowMs: number): void {
-    for (const [name, untilMs] of this.#cooldownUntilMs) {
-      if (untilMs <= nowMs) this.#cooldownUntilMs.delete(name);
+    for (const [name, { untilMs }] of this.#cooldowns) {
+      if (untilMs <= nowMs) this.#cooldowns.delete(name);
     }
     const isEnabled = allocationSettings(this.#deps.view.state.settings).diskThresholdEnabled;
     if (isEnabled) this.#blockFloodedIndices(nowMs);
@@ -84,15 +84,18 @@ export class DiskGuard {
   ): boolean {
     if (this.#proposed.size >= limits.floodProposalsCountMax) return false;
     const index = this.#deps.view.state.indices.get(name);
-    if (index === undefined || this.#proposed.has(name) || this.#cooldownUntilMs.has(name))
-      return true;
-    this.#proposed.add(name);
-    this.#cooldownUntilMs.set(name, change.nowMs + limits.floodRepeatMs);
     const { value, why } = change;
+    const isBlock = value !== null;
+    const cooldown = this.#cooldowns.get(name);
+    // A removal does not delay the next block, because a full node may only have restarted.
+    const mustWait = cooldown !== undefined && (cooldown.isBlock || !isBlock);
+    if (index === undefined || this.#proposed.has(name) || mustWait) return true;
+    this.#proposed.add(name);
+    this.#cooldowns.set(name, { isBlock, untilMs: change.nowMs + limits.floodRepeatMs });
     const { log, proposer } = this.#deps;
     log.warn(
-      { event: "flood-block", index: name, isBlocked: value !== null, why },
-      value === null ? "index is writable again" : "index is now read-only",
+      { event: "flood-block", index: name, isBlocked: isBlock, why },
+      isBlock ? "index is now read-only" : "index is writable again",
     );
     const settle = (): void => {
       this.#proposed.delete(name);

@@ -121,7 +121,7 @@ export const limits = {
   checkIntervalMs: 1_000,
   /**
    * Maximum number of concurrent changes of write blocks for full disks (flood stage), and pause
-   * between two changes for one index.
+   * between two changes for one index. A block can follow a removal without this pause.
    */
   floodProposalsCountMax: 32,
   floodRepeatMs: 30_000,

@@ -1,0 +1,51 @@
+/** The write block of an index on a full disk, as clients and `status` see it. */
+import { expect, it } from "vitest";
+
+import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
+
+const fullDisk = { ballastBytes: 97_000_000 };
+
+async function withFullDisk(): Promise<OperatedCluster> {
+  const operated = await OperatedCluster.start(1, { equipment: { diskBytes: 100_000_000 } });
+  for (const name of ["logs", "books"]) await operated.createIndex(name, 1, 0);
+  operated.cluster.node("n1").setFaults(fullDisk);
+  await operated.cluster.clock.pass(60_000);
+  return operated;
+}
+
+function write(operated: OperatedCluster): Promise<boolean> {
+  return operated.finish(operated.cluster.write("logs", 0, { id: "d", body: "x" }));
+}
+
+it("lists the blocked indices for as long as they reject writes", async () => {
+  const operated = await withFullDisk();
+  const finding = async (): Promise<unknown> =>
+    (await operated.report()).findings.find(({ kind }) => kind === "indices_blocked");
+  expect(await write(operated)).toBe(false);
+  expect(await finding()).toMatchObject({
+    severity: "warning",
+    subjects: ["books", "logs"],
+    text: "2 indices reject documents because of a full disk: books and logs",
+  });
+  operated.cluster.node("n1").setFaults({});
+  await operated.cluster.clock.pass(10_000);
+  expect(await write(operated)).toBe(true);
+  expect(await finding()).toBeUndefined();
+});
+
+it.each(["stop", "crash"])(
+  "blocks writes again when a full node returns from a %s",
+  async (how) => {
+    const operated = await withFullDisk();
+    const { cluster } = operated;
+    const node = cluster.node("n1");
+    if (how === "stop") await operated.finish(node.stop());
+    else node.crash();
+    await cluster.clock.pass(5_000);
+    await operated.finish(node.start());
+    node.setFaults(fullDisk);
+    expect(await cluster.untilComplete("logs")).toBe(true);
+    await cluster.clock.pass(4_000);
+    expect(await write(operated)).toBe(false);
+  },
+);
