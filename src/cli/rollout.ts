@@ -388,6 +388,7 @@ class Rollout {
   async #announce({ nodes, causesDowntime }: RestartStep): Promise<boolean> {
     const { cluster, options } = this.#run;
     const nodeIds = nodes.map(({ nodeId }) => nodeId);
+    await this.#expectBack(nodeIds);
     this.#announcedAtMs = this.#nowMs();
     for (const nodeId of nodeIds) {
       const replaces = this.#snapshot.restarts.get(nodeId) ?? this.#reason;
@@ -407,11 +408,28 @@ class Rollout {
       // set is that no other node of the rollout is announced.
       const isSafe = causesDowntime
         ? !others.some((nodeId) => this.#record.processes.has(nodeId))
-        : (await cluster.advice(nodeIds))?.together.length === nodes.length;
+        : await this.#isSafe(nodeIds);
       if (isSafe) return true;
     }
     for (const nodeId of held) await cluster.release(nodeId);
     return false;
+  }
+
+  /** Runs do not wait for the nodes in `downNodes`, so a node leaves that list before its restart. */
+  async #expectBack(nodeIds: readonly string[]): Promise<void> {
+    const downNodes = this.#record.downNodes.filter((nodeId) => !nodeIds.includes(nodeId));
+    if (downNodes.length === this.#record.downNodes.length) return;
+    this.#record = { ...this.#record, downNodes };
+    await this.#run.cluster.store(this.#record, this.#snapshot);
+  }
+
+  /** A new shard without a started copy prevents the restart, because it may start inside the set. */
+  async #isSafe(nodeIds: readonly string[]): Promise<boolean> {
+    const advice = await this.#run.cluster.advice(nodeIds);
+    return (
+      advice?.together.length === nodeIds.length &&
+      advice.already_down_count <= this.#record.redShardsCount
+    );
   }
 
   #holds(nodeId: string): boolean {

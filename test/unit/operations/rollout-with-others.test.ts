@@ -1,6 +1,7 @@
 /** `node rollout` together with slow, degraded and excluded nodes, and with other operations. */
 import { expect, it } from "vitest";
 
+import { pause } from "../../../src/host/pause.js";
 import { type Restart, SimulatedRollout } from "../../support/cli/simulated-rollout.js";
 import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
 
@@ -81,6 +82,56 @@ it("passes a node that was degraded before the rollout", async () => {
   const rollout = await rollOut(operated, command, quickRestart(operated));
   expect(rollout.exit).toBe(0);
   expect(rollout.commands.toSorted()).toEqual(["n1", "n2", "n3"]);
+});
+
+it("waits for a script to restart a node that was down at the start", async () => {
+  const operated = await OperatedCluster.start(2);
+  const { cluster } = operated;
+  cluster.cut("n2", "master");
+  await cluster.clock.pass(40_000);
+  expect((await rollOut(operated, "")).exit).toBe(0);
+  await operated.finish(cluster.node("n1").restart());
+  cluster.cuts.clear();
+  await cluster.clock.pass(20_000);
+  expect((await rollOut(operated, "")).terminal.stdout.join()).toContain("n2");
+  await operated.finish(cluster.node("n2").stop());
+  const last = new SimulatedRollout(cluster, "");
+  await cluster.clock.pass(60_000);
+  expect(last.exit).toBeUndefined();
+  await operated.finish(cluster.node("n2").start());
+  await cluster.clock.pass(10_000);
+  expect(last.exit).toBe(3);
+  expect(last.terminal.stdout).toEqual(["restarted 2 of 2 data nodes"]);
+  expect(cluster.plane.cluster.state.intents.size).toBe(0);
+});
+
+it("keeps a copy of a shard that is still starting when the set is announced", async () => {
+  const operated = await OperatedCluster.start(2);
+  const { cluster } = operated;
+  for (const node of cluster.nodes.values()) {
+    const handle = node.handle.bind(node);
+    node.handle = async (method, request) => {
+      if (method === "CreateShard") await pause(cluster.clock, 500);
+      return handle(method, request);
+    };
+  }
+  const writes: boolean[] = [];
+  const rollout = new SimulatedRollout(cluster, command, async (nodeId) => {
+    await pause(cluster.clock, 2_000);
+    await cluster.node(nodeId).stop();
+    await pause(cluster.clock, 2_000);
+    writes.push(await cluster.write("logs", 0, { id: nodeId, body: "x" }));
+    await cluster.node(nodeId).start();
+    return undefined;
+  });
+  rollout.beforeCall = async (method) => {
+    if (method !== "SetNodeIntent" || cluster.plane.cluster.state.indices.has("logs")) return;
+    await operated.requestIndex("logs", 1, 1);
+    await pause(cluster.clock, 100);
+  };
+  await cluster.clock.passUntil(() => rollout.exit !== undefined, 600_000);
+  expect(rollout.exit).toBe(0);
+  expect(writes).toEqual([true, true]);
 });
 
 it("returns its copies to an excluded node", async () => {
