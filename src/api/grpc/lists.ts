@@ -55,7 +55,7 @@ import type { ListIndicesRequest__Output } from "../../net/protocol/gen/quidditc
 import type { ListIndicesResponse } from "../../net/protocol/gen/quidditch/master/ListIndicesResponse.js";
 import type { CallContext } from "./call.js";
 import { writeOptions } from "./indices.js";
-import { isEmptying } from "../../placement/rules/node-selection.js";
+import { clusterSettingsAgainst, isEmptying } from "../../placement/rules/node-selection.js";
 import { movesOfShard, movesSince } from "../../placement/explain/history.js";
 import type { ListMovesRequest__Output } from "../../net/protocol/gen/quidditch/master/ListMovesRequest.js";
 import type { ListMovesResponse } from "../../net/protocol/gen/quidditch/master/ListMovesResponse.js";
@@ -85,7 +85,7 @@ export function listDataNodes(
   };
   function* parts(): Generator<ListDataNodesResponse, undefined> {
     const means = meanWorkloads(
-      view.dataNodes.filter(({ nodeId }) => !view.intentsOf(nodeId).some(isEmptying)),
+      view.dataNodes.filter((node) => !mustBeEmpty(node, view)),
       leaderQueries,
     );
     for (const node of page) {
@@ -98,6 +98,11 @@ export function listDataNodes(
   }
   const { responseSerialize } = wire.AllocationAdmin.service.ListDataNodes;
   return encodedParts(parts(), responseSerialize, clock);
+}
+
+function mustBeEmpty(node: NodeRecord, view: ClusterView): boolean {
+  const isExcluded = clusterSettingsAgainst(view.state.settings, node) !== undefined;
+  return isExcluded || view.intentsOf(node.nodeId).some(isEmptying);
 }
 
 function stoppedNodes(view: ClusterView): DataNode[] {

@@ -22,6 +22,7 @@ import { checkedDisk, diskRoom, excessBytes } from "../rules/capacity.js";
 import { isAllocationEnabled, isRebalanceEnabled } from "../rules/copy.js";
 import { yes } from "../rules/decision.js";
 import {
+  clusterSettingsAgainst,
   decideFilter,
   decideStorageTierRemain,
   eligibleNodes,
@@ -122,7 +123,8 @@ export class CompiledRules {
       node.status === "healthy" &&
       hasCapability(node, "peer_recovery") &&
       hasCapability(node, "fencing") &&
-      this.#acceptsCopies(node)
+      this.#acceptsCopies(node) &&
+      clusterSettingsAgainst(this.#model.settings, node) === undefined
     );
   }
 

@@ -1,21 +1,41 @@
-/** `node list` during a drain. */
-import { expect, it } from "vitest";
+/** The mean load in `node list` and in the balancer, while a node must stay empty. */
+import { describe, expect, it } from "vitest";
 
 import type { ListDataNodesResponse__Output as Nodes } from "../../../src/net/protocol/gen/quidditch/master/ListDataNodesResponse.js";
 import { serviceOf } from "../../support/cli/simulated-rollout.js";
 import { BusyCluster } from "../../support/data-nodes/busy-cluster.js";
 import { intentSet } from "../../support/state/commands.js";
 
-it("omits a drained node from the mean load", async () => {
-  const cluster = await BusyCluster.withNodes(4);
-  cluster.noiseRatio = 0;
-  await cluster.harness.propose(intentSet("n4"));
-  for (const key of await cluster.createIndex("logs", 12, 1)) cluster.workloads.set(key, 150);
-  await cluster.pass(120_000);
-  const caller = { peerAddress: "admin:1", signal: new AbortController().signal };
-  const listed = serviceOf(cluster.harness)("ListDataNodes", {}, caller) as Promise<Nodes>;
-  await cluster.pass(1_000);
-  const { nodes } = await listed;
-  expect(nodes.map((node) => (node.load_ms_per_sec ?? 0) > 500)).toEqual([true, true, true, false]);
-  expect(nodes.flatMap((node) => node.busy_shards)).toEqual([]);
+describe.each(["a drain", "a filter"])("a node that %s has emptied", (cause) => {
+  async function withEmptyNode(): Promise<BusyCluster> {
+    const cluster = await BusyCluster.withNodes(4);
+    cluster.noiseRatio = 0;
+    if (cause === "a drain") await cluster.harness.propose(intentSet("n4"));
+    else await cluster.set({ "cluster.routing.allocation.exclude._id": "n4" });
+    return cluster;
+  }
+
+  it("is omitted from the mean load of the list", async () => {
+    const cluster = await withEmptyNode();
+    for (const key of await cluster.createIndex("logs", 12, 1)) cluster.workloads.set(key, 150);
+    await cluster.pass(120_000);
+    const caller = { peerAddress: "admin:1", signal: new AbortController().signal };
+    const listed = serviceOf(cluster.harness)("ListDataNodes", {}, caller) as Promise<Nodes>;
+    await cluster.pass(1_000);
+    const { nodes } = await listed;
+    const areBusy = nodes.map((node) => (node.load_ms_per_sec ?? 0) > 500);
+    expect(areBusy).toEqual([true, true, true, false]);
+    expect(nodes.flatMap((node) => node.busy_shards)).toEqual([]);
+  });
+
+  it("causes no moves between nodes whose loads are near their mean", async () => {
+    const cluster = await withEmptyNode();
+    await cluster.createIndex("logs", 24, 0, false);
+    await cluster.age();
+    for (const [nodeId, msPerSec] of Object.entries({ n1: 290, n2: 250, n3: 210 })) {
+      for (const key of cluster.harness.node(nodeId).shards) cluster.workloads.set(key, msPerSec);
+    }
+    await cluster.pass(600_000);
+    expect(cluster.moves()).toEqual([]);
+  });
 });
