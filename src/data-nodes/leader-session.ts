@@ -170,6 +170,7 @@ export class LeaderSession {
       hasSentHeartbeat: tracker.hasSentHeartbeat,
       connectionProblems: tracker.connectionProblems,
       workload: this.#session.workloads.node(nodeId),
+      unopenedCount: tracker.unopenedCount(nowMs),
     };
   }
 

@@ -154,6 +154,8 @@ export const limits = {
   polledShardsPerSecCount: 20_000,
   /** Time after which a recovery without progress is cancelled. */
   recoveryIdleMs: 1_800_000,
+  /** Time after which `status` warns about an active copy that its node is still opening. */
+  openingWarningMs: 600_000,
   /** Time after which the nodes chosen for a pending `index.create` are no longer reserved. */
   creationMs: 1_000,
   /** Time for which the primary of a new shard waits for its empty replicas. */

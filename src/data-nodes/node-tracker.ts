@@ -79,6 +79,8 @@ export class NodeTracker {
   /** Earliest time at which a probe requests the workloads (search and write time) again. */
   workloadsAtMs: number = -Infinity;
   readonly recovering: Set<string> = new Set<string>();
+  /** By shard key: the time since which the node has been opening an active copy. */
+  readonly #openingSinceMs = new Map<string, number>();
   readonly growth: RecoveryGrowth = new RecoveryGrowth();
   /** Time of the next report request for `recovering` shards, and the growing delay after it. */
   pollAtMs: number = Infinity;
@@ -287,6 +289,7 @@ export class NodeTracker {
     this.marks.clear();
     this.danglingSettled = false;
     this.recovering.clear();
+    this.#openingSinceMs.clear();
     this.requestReport(nowMs);
   }
 
@@ -356,6 +359,23 @@ export class NodeTracker {
     if (this.recovering.size > 0) return;
     this.pollAtMs = Infinity;
     this.pollDelayMs = limits.pollMaxMs;
+  }
+
+  /** `opening` is the field of `Reconciled` (shard-reconciler.ts). */
+  noteOpening(key: string, opening: boolean | undefined, nowMs: number): void {
+    if (opening === undefined) this.#openingSinceMs.delete(key);
+    else if (opening && !this.#openingSinceMs.has(key)) this.#openingSinceMs.set(key, nowMs);
+  }
+
+  /** Returns the number of active copies that the node has been opening for too long. */
+  unopenedCount(nowMs: number): number {
+    let count = 0;
+    // The map is in the order of insertion, so the oldest entries come first.
+    for (const sinceMs of this.#openingSinceMs.values()) {
+      if (nowMs - sinceMs < limits.openingWarningMs) break;
+      count += 1;
+    }
+    return count;
   }
 
   /** Returns all shards that can be on this node. */

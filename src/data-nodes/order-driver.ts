@@ -185,6 +185,7 @@ export class OrderDriver {
     const delayMs = reconciled.opening === true ? limits.pollMs : limits.recoveryPollMs;
     if (reconciled.recovering === true) tracker.startRecovering(key, nowMs, delayMs);
     else tracker.stopRecovering(key);
+    tracker.noteOpening(key, reconciled.opening, nowMs);
     if (reconciled.stale === true) tracker.requestReport(nowMs);
     const reporter = processOf(tracker);
     if (reconciled.started !== undefined)

@@ -46,7 +46,7 @@ export interface Reconciled {
   readonly cleaned?: readonly string[];
   /** The copy is recovering, so another report is needed. */
   readonly recovering?: boolean;
-  /** The node is still opening an existing copy. */
+  /** True if the node is still opening an active copy, false if only an outdated report says so. */
   readonly opening?: boolean;
   /** The node's report is older than the shard's record in the state, so a new report is needed. */
   readonly stale?: boolean;

@@ -59,6 +59,8 @@ export interface DataNodeFacts {
   readonly copiesCount: number;
   /** True if the node is drained, but has the last copy of a shard that cannot move. */
   readonly hasLastCopy?: boolean;
+  /** Number of active copies that the node has been opening for a long time. */
+  readonly unopenedCount?: number;
   /** Known to the leader only. */
   readonly access?: NodeAccess;
 }

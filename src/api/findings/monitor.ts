@@ -309,9 +309,9 @@ export class FindingsMonitor {
     for (const { nodeId, nodeType } of nodes.values()) {
       const figures = nodeType === "data" ? leaderQueries.nodeFigures(nodeId) : undefined;
       if (figures === undefined) continue;
-      const { lastSeenMs, disk, isReachable, heartbeatAgeMs } = figures;
+      const { lastSeenMs, disk, isReachable, heartbeatAgeMs, unopenedCount = 0 } = figures;
       facts.set(nodeId, {
-        ...{ lastSeenMs, disk, copiesCount: view.load(nodeId).copies },
+        ...{ lastSeenMs, disk, unopenedCount, copiesCount: view.load(nodeId).copies },
         hasLastCopy:
           view.intentsOf(nodeId).some(isEmptying) &&
           immovableCopies({ view, leaderStats }, nodeId).length > 0,

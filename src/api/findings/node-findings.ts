@@ -31,6 +31,7 @@ export function nodeFindings(facts: ClusterFacts): Finding[] {
     ...lostNodeFindings(facts),
     ...massLossFindings(facts),
     ...diskFindings(facts),
+    ...unopenedFindings(facts),
     ...danglingFindings(facts.dangling),
   ];
 }
@@ -211,6 +212,26 @@ function removalAdvice([name = "", ...others]: readonly string[]): string {
 
 function nodesText(names: readonly string[]): string {
   return `${names.length === 1 ? "Data node" : "Data nodes"} ${listed(names)}`;
+}
+
+/** The state has these copies as started, so the health of their indices stays green. */
+function unopenedFindings({ dataNodes }: ClusterFacts): Finding[] {
+  const slow = [...dataNodes].filter(([, { unopenedCount = 0 }]) => unopenedCount > 0);
+  if (slow.length === 0) return [];
+  const subjects = slow.map(([nodeId]) => nodeId).sort();
+  const count = slow.reduce((sum, [, { unopenedCount = 0 }]) => sum + unopenedCount, 0);
+  const nodes = `${nodesText(subjects)} ${subjects.length === 1 ? "has" : "have"}`;
+  return [
+    {
+      kind: "copies_not_opened",
+      subjects,
+      severity: "warning",
+      text: `${nodes} not opened ${counted(count, "copy", "copies")} for a long time`,
+      consequences: ["These copies count as started, but may not serve requests"],
+      advice: "Check the log and the disk there. If the node makes no progress, restart it",
+      commands: ["node safe-to-restart"],
+    },
+  ];
 }
 
 function diskFindings(facts: ClusterFacts): Finding[] {

@@ -129,6 +129,8 @@ export interface NodeFigures {
   readonly hasSentHeartbeat?: boolean;
   readonly connectionProblems?: readonly NodeConnectionProblem[];
   readonly workload?: NodeWorkload | undefined;
+  /** Number of active copies that the node has been opening for a long time. */
+  readonly unopenedCount?: number;
 }
 
 /** Finite numbers that a node reports about itself. Only `disk` and `heat` affect placement. */
