@@ -56,6 +56,7 @@ export interface DataNodeFacts {
   /** Wall clock time of the last message from the node, or undefined if this leader has none. */
   readonly lastSeenMs: number | undefined;
   readonly disk: DiskFigures | undefined;
+  /** Includes the copies that are moving away. */
   readonly copiesCount: number;
   /** True if the node is drained, but has the last copy of a shard that cannot move. */
   readonly hasLastCopy?: boolean;

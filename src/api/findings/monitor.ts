@@ -311,7 +311,7 @@ export class FindingsMonitor {
       if (figures === undefined) continue;
       const { lastSeenMs, disk, isReachable, heartbeatAgeMs, unopenedCount = 0 } = figures;
       facts.set(nodeId, {
-        ...{ lastSeenMs, disk, unopenedCount, copiesCount: view.load(nodeId).copies },
+        ...{ lastSeenMs, disk, unopenedCount, copiesCount: view.load(nodeId).held.size },
         hasLastCopy:
           view.intentsOf(nodeId).some(isEmptying) &&
           immovableCopies({ view, leaderStats }, nodeId).length > 0,

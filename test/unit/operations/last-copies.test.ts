@@ -43,6 +43,17 @@ describe("a drained node", () => {
     expect(await progressOf(operated)).toMatchObject({ is_empty: true, last_copies_count: 0 });
   });
 
+  it("is not empty in the findings while its last copy is moving", async () => {
+    const operated = await withOneCopy(30_000);
+    await operated.setIntent("drain", "n1");
+    await operated.cluster.clock.pass(10_000);
+    expect((await operated.report()).findings).toMatchObject([
+      { kind: "node_intent", consequences: ["It gets no new copies", "1 copy has not left yet"] },
+    ]);
+    await operated.cluster.clock.pass(60_000);
+    expect((await operated.report()).findings).toMatchObject([{ kind: "node_drained" }]);
+  });
+
   it("is not empty until a deleted index with its last copy there is purged", async () => {
     const operated = await withOneCopy(0);
     const { uuid } = operated.cluster.plane.cluster.index("books");
