@@ -110,5 +110,8 @@ function renderSettings(settings: readonly ClusterSetting__Output[]): string[] {
     one.is_set ? "yes" : "-",
     expiryText(one),
   ]);
-  return renderTable(columns, rows);
+  const returns = settings.flatMap(({ key, value_after_expiry: value }) =>
+    value === undefined ? [] : [`after its expiry, ${key} is ${value === "" ? "unset" : value}`],
+  );
+  return [...renderTable(columns, rows), ...(returns.length === 0 ? [] : ["", ...returns])];
 }

@@ -186,7 +186,7 @@ function toSettings(keys: readonly string[], state: ClusterState): ClusterSettin
       default_value: fallback,
       is_set: isSet,
       is_known: isClusterSetting(key),
-      ...(expiry && { expires_at_ms: expiry.atMs }),
+      ...(expiry && { expires_at_ms: expiry.atMs, value_after_expiry: expiry.value ?? fallback }),
     };
   });
 }

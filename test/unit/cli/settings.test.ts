@@ -174,3 +174,25 @@ describe("a plan", () => {
     expect(harness.controlPlane.state.settings).toEqual({ [key]: "none" });
   });
 });
+
+it("shortens a long value in the table of the history, but not in JSON", async () => {
+  scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+  const value = "x".repeat(500);
+  await run(`settings set cluster.metadata.note=${value}`);
+  await run("settings unset cluster.metadata.note");
+  const table = await run("settings history");
+  expect(table.match(/ x{57}\.{3} /g)).toHaveLength(2);
+  expect(await run("settings history --json")).toContain(value);
+});
+
+it.each([
+  ["cluster.routing.allocation.enable", undefined, "all"],
+  ["cluster.routing.allocation.enable", "primaries", "primaries"],
+  ["cluster.metadata.note", undefined, "unset"],
+])("shows which value of %s returns if it was %s", async (key, before, shown) => {
+  scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+  if (before !== undefined) await run(`settings set ${key}=${before}`);
+  expect(await run("settings get")).not.toContain("expiry");
+  await run(`settings set ${key}=none --expires 2h`);
+  expect(await run(`settings get ${key}`)).toContain(`\nafter its expiry, ${key} is ${shown}`);
+});

@@ -9,7 +9,9 @@ export interface ClusterSetting {
   'is_set'?: (boolean);
   'is_known'?: (boolean);
   'expires_at_ms'?: (number | string | Long);
+  'value_after_expiry'?: (string);
   '_expires_at_ms'?: "expires_at_ms";
+  '_value_after_expiry'?: "value_after_expiry";
 }
 
 export interface ClusterSetting__Output {
@@ -19,5 +21,7 @@ export interface ClusterSetting__Output {
   'is_set': (boolean);
   'is_known': (boolean);
   'expires_at_ms'?: (number);
+  'value_after_expiry'?: (string);
   '_expires_at_ms'?: "expires_at_ms";
+  '_value_after_expiry'?: "value_after_expiry";
 }
