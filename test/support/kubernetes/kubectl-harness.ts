@@ -138,6 +138,8 @@ export class KubectlHarness {
       clusterName: "quidditch",
       nodeId: "m1",
       copiesOn: (nodeId) => this.leader.controller.leader().view()?.load(nodeId).held.size,
+      isAwaited: (nodeId) =>
+        (this.leader.controller.leader().view()?.load(nodeId).awaited ?? 0) > 0,
       onBug: (thrown) => {
         throw thrown as MasterError;
       },

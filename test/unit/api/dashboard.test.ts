@@ -1,5 +1,5 @@
 /** What the dashboard asks of a member, over a fake control plane. */
-import { promises as files, readFileSync } from "node:fs";
+import { promises as files, readdirSync, readFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
@@ -16,12 +16,13 @@ import type {
 } from "../../../src/api/http/dashboard/answers.js";
 import { withFindings } from "../../../src/api/findings/monitor.js";
 import { createHttpServer, type HttpServer } from "../../../src/api/http/server.js";
+import { featureVersionMax } from "../../../src/state/versions.js";
 import { AllocationScene } from "../../support/api/allocation-scene.js";
 import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
 import { silentMembers, testDeps } from "../../support/api/grpc-harness.js";
 import { TickingClock } from "../../support/api/ticking-clock.js";
-import { indexCreate } from "../../support/state/commands.js";
+import { indexCreate, intentSet } from "../../support/state/commands.js";
 
 let clock: TickingClock;
 let controlPlane: FakeControlPlane;
@@ -100,6 +101,13 @@ it("is described with commands that exist", () => {
   const lines = [...text.matchAll(/`quidditch-admin ([^`]+)`/g)].map(([, line = ""]) => line);
   expect(lines.length).toBeGreaterThan(7);
   for (const line of lines) expect(() => parseAdminArguments(line.split(" "))).not.toThrow();
+});
+
+it("has exactly the pictures that its page shows", () => {
+  const docs = new URL("../../../docs/", import.meta.url);
+  const text = readFileSync(new URL("dashboard.md", docs), "utf8");
+  const shown = [...text.matchAll(/\(pictures\/([^)]+)\)/g)].map(([, name = ""]) => name);
+  expect(readdirSync(new URL("pictures", docs)).sort()).toEqual(shown.sort());
 });
 
 describe("the overview", () => {
@@ -191,6 +199,20 @@ describe("lists", () => {
     const nodes = await get<Page<DataNodeRow>>("nodes");
     expect(nodes.rows.map(({ nodeId, status }) => `${nodeId} ${status}`)).toEqual([
       "n2 offline",
+      "n1 healthy",
+    ]);
+  });
+
+  it("have a stopped node only if copies or an announced restart wait for it", async () => {
+    scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    scene.nodes("n1", "n2", "n3", "n4");
+    scene.startedIndex("logs", ["n1", "n2"]);
+    scene.commit({ ...intentSet("n3"), intent: "restart" });
+    for (const nodeId of ["n2", "n3", "n4"]) scene.commit({ kind: "node.unregister", nodeId });
+    const { rows } = await get<Page<DataNodeRow>>("nodes");
+    expect(rows.map(({ nodeId, status }) => `${nodeId} ${status}`)).toEqual([
+      "n2 stopped",
+      "n3 stopped",
       "n1 healthy",
     ]);
   });

@@ -4,6 +4,7 @@ import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { FatalError, MasterError, exitCode } from "../../../src/base/errors.js";
 import { parseAdminArguments } from "../../../src/cli/arguments.js";
 import { drainWatchIntervalMs } from "../../../src/api/limits.js";
+import { featureVersionMax } from "../../../src/state/versions.js";
 import { JumpingClock } from "../../support/cli/jumping-clock.js";
 import { runAdmin } from "../../support/cli/run-admin.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
@@ -100,6 +101,14 @@ describe("node", () => {
     expect(text).toMatch(/^n2 +healthy, no report yet +- .* - +0 +1 +0 +0 +exclude$/m);
     expect(text).not.toContain("Versions differ");
     expect(text).not.toContain("LOAD");
+  });
+
+  it("list shows a stopped node whose restart was announced", async () => {
+    scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    scene.nodes("n1", "n2");
+    await run("node restart n1");
+    scene.commit({ kind: "node.unregister", nodeId: "n1" });
+    expect(await run("node list")).toMatch(/^n1 +stopped .* restart.*\nn2 +healthy/m);
   });
 
   it("list names the shards that cause a high load", async () => {

@@ -2,12 +2,14 @@
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
 import { exitCode } from "../../../src/base/errors.js";
+import { featureVersionMax } from "../../../src/state/versions.js";
 import { runStatus } from "../../support/cli/run-status.js";
 import { freePorts } from "../../support/processes.js";
 import { AllocationScene } from "../../support/api/allocation-scene.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { healthyCare } from "../../support/api/healthy-care.js";
+import { intentSet } from "../../support/state/commands.js";
 
 let admin: FakeMemberAdmin;
 let harness: GrpcHarness;
@@ -76,6 +78,42 @@ describe("status", () => {
     const { text } = await status();
     expect(text).toMatch(/^Data node n1 is offline: .+ \[act now\]$/m);
     expect(text).toMatch(/^Master m3 does not answer.* \[attention\]$/m);
+  });
+
+  it("counts a stopped node while its copies wait for it", async () => {
+    scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    scene.nodes("n1", "n2", "n3");
+    scene.startedIndex("logs", ["n1", "n2"]);
+    for (const nodeId of ["n2", "n3"]) scene.commit({ kind: "node.unregister", nodeId });
+    expect((await status()).text).toMatch(/^nodes {4}1 of 2 healthy$/m);
+    expect(JSON.parse((await status("--json")).text)).toMatchObject({
+      nodes: [{ status: "healthy" }, { node_id: "n2", status: "stopped" }],
+    });
+  });
+
+  it.each([
+    [1_700_000_600_000, /^ {2}return of m3 with an empty disk; .*, until \S+.*\)$/m, false],
+    [undefined, /^ {2}return of m3 with an empty disk; .*, no fixed end\)$/m, true],
+  ])("names a master that waits with an empty disk until %s", async (untilMs, line, isManual) => {
+    scene.nodes("n1");
+    admin.edit(103, { lastContactMs: 60_000 });
+    const waitingMasters = [{ nodeId: "m3", sinceMs: 1_700_000_000_000, untilMs }];
+    admin.view = { ...admin.view, waitingMasters };
+    const { text } = await status();
+    expect(text).toMatch(/^Master m3 runs with an empty disk, and has no vote.* \[attention\]$/m);
+    expect(text).toContain("If the disk is only unmounted, stop m3");
+    expect(text).not.toContain("does not answer");
+    expect(text.includes("member replace m3")).toBe(isManual);
+    expect(text.split("\npending:\n")[1]).toMatch(line);
+    expect(text).not.toContain("to cancel: quidditch-admin");
+  });
+
+  it("lists a pending operation with the command that cancels it", async () => {
+    scene.nodes("n1", "n2");
+    scene.commit(intentSet("n2"));
+    expect((await status()).text).toMatch(
+      /\npending:\n {2}drain of n2 \(by .*\)\n {4}to cancel: quidditch-admin node undrain n2$/,
+    );
   });
 
   it("says what to do when masters that lost their data founded a new cluster", async () => {

@@ -208,6 +208,24 @@ it("finds the loss of a zone in which other nodes stopped days ago", () => {
   expect([...findMassLoss(cluster.state, new Map(losses))].sort()).toEqual(["a1", "a2"]);
 });
 
+it("delays copying after a zone has stopped normally, until its nodes are removed", async () => {
+  const operated = await OperatedCluster.start(0);
+  const { cluster } = operated;
+  const zoneIds = ["a1", "a2"];
+  for (const nodeId of zoneIds) await operated.addNode(nodeId, { labels: { zone: "a" } });
+  // Two of twelve nodes are less than a fifth, so only the rule for zones applies.
+  for (let at = 0; at < 10; at += 1) {
+    await operated.addNode(`n${String(at)}`, { labels: { zone: `z${String(at % 5)}` } });
+  }
+  await operated.createIndex("logs", 8, 2);
+  for (const nodeId of zoneIds) await leave(operated, "stop", nodeId);
+  await cluster.clock.pass(300_000);
+  expect(await kindsOf(operated)).toContain("copying_delayed");
+  expect(cluster.isComplete("logs")).toBe(false);
+  for (const nodeId of zoneIds) await operated.call("RemoveNode", { node_id: nodeId });
+  expect(await cluster.untilComplete("logs", 30_000)).toBe(true);
+});
+
 describe("a deleted index", () => {
   it("is incomplete after the node with its last copy has returned with an empty disk", async () => {
     const operated = await OperatedCluster.start(2);

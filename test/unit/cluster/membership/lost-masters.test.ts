@@ -125,6 +125,19 @@ describe("a lost member", () => {
     expect(roles(leader)).toBe("123|4");
   });
 
+  it("that was the leader is listed with the age of its last message", async () => {
+    const members = await formed();
+    const former = await members.leader();
+    const formerId = members.idOf(former);
+    await members.stop(former);
+    const stoppedMs = members.clock.monotonicMs();
+    const leader = await members.leader(members.others(former));
+    await members.pass(4000);
+    const view = await members.settle(members.admin(leader).members(call));
+    const { lastContactMs = 0 } = view.members.find((one) => one.memberId === formerId) ?? {};
+    expect(Math.abs(members.clock.monotonicMs() - stoppedMs - lastContactMs)).toBeLessThan(1000);
+  });
+
   it("that is the leader is replaced by its successor", async () => {
     const members = await formed();
     await addSpare(3);
@@ -157,6 +170,32 @@ describe("a master with an erased disk", () => {
     await members.until("the old identity is removed", isReplaced);
     await become("123|", leader);
     await members.agreement();
+  });
+
+  it.each(["is stopped", "has taken its place"])("is listed until it %s", async (end) => {
+    const members = await formed();
+    await propose({ kind: "cluster.settings", changes: { [replaceLostAfter]: "20s" } });
+    const leader = await members.leader();
+    const [lost = 0, follower = 0] = members.others(leader);
+    const listedAt = (at: number): Promise<MembersView> =>
+      members.settle(members.admin(at).members(call));
+    const nodeId = `m${String(lost + 1)}`;
+    await members.stop(lost);
+    const stoppedMs = members.clock.wallMs();
+    await reinstall(lost);
+    await members.pass(6000);
+    const { waitingMasters = [] } = await listedAt(leader);
+    expect(waitingMasters).toMatchObject([{ nodeId }]);
+    expect(Math.abs((waitingMasters[0]?.untilMs ?? 0) - stoppedMs - 20_000)).toBeLessThan(4000);
+    expect((await listedAt(follower)).automaticChanges).toEqual([
+      expect.stringMatching(`^${nodeId} has an empty disk and replaces .* at .*stop ${nodeId}.$`),
+    ]);
+    if (end === "is stopped") await members.stop(lost);
+    else await members.settle(members.joined(lost));
+    await members.pass(end === "is stopped" ? 11_000 : 2000);
+    const after = await listedAt(leader);
+    expect(after.waitingMasters).toBeUndefined();
+    expect(after.automaticChanges?.join()).not.toContain("If the disk is only unmounted");
   });
 
   it("becomes a spare if a spare has taken its vote", async () => {

@@ -4,10 +4,11 @@ import { MasterError } from "../../../../src/base/errors.js";
 import type { KubeApi, KubeWatchSink } from "../../../../src/kubernetes/client/types.js";
 import { limits } from "../../../../src/kubernetes/objects/limits.js";
 import { deleted, ObjectMirror } from "../../../../src/kubernetes/objects/object-mirror.js";
+import { featureVersionMax } from "../../../../src/state/versions.js";
 import { ManualClock } from "../../../support/api/manual-clock.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
 import { KubectlHarness } from "../../../support/kubernetes/kubectl-harness.js";
-import { indexCreate } from "../../../support/state/commands.js";
+import { indexCreate, intentSet } from "../../../support/state/commands.js";
 
 let kubectl: KubectlHarness;
 
@@ -162,6 +163,35 @@ describe("nodes and the cluster", () => {
       conditions: [{ type: "Ready", status: "False", reason: "Offline" }],
     });
   });
+
+  it.each(["copies", "an announced restart"])(
+    "show a stopped node while it is awaited by %s",
+    async (waiter) => {
+      const { leader } = kubectl;
+      await leader.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+      if (waiter === "copies") await leader.createIndex("logs", { numberOfReplicas: 1 });
+      else await leader.propose({ ...intentSet("n2"), intent: "restart" });
+      await kubectl.pass(3_000);
+      await leader.propose({ kind: "node.unregister", nodeId: "n2" });
+      await kubectl.pass(3_000);
+      expect(kubectl.get("n2", "quidditchnodes")?.status).toMatchObject({
+        state: "OFFLINE",
+        message: "stopped",
+        conditions: [{ type: "Ready", status: "False", reason: "Stopped" }],
+      });
+      if (waiter === "copies") await leader.propose({ kind: "index.delete", name: "logs" });
+      else
+        await leader.propose({
+          kind: "node.intentClear",
+          nodeId: "n2",
+          intent: "restart",
+          onlyExpired: false,
+          epoch: 0,
+        });
+      await kubectl.pass(3_000);
+      expect(kubectl.names("quidditchnodes")).toEqual(["n1"]);
+    },
+  );
 
   it("are put right again when somebody writes in them", async () => {
     kubectl.patch("n1", { spec: { nodeType: "master" } }, "quidditchnodes");
