@@ -10,7 +10,6 @@
  * Unlike the original, it rejects index names that lead out of the data directory, and every search
  * finds all documents.
  */
-import { mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
 
 import { status } from "@grpc/grpc-js";
@@ -24,7 +23,7 @@ import { CallError } from "./call-error.js";
 import type { DataCalls, DocumentCalls, NodeBehaviour } from "./calls.js";
 import { checkDocument, DocumentLog } from "./document-log.js";
 import type { FaultGate } from "./faults.js";
-import { diskFiles } from "./files.js";
+import type { NodeFiles } from "./files.js";
 import type { DevNodeOptions } from "./options.js";
 
 interface GoShard {
@@ -36,11 +35,14 @@ interface GoShard {
   docsCount: number;
 }
 
-export async function openGoNode(deps: {
-  readonly options: DevNodeOptions;
+interface GoNodeDeps {
+  readonly options: Pick<DevNodeOptions, "nodeId" | "dataDir" | "maxShards">;
+  readonly files: NodeFiles;
   readonly gate: FaultGate;
   readonly logger: Logger;
-}): Promise<NodeBehaviour> {
+}
+
+export async function openGoNode(deps: GoNodeDeps): Promise<NodeBehaviour> {
   const node = new GoNode(deps);
   await node.load();
   return node;
@@ -49,7 +51,8 @@ export async function openGoNode(deps: {
 class GoNode implements NodeBehaviour {
   readonly capabilities: readonly string[] = [];
   readonly processUuid = undefined;
-  readonly #options: DevNodeOptions;
+  readonly #options: GoNodeDeps["options"];
+  readonly #files: NodeFiles;
   readonly #gate: FaultGate;
   readonly #logger: Logger;
   readonly #shards = new Map<string, GoShard>();
@@ -57,11 +60,8 @@ class GoNode implements NodeBehaviour {
   readonly #openedFolders = new Set<string>();
   readonly #orderMutex = new Mutex();
 
-  constructor(deps: {
-    readonly options: DevNodeOptions;
-    readonly gate: FaultGate;
-    readonly logger: Logger;
-  }) {
+  constructor(deps: GoNodeDeps) {
+    this.#files = deps.files;
     this.#options = deps.options;
     this.#gate = deps.gate;
     this.#logger = deps.logger;
@@ -69,9 +69,9 @@ class GoNode implements NodeBehaviour {
 
   async load(): Promise<void> {
     const { dataDir } = this.#options;
-    await mkdir(dataDir, { recursive: true, mode: 0o755 });
-    for (const index of await foldersIn(dataDir)) {
-      for (const folder of await foldersIn(join(dataDir, index))) {
+    await this.#files.makeDirectory(dataDir);
+    for (const index of await this.#files.list(dataDir)) {
+      for (const folder of await namesIn(this.#files, join(dataDir, index))) {
         const shard = /^shard_(\d{1,9})$/.exec(folder)?.[1];
         if (shard === undefined) continue;
         await this.#open({ indexName: index, shard: Number(shard), isPrimary: false });
@@ -189,8 +189,8 @@ class GoNode implements NodeBehaviour {
 
   async #open(spec: Pick<GoShard, "indexName" | "shard" | "isPrimary">): Promise<void> {
     const path = this.#path(spec.indexName, spec.shard);
-    await mkdir(path, { recursive: true, mode: 0o755 });
-    const log = await DocumentLog.open(diskFiles, join(path, "documents.log"));
+    await this.#files.makeDirectory(path);
+    const log = await DocumentLog.open(this.#files, join(path, "documents.log"));
     this.#openedFolders.add(path);
     this.#shards.set(keyOf(spec.indexName, spec.shard), { ...spec, log, docsCount: 0 });
   }
@@ -261,10 +261,13 @@ function statsOf(shard: GoShard): ShardStats {
   };
 }
 
-async function foldersIn(path: string): Promise<string[]> {
-  const entries = await readdir(path, { withFileTypes: true });
-  return entries
-    .filter((entry) => entry.isDirectory())
-    .map((entry) => entry.name)
-    .sort();
+/** Returns no names for a file, such as the lock of the data directory, or for a broken link. */
+async function namesIn(files: NodeFiles, path: string): Promise<readonly string[]> {
+  try {
+    return await files.list(path);
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === "ENOTDIR" || code === "ENOENT") return [];
+    throw error;
+  }
 }

@@ -1,31 +1,17 @@
 /** The real `node rollout` in virtual time, with the real API handlers and the real controller. */
-import { Metadata, type ServiceError, status } from "@grpc/grpc-js";
-
-import { createMetrics } from "../../../src/api/metrics.js";
-import type { Clock } from "../../../src/base/clock.js";
-import { exitCode, FatalError } from "../../../src/base/errors.js";
+import { FatalError } from "../../../src/base/errors.js";
 import { parseAdminArguments } from "../../../src/cli/arguments.js";
-import { changeFailure } from "../../../src/cli/call-failures.js";
-import type { RolloutContext } from "../../../src/cli/rollout-cluster.js";
 import { type RolloutOptions, runRollout } from "../../../src/cli/rollout.js";
-import type { Controller } from "../../../src/data-nodes/controller.js";
-import { CallError } from "../../../src/devnode/call-error.js";
 import { pause } from "../../../src/host/pause.js";
 import type { Command } from "../../../src/state/commands.js";
 import { clusterHealth } from "../../../src/state/health.js";
 import { type ClusterState, isActive } from "../../../src/state/model.js";
-import { createDirectService, type DirectCall } from "../api/direct-service.js";
-import { silentLogger } from "../cluster/silent-logger.js";
-import type { FakeControlPlane } from "../data-nodes/fake-control-plane.js";
 import { SimulatedCluster } from "../devnode/simulated-cluster.js";
 import { indexCreate } from "../state/commands.js";
 import { RecordedTerminal } from "./recorded-terminal.js";
+import { clientOf, type Leader } from "./simulated-admin.js";
 
-export interface Leader {
-  readonly clock: Clock;
-  readonly plane: FakeControlPlane;
-  readonly controller: Controller;
-}
+export { type Leader, serviceOf } from "./simulated-admin.js";
 
 /** Stands for the operator's command. Resolves with the reason of a failure. */
 export type Restart = (nodeId: string, signal: AbortSignal) => Promise<string | undefined>;
@@ -54,7 +40,10 @@ export class SimulatedRollout {
       json: invocation.json,
       endMs: timeoutMs === undefined ? undefined : clock.monotonicMs() + timeoutMs,
       userName: "eve",
-      client: this.#clientOf(leader),
+      client: clientOf(leader, {
+        beforeCall: (method) => this.beforeCall(method),
+        isKilled: () => this.#isKilled,
+      }),
     };
     const execute = (words: readonly string[], signal: AbortSignal): ReturnType<Restart> => {
       const nodeId = words.at(-1) ?? "";
@@ -76,52 +65,12 @@ export class SimulatedRollout {
   kill(): void {
     this.#isKilled = true;
   }
-
-  #clientOf(leader: Leader): RolloutContext["client"] {
-    const { clock, plane } = leader;
-    const service = serviceOf(leader);
-    const travel = async (): Promise<void> => {
-      await pause(clock, 2);
-      if (this.#isKilled) await new Promise(() => undefined);
-      if (!plane.leader().isSelf) throw new FatalError(exitCode.temporary, "no leader was reached");
-    };
-    const call = async (method: string, request: object): Promise<object> => {
-      await this.beforeCall(method);
-      await travel();
-      const caller = { peerAddress: "admin:1", signal: new AbortController().signal };
-      const response = await service(method, request, caller).catch((thrown: unknown) => {
-        const { code, message, metadata = new Metadata() } = thrown as Partial<ServiceError>;
-        const error = { code, details: message, metadata } as ServiceError;
-        throw changeFailure(error, { endpoint: "m1", budgetMs: 0, checkCommand: "" });
-      });
-      await travel();
-      return response;
-    };
-    return { read: call, changeNow: call, rotate: () => undefined } as RolloutContext["client"];
-  }
 }
 
 /** For work that only ends while virtual time passes. A failure fails the test run. */
 export function inBackground(work: Promise<unknown>): void {
   work.catch((thrown: unknown) => {
     throw thrown;
-  });
-}
-
-export function serviceOf({ clock, plane, controller }: Leader): DirectCall {
-  return createDirectService({
-    controlPlane: plane,
-    nodeReports: controller,
-    leaderQueries: controller.leader(),
-    clock,
-    log: silentLogger,
-    metrics: createMetrics(),
-    newId: () => "unused",
-    memberStatus: () => {
-      throw new Error("a rollout reads no member status");
-    },
-    advertiseHost: "10.0.0.1",
-    passOn: () => Promise.reject(new CallError(status.UNAVAILABLE, "there is no leader")),
   });
 }
 

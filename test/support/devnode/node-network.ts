@@ -68,6 +68,11 @@ export class NetworkMasterLink implements MasterLink {
     });
   }
 
+  /** A connection always opens, and a cut shows only in the calls. */
+  reachable(): Promise<boolean> {
+    return Promise.resolve(true);
+  }
+
   close(): void {
     // Nothing is kept open.
   }

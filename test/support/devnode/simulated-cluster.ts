@@ -23,17 +23,18 @@ import {
   type ClusterState,
   type ShardRecord,
 } from "../../../src/state/model.js";
-import { createMetrics } from "../../../src/api/metrics.js";
 import type { PutDocumentRequest } from "../../../src/net/protocol/gen/quidditch/devnode/PutDocumentRequest.js";
 import { FakeControlPlane } from "../data-nodes/fake-control-plane.js";
 import { createNetworkDataNodeClient } from "../data-nodes/network-data-node-client.js";
 import { silentLogger } from "../cluster/silent-logger.js";
 import { limitedCall } from "../limited-call.js";
 import { createDirectService, type DirectCall } from "../api/direct-service.js";
+import { unreadMetrics } from "../api/unread-metrics.js";
 import { indexCreate } from "../state/commands.js";
 import type { Decision } from "../state/test-cluster.js";
 import { MemoryFiles } from "./memory-files.js";
 import type { NetworkCall, NodeNetwork } from "./node-network.js";
+import { PausableClock } from "./pausable-clock.js";
 import {
   createSimulatedNode,
   routeTo,
@@ -69,6 +70,8 @@ export interface Beginning {
 /** See the file comment. */
 export class SimulatedCluster {
   readonly clock: VirtualTime = new VirtualTime();
+  /** The clock of the controller. While it is paused, the leader receives no message either. */
+  readonly leaderClock: PausableClock = new PausableClock(this.clock);
   readonly random: Random;
   readonly plane: FakeControlPlane = new FakeControlPlane();
   readonly controller: Controller;
@@ -101,19 +104,19 @@ export class SimulatedCluster {
       { electionTimeoutMs: 1_000 },
       {
         controlPlane: this.plane,
-        clock: this.clock,
+        clock: this.leaderClock,
         random: createRandom(seed + 1),
         log: logger,
         onOrderFinished: () => undefined,
         newId,
         dialDataNode: (address) =>
-          createNetworkDataNodeClient(address, { network, clock: this.clock }),
+          createNetworkDataNodeClient(address, { network, clock: this.leaderClock }),
         startPlanner: () =>
           new InlinePlanner((callback) => {
-            this.clock.after(0, callback);
+            this.leaderClock.after(0, callback);
           }),
         defer: (callback) => {
-          this.clock.after(0, callback);
+          this.leaderClock.after(0, callback);
         },
       },
     );
@@ -123,7 +126,7 @@ export class SimulatedCluster {
       leaderQueries: this.controller.leader(),
       clock: this.clock,
       log: silentLogger,
-      metrics: createMetrics(),
+      metrics: unreadMetrics,
       newId,
       memberStatus: () => {
         throw new Error("nobody asks for figures");
@@ -440,6 +443,7 @@ export class SimulatedCluster {
     });
     const isLost = this.random.below(1000) < lostOf1000;
     if (isLost || this.cuts.has(way)) await new Promise<never>(() => undefined);
+    if (this.leaderClock.isPaused && way.endsWith(" master")) await this.leaderClock.untilResumed();
   }
 
   async #propose(command: Parameters<FakeControlPlane["propose"]>[0]): Promise<void> {

@@ -4,11 +4,26 @@ import { FakeControlPlane } from "../api/fake-control-plane.js";
 import { silentMembers, testDeps } from "../api/grpc-harness.js";
 import type { SimulatedCluster } from "./simulated-cluster.js";
 
-export function monitorOf({ plane, controller, clock }: SimulatedCluster): FindingsMonitor {
-  const deps = testDeps(new FakeControlPlane(clock), clock);
+type MonitorDeps = ConstructorParameters<typeof FindingsMonitor>[0];
+
+/** Created once, because the metrics in it keep real timers. */
+let baseDeps: MonitorDeps | undefined;
+
+export function monitorOf(
+  { plane, controller, clock }: SimulatedCluster,
+  overrides: Partial<MonitorDeps> = {},
+): FindingsMonitor {
+  baseDeps ??= testDeps(new FakeControlPlane(clock), clock);
   const advisor = { isSlow: false, of: () => Promise.resolve(undefined) };
   return new FindingsMonitor(
-    { ...deps, advisor, controlPlane: plane, leaderQueries: controller.leader() },
+    {
+      ...baseDeps,
+      clock,
+      advisor,
+      controlPlane: plane,
+      leaderQueries: controller.leader(),
+      ...overrides,
+    },
     silentMembers,
   );
 }

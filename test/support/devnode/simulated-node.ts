@@ -13,16 +13,25 @@ import { CallError } from "../../../src/devnode/call-error.js";
 import type { StoredDocument } from "../../../src/devnode/document-log.js";
 import { plainEquipment, type SimulatedHardware } from "../../../src/devnode/equipment.js";
 import { FaultGate, noFaults, type Faults } from "../../../src/devnode/faults.js";
+import { openGoNode } from "../../../src/devnode/go-node.js";
 import { Masters } from "../../../src/devnode/masters.js";
 import {
   keepMembership,
   membershipTimes,
+  registerLikeGo,
   registration,
   unregister,
 } from "../../../src/devnode/membership.js";
-import type { DataCalls, DocumentCalls, UnaryCall } from "../../../src/devnode/calls.js";
-import { openReferenceNode, type ReferenceNode } from "../../../src/devnode/reference-node.js";
+import type {
+  DataCalls,
+  DocumentCalls,
+  NodeBehaviour,
+  UnaryCall,
+} from "../../../src/devnode/calls.js";
+import { openReferenceNode, ReferenceNode } from "../../../src/devnode/reference-node.js";
 import type { ShardRecord } from "../../../src/devnode/shard-copy.js";
+import type { DataNodeStats } from "../../../src/net/protocol/gen/quidditch/data/DataNodeStats.js";
+import type { ListDocumentsResponse } from "../../../src/net/protocol/gen/quidditch/devnode/ListDocumentsResponse.js";
 import type { RecoverChunk } from "../../../src/net/protocol/gen/quidditch/devnode/RecoverChunk.js";
 import type { RecoverRequest__Output } from "../../../src/net/protocol/gen/quidditch/devnode/RecoverRequest.js";
 import { wire } from "../../../src/net/protocol/load.js";
@@ -53,6 +62,10 @@ const idleMachine = {
 
 /** What is special about a node. */
 export interface SimulatedMachine {
+  /** True for the imitation of the Go data node, for which `heldShards` lists nothing. */
+  readonly isGo?: boolean;
+  /** True if the machine reports no disk size. */
+  readonly hidesDisk?: boolean;
   readonly tier?: string;
   readonly labels?: Readonly<Record<string, string>>;
   readonly version?: string;
@@ -123,6 +136,8 @@ export interface SimulatedNode {
   heldShards(): readonly HeldShard[];
   /** Documents of a held copy, for checkers. */
   documents(indexUuid: string, shard: number): readonly StoredDocument[];
+  /** IDs of the documents in all shards of the running process. */
+  documentIds(): readonly string[];
   /** Replaces the present faults; what is not named is off. They end with the process. */
   setFaults(faults: Partial<Faults>): void;
 }
@@ -138,13 +153,13 @@ export function createSimulatedNode(deps: SimulatedNodeDeps): SimulatedNode {
 /** A running process. */
 interface Process {
   readonly life: Life;
-  readonly node: ReferenceNode;
+  readonly node: NodeBehaviour;
   readonly data: DataCalls;
   readonly documents: DocumentCalls;
   readonly gate: FaultGate;
   readonly masters: Masters;
   readonly ending: AbortController;
-  readonly membership: Promise<void>;
+  readonly membership: Promise<unknown>;
   readonly streams: Map<number, OpenStream>;
   registered: boolean;
 }
@@ -219,7 +234,7 @@ class Node implements SimulatedNode {
   }
 
   heldShards(): readonly HeldShard[] {
-    return (this.#process?.node.copies() ?? []).map((copy) => ({
+    return this.#copies().map((copy) => ({
       indexName: copy.record.indexName,
       indexUuid: copy.record.indexUuid,
       shard: copy.record.shard,
@@ -233,10 +248,18 @@ class Node implements SimulatedNode {
   }
 
   documents(indexUuid: string, shard: number): readonly StoredDocument[] {
-    const copy = this.#process?.node
-      .copies()
-      .find(({ record }) => record.indexUuid === indexUuid && record.shard === shard);
+    const copy = this.#copies().find(
+      ({ record }) => record.indexUuid === indexUuid && record.shard === shard,
+    );
     return copy?.readable === true ? copy.documents.all() : [];
+  }
+
+  documentIds(): readonly string[] {
+    const process = this.#process;
+    if (process !== undefined && this.#deps.isGo === true) return goDocumentIds(process);
+    return this.#copies().flatMap((copy) =>
+      copy.readable ? copy.documents.all().map(({ id }) => id) : [],
+    );
   }
 
   setFaults(faults: Partial<Faults>): void {
@@ -244,8 +267,13 @@ class Node implements SimulatedNode {
     gate.set({ ...noFaults, ...faults });
   }
 
+  #copies(): ReturnType<ReferenceNode["copies"]> {
+    const node = this.#process?.node;
+    return node instanceof ReferenceNode ? node.copies() : [];
+  }
+
   async #open(life: Life): Promise<Process> {
-    const { nodeId, address, files } = this.#deps;
+    const { nodeId, address, files, isGo = false, hidesDisk = false } = this.#deps;
     const { clock } = life;
     const logger = this.#deps.logger ?? silentLogger;
     const network: NodeNetwork = {
@@ -261,7 +289,7 @@ class Node implements SimulatedNode {
     const maxShards = this.#deps.maxShards ?? 0;
     const equipment = { ...plainEquipment, ...this.#deps.equipment };
     this.#starts += 1;
-    const node = await openReferenceNode({
+    const node = await (isGo ? openGoNode : openReferenceNode)({
       options: { nodeId, dataDir: dataDirectory, maxShards, equipment },
       processUuid: `${nodeId}-process-${String(this.#starts)}`,
       clock,
@@ -272,7 +300,8 @@ class Node implements SimulatedNode {
       gate,
       logger,
       address,
-      hostLoad: () => Promise.resolve(idleMachine),
+      hostLoad: () =>
+        Promise.resolve(hidesDisk ? { ...idleMachine, diskTotalBytes: 0 } : idleMachine),
     });
     const ending = new AbortController();
     const process = { life, node, gate, masters, ending, streams: new Map(), registered: false };
@@ -288,11 +317,11 @@ class Node implements SimulatedNode {
         node.onRegistered();
       },
     };
-    const membership = keepMembership(deps, ending.signal);
+    const membership = (isGo ? registerLikeGo : keepMembership)(deps, ending.signal);
     return Object.assign(process, { membership, data: node.data, documents: node.documents });
   }
 
-  #registration(node: ReferenceNode): ReturnType<typeof registration> {
+  #registration(node: NodeBehaviour): ReturnType<typeof registration> {
     const { nodeId, address, maxShards = 0, tier = "", labels = {} } = this.#deps;
     const { version = "1.0.0" } = this.#deps;
     const colon = address.lastIndexOf(":");
@@ -356,6 +385,15 @@ class Node implements SimulatedNode {
     }
     return undefined;
   }
+}
+
+/** The imitation of the Go node answers both calls without waiting. */
+function goDocumentIds({ data, documents }: Process): string[] {
+  const stats = data.GetNodeStats({ include_shards: true }) as DataNodeStats;
+  return (stats.shards ?? []).flatMap(
+    (shard) =>
+      (documents.ListDocuments(shard as never) as ListDocumentsResponse).document_ids ?? [],
+  );
 }
 
 /** Whom a call of a simulated node reaches, by address. */

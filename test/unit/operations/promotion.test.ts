@@ -50,6 +50,13 @@ describe.each([0, 120_000])("a node that is %i ms old", (ageMs) => {
     expect(await cluster.clock.passUntil(() => primaryNode(cluster) !== nodeId, 6200)).toBe(true);
   });
 
+  it.each([2000, 8000, 30_000])("is kept by a leader that is paused for %i ms", async (pauseMs) => {
+    const cluster = await startWithIndex(5, ageMs);
+    cluster.leaderClock.pause(pauseMs);
+    await cluster.clock.pass(pauseMs + 20_000);
+    expect(lossesOf(cluster)).toEqual([]);
+  });
+
   it.each([5000, 15_000])("is kept by a leader that is cut off for %i ms", async (cutMs) => {
     const cluster = await startWithIndex(5, ageMs);
     for (const nodeId of cluster.nodes.keys()) cluster.cut(nodeId, "master");
@@ -87,7 +94,9 @@ it(`promotes nothing in ${String(minutesCount)} minutes of pauses, resets and 5 
   }
   cluster.weather = { delayMsMax: 2, lostOf1000: 50 };
   while (clock.monotonicMs() < minutesCount * 60_000) {
-    const nodeId = `n${String(1 + random.below(nodesCount))}`;
+    // Every fourth pause is one of the leader.
+    const nodeId = random.below(4) === 0 ? "" : `n${String(1 + random.below(nodesCount))}`;
+    if (nodeId === "") cluster.leaderClock.pause(2000);
     paused = { nodeId, untilMs: clock.monotonicMs() + 2000 };
     cluster.cuts.add(`${nodeId} master`);
     await clock.pass(2000);

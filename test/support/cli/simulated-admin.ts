@@ -1,0 +1,95 @@
+/** Commands of quidditch-admin in virtual time, with the real API handlers and the real controller. */
+import { Metadata, type ServiceError, status } from "@grpc/grpc-js";
+
+import type { Clock } from "../../../src/base/clock.js";
+import { exitCode, FatalError } from "../../../src/base/errors.js";
+import { parseAdminArguments } from "../../../src/cli/arguments.js";
+import { changeFailure } from "../../../src/cli/call-failures.js";
+import type { CommandContext } from "../../../src/cli/context.js";
+import type { MasterClient } from "../../../src/cli/master-client.js";
+import type { Controller } from "../../../src/data-nodes/controller.js";
+import { CallError } from "../../../src/devnode/call-error.js";
+import { pause } from "../../../src/host/pause.js";
+import { createDirectService, type DirectCall } from "../api/direct-service.js";
+import { unreadMetrics } from "../api/unread-metrics.js";
+import { silentLogger } from "../cluster/silent-logger.js";
+import type { FakeControlPlane } from "../data-nodes/fake-control-plane.js";
+import { RecordedTerminal } from "./recorded-terminal.js";
+
+export interface Leader {
+  readonly clock: Clock;
+  readonly plane: FakeControlPlane;
+  readonly controller: Controller;
+}
+
+interface ClientHooks {
+  readonly beforeCall?: (method: string) => Promise<void> | void;
+  /** A killed process makes no further call, and receives no response. */
+  readonly isKilled?: () => boolean;
+}
+
+/** Runs one command to its end. `output` has all that it has printed, and its error. */
+export async function runSimulatedAdmin(
+  leader: Leader,
+  line: string,
+): Promise<{ readonly exit: number; readonly output: string }> {
+  const invocation = parseAdminArguments(line.split(" "));
+  if (invocation.kind !== "command" || !invocation.isOnline) {
+    throw new Error(`${line} is not a command for a running cluster`);
+  }
+  const terminal = new RecordedTerminal();
+  const context = { clock: leader.clock, terminal, json: false, userName: "eve" };
+  const exit = await invocation
+    .run({ ...context, client: clientOf(leader) } as Partial<CommandContext> as CommandContext)
+    .catch((thrown: unknown) => {
+      if (!(thrown instanceof FatalError)) throw thrown;
+      terminal.err(thrown.message);
+      return thrown.exit;
+    });
+  return { exit, output: [...terminal.stdout, ...terminal.stderr].join("\n") };
+}
+
+/** Has no streams, and knows no other master. */
+export function clientOf(leader: Leader, { beforeCall, isKilled }: ClientHooks = {}): MasterClient {
+  const { clock, plane } = leader;
+  const service = serviceOf(leader);
+  const travel = async (): Promise<void> => {
+    await pause(clock, 2);
+    if (isKilled?.() === true) await new Promise(() => undefined);
+    if (!plane.leader().isSelf) throw new FatalError(exitCode.temporary, "no leader was reached");
+  };
+  const call = async (method: string, request: object): Promise<object> => {
+    await beforeCall?.(method);
+    await travel();
+    const caller = { peerAddress: "admin:1", signal: new AbortController().signal };
+    const response = await service(method, request, caller).catch((thrown: unknown) => {
+      const { code, message, metadata = new Metadata() } = thrown as Partial<ServiceError>;
+      const error = { code, details: message, metadata } as ServiceError;
+      throw changeFailure(error, { endpoint: "m1", budgetMs: 0, checkCommand: "" });
+    });
+    await travel();
+    return response;
+  };
+  const nothing = (): void => undefined;
+  return {
+    ...{ read: call, change: call, changeNow: call, rotate: nothing, learn: nothing },
+    readFromEach: () => Promise.resolve([]),
+  } as Partial<MasterClient> as MasterClient;
+}
+
+export function serviceOf({ clock, plane, controller }: Leader): DirectCall {
+  return createDirectService({
+    controlPlane: plane,
+    nodeReports: controller,
+    leaderQueries: controller.leader(),
+    clock,
+    log: silentLogger,
+    metrics: unreadMetrics,
+    newId: () => "unused",
+    memberStatus: () => {
+      throw new Error("the simulated masters have no member status");
+    },
+    advertiseHost: "10.0.0.1",
+    passOn: () => Promise.reject(new CallError(status.UNAVAILABLE, "there is no leader")),
+  });
+}
