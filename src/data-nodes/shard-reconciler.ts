@@ -53,16 +53,8 @@ export interface Reconciled {
 }
 
 export function reconcileShard(context: NodeContext, key: string): Reconciled {
-  const entries = context.held.of(key);
   const place = findShardByKey(context.state, key);
-  const ownEntries: ReportedShard[] = [];
-  let cleanupOrder: DeleteOrder | UpdateOrder | undefined;
-  for (const entry of entries) {
-    const fate = shardDispositionOf(context, entry);
-    if (fate.kind === "copy") ownEntries.push(entry);
-    if (fate.kind === "delete") cleanupOrder = deleteOrder(context, entry, fate);
-    if (fate.kind === "restorable") cleanupOrder ??= writeBlockOrder(context, entry, fate.index);
-  }
+  const { ownEntries, cleanupOrder } = sortEntries(context, key);
   if (place === undefined) return cleanupOrder === undefined ? {} : { order: cleanupOrder };
   const copy =
     place.shard.copies.find((one) => one.nodeId === context.node.nodeId && isAssigned(one)) ??
@@ -79,6 +71,23 @@ export function reconcileShard(context: NodeContext, key: string): Reconciled {
     ...(order === undefined ? {} : { order }),
     ...cleanedCopies(context, place),
   };
+}
+
+/** Separates the reported copies that the state assigns here from those that need a cleanup. */
+function sortEntries(
+  context: NodeContext,
+  key: string,
+): { readonly ownEntries: ReportedShard[]; readonly cleanupOrder: Order | undefined } {
+  const ownEntries: ReportedShard[] = [];
+  let cleanupOrder: Order | undefined;
+  for (const entry of context.held.of(key)) {
+    const fate = shardDispositionOf(context, entry);
+    if (fate.kind === "copy") ownEntries.push(entry);
+    if (fate.kind === "delete") cleanupOrder = deleteOrder(context, entry, fate);
+    if (fate.kind === "restorable") cleanupOrder ??= writeBlockOrder(context, entry, fate.index);
+    if (fate.kind === "dangling") cleanupOrder ??= standDownOrder(context, entry);
+  }
+  return { ownEntries, cleanupOrder };
 }
 
 /**
@@ -319,6 +328,28 @@ function writeBlockOrder(
   if (shard === undefined || copy === undefined || !isActive(copy)) return undefined;
   if (!entry.isPrimary || entry.failure !== "") return undefined;
   return updateIfNeeded(context, { index: { ...index, state: "closed" }, shard }, { copy, entry });
+}
+
+/**
+ * Returns the order that ends the role of a dangling primary. After a restore, it would otherwise
+ * acknowledge documents that no index of the cluster has. Its files and its term stay.
+ */
+function standDownOrder(
+  { node, state }: NodeContext,
+  entry: ReportedShard,
+): UpdateOrder | undefined {
+  const isActing = entry.isPrimary && entry.failure === "" && entry.allocationId !== "";
+  if (!isActing || !hasCapability(node, "peer_recovery")) return undefined;
+  const { indexName, indexUuid, shard, allocationId, primaryTerm } = entry;
+  return {
+    kind: "update",
+    nodeId: node.nodeId,
+    ...{ indexName, indexUuid, shard, allocationId, primaryTerm },
+    primary: false,
+    peers: [],
+    writeBlocked: true,
+    shardVersion: state.version,
+  };
 }
 
 function deleteOrder(

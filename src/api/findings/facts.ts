@@ -76,6 +76,8 @@ export interface UnusedCopy {
 export interface DanglingShards {
   /** Names of indices that the cluster does not know; at most 100. */
   readonly indexNames: readonly string[];
+  /** UUIDs of the dangling indices with the first name. Go data nodes report an empty one. */
+  readonly firstUuids?: readonly string[];
   readonly indicesCount: number;
   /** Copies of known indices that were replaced while their node was away. */
   readonly unusedCount: number;

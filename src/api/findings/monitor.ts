@@ -18,7 +18,7 @@ import { Slicer } from "../grpc/slicer.js";
 import { canFinish } from "../upgrade.js";
 import { clusterFindings } from "./cluster-findings.js";
 import { type FindingsReport, fromMessage, fromTimedMessage, type TimedFinding } from "./report.js";
-import { findDanglingShards } from "./node-findings.js";
+import { findDanglingShards } from "./dangling-findings.js";
 import type { ClusterFacts, DataNodeFacts, MasterFacts } from "./facts.js";
 import { LossChecks } from "./loss-risks.js";
 import type { MemberLink, MemberReport } from "./member-link.js";

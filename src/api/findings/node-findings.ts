@@ -21,7 +21,8 @@ import { type Watermark, watermarkBytes } from "../../state/setting-values.js";
 import { requestSettings } from "../../state/settings-table.js";
 import { isEnabled } from "../../state/versions.js";
 import { consequencesOf, explainCommand, isAnyUnusable } from "./copy-findings.js";
-import type { DanglingShards, UnusedCopy, ClusterFacts, DataNodeFacts } from "./facts.js";
+import { danglingFindings } from "./dangling-findings.js";
+import type { ClusterFacts, DataNodeFacts } from "./facts.js";
 import type { CauseGroup } from "./missing-copies.js";
 import { unreachableAdvice } from "./node-access.js";
 import { counted, listed } from "./words.js";
@@ -32,7 +33,7 @@ export function nodeFindings(facts: ClusterFacts): Finding[] {
     ...massLossFindings(facts),
     ...diskFindings(facts),
     ...unopenedFindings(facts),
-    ...danglingFindings(facts.dangling),
+    ...danglingFindings(facts),
   ];
 }
 
@@ -270,66 +271,6 @@ function diskFindings(facts: ClusterFacts): Finding[] {
 function isAbove(mark: Watermark, { disk }: Pick<DataNodeFacts, "disk">): boolean {
   if (disk === undefined || disk.totalBytes === 0) return false;
   return disk.usedBytes >= watermarkBytes(mark, disk.totalBytes);
-}
-
-const danglingNamesMax = 100;
-
-export function* findDanglingShards(state: ClusterState): Generator<undefined, DanglingShards> {
-  const unknown = new Set<string>();
-  let unusedExample: UnusedCopy | undefined;
-  let unusedCount = 0;
-  for (const { nodeId, dangling } of state.nodes.values()) {
-    for (const { indexName, indexUuid, shard } of dangling) {
-      if (state.indices.get(indexName)?.uuid !== indexUuid) unknown.add(indexName);
-      else {
-        unusedCount += 1;
-        unusedExample ??= { indexName, shard, nodeId };
-      }
-    }
-    yield;
-  }
-  const indexNames = [...unknown].slice(0, danglingNamesMax).sort();
-  return { indexNames, indicesCount: unknown.size, unusedCount, unusedExample };
-}
-
-/**
- * Reports dangling shards, which data nodes hold but the cluster neither uses nor deletes, for
- * example after an old backup was restored.
- */
-function danglingFindings(dangling: DanglingShards): Finding[] {
-  const { indexNames, indicesCount, unusedCount, unusedExample } = dangling;
-  const findings: Finding[] = [];
-  const [firstName] = indexNames;
-  if (firstName !== undefined) {
-    const indices = counted(indicesCount, "index", "indices");
-    const names = listed(indexNames, indicesCount - indexNames.length);
-    findings.push({
-      kind: "dangling_indices",
-      subjects: indexNames,
-      severity: "warning",
-      text: `Data nodes hold shards of ${indices} that the cluster does not know: ${names}`,
-      consequences: ["Their documents cannot be searched"],
-      advice:
-        "To use its documents again, adopt an index with the number of shards that it had. Otherwise, discard it",
-      commands: [
-        `index adopt ${firstName} --shards N`,
-        `index discard ${firstName} --accept-data-loss`,
-      ],
-    });
-  }
-  if (unusedExample === undefined) return findings;
-  const { indexName, shard, nodeId } = unusedExample;
-  const copies = counted(unusedCount, "copy that is", "copies that are");
-  findings.push({
-    kind: "unused_copies",
-    subjects: [indexName],
-    severity: "warning",
-    text: `Data nodes hold ${copies} not in use, such as shard ${String(shard)} of index ${indexName} on ${nodeId}`,
-    consequences: ["They can have documents that the copies in use lack"],
-    advice: "",
-    commands: [`shard explain ${indexName} ${String(shard)}`],
-  });
-  return findings;
 }
 
 const hourMs = 3_600_000;

@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it } from "vitest";
 
 import { headingOf, type Finding } from "../../../src/base/finding.js";
 import { clusterFindings } from "../../../src/api/findings/cluster-findings.js";
-import { findDanglingShards } from "../../../src/api/findings/node-findings.js";
+import { findDanglingShards } from "../../../src/api/findings/dangling-findings.js";
 import type { ClusterFacts, MasterFacts } from "../../../src/api/findings/facts.js";
 import { groupMissingCopies, indicesListedMax } from "../../../src/api/findings/missing-copies.js";
 import { StartTimes } from "../../../src/api/findings/monitor.js";

@@ -1,0 +1,97 @@
+/**
+ * Findings about dangling shards, which data nodes hold but the cluster neither uses nor deletes,
+ * for example after an old backup was restored.
+ */
+import type { Finding } from "../../base/finding.js";
+import type { ClusterState } from "../../state/model.js";
+import type { ClusterFacts, DanglingShards, UnusedCopy } from "./facts.js";
+import { counted, listed } from "./words.js";
+
+const danglingNamesMax = 100;
+const discardsCountMax = 3;
+
+export function* findDanglingShards(state: ClusterState): Generator<undefined, DanglingShards> {
+  const unknown = new Map<string, Set<string>>();
+  let unusedExample: UnusedCopy | undefined;
+  let unusedCount = 0;
+  for (const { nodeId, dangling } of state.nodes.values()) {
+    for (const { indexName, indexUuid, shard } of dangling) {
+      if (state.indices.get(indexName)?.uuid !== indexUuid) {
+        unknown.set(indexName, (unknown.get(indexName) ?? new Set<string>()).add(indexUuid));
+      } else {
+        unusedCount += 1;
+        unusedExample ??= { indexName, shard, nodeId };
+      }
+    }
+    yield;
+  }
+  const indexNames = [...unknown.keys()].slice(0, danglingNamesMax).sort();
+  const firstUuids = [...(unknown.get(indexNames[0] ?? "") ?? [])].sort();
+  return { indexNames, firstUuids, indicesCount: unknown.size, unusedCount, unusedExample };
+}
+
+export function danglingFindings({ dangling, state }: ClusterFacts): Finding[] {
+  const { indexNames, indicesCount, unusedCount, unusedExample } = dangling;
+  const findings: Finding[] = [];
+  const [firstName] = indexNames;
+  if (firstName !== undefined) {
+    const indices = counted(indicesCount, "index", "indices");
+    const names = listed(indexNames, indicesCount - indexNames.length);
+    findings.push({
+      kind: "dangling_indices",
+      subjects: indexNames,
+      severity: "warning",
+      text: `Data nodes hold shards of ${indices} that the cluster does not know: ${names}`,
+      consequences: ["Their documents cannot be searched"],
+      ...remedyFor(firstName, dangling.firstUuids ?? [], state),
+    });
+  }
+  if (unusedExample === undefined) return findings;
+  const { indexName, shard, nodeId } = unusedExample;
+  const copies = counted(unusedCount, "copy that is", "copies that are");
+  findings.push({
+    kind: "unused_copies",
+    subjects: [indexName],
+    severity: "warning",
+    text: `Data nodes hold ${copies} not in use, such as shard ${String(shard)} of index ${indexName} on ${nodeId}`,
+    consequences: ["They can have documents that the copies in use lack"],
+    advice: "",
+    commands: [`shard explain ${indexName} ${String(shard)}`],
+  });
+  return findings;
+}
+
+/** Suggests only commands that the leader would accept for the dangling indices with this name. */
+function remedyFor(
+  name: string,
+  uuids: readonly string[],
+  { indices }: ClusterState,
+): Pick<Finding, "advice" | "commands"> {
+  const known = uuids.filter((uuid) => uuid !== "");
+  const isOnGoNode = known.length < uuids.length;
+  const isAmbiguous = uuids.length > 1 || indices.has(name);
+  const targets = isAmbiguous || isOnGoNode ? known : [name];
+  const discards = targets.slice(0, discardsCountMax).map(discardCommand);
+  const removal = isOnGoNode
+    ? `stop each Go data node that has it, and move the folder ${name} out of its data directory`
+    : "discard it";
+  if (indices.has(name)) {
+    const advice = `Another index is named ${name} now. To adopt the dangling index, first delete that one. Otherwise, ${removal}`;
+    return { advice, commands: discards };
+  }
+  if (known.length > 1) {
+    const advice = `Several dangling indices are named ${name}. To adopt one of them, first discard the others`;
+    return { advice, commands: ["api get /_dangling", ...discards] };
+  }
+  return {
+    advice: `To use its documents again, adopt an index with the number of shards that it had. Otherwise, ${removal}`,
+    commands: [`index adopt ${name} --shards N`, ...discards],
+  };
+}
+
+/** A UUID can begin with a hyphen, like a flag. */
+function discardCommand(index: string): string {
+  return index.startsWith("-")
+    ? `index discard --accept-data-loss -- ${index}`
+    : `index discard ${index} --accept-data-loss`;
+}
