@@ -37,6 +37,7 @@ export type Step = RestartStep | WaitStep | { readonly kind: "finished" };
 export interface SetRules {
   readonly nodesCountMax: number;
   readonly allowsDowntime: boolean;
+  readonly isDryRun: boolean;
 }
 
 /** True if the node still runs the process that it ran at the start of the rollout. */
@@ -86,13 +87,15 @@ export class RolloutSteps {
   #lastRecoveryAtMs: number;
   #lastProgressAtMs: number;
   #activeCopiesCountMax = 0;
+  #hasSeenRecovery = false;
 
   constructor(cluster: RolloutCluster, clock: Clock, rules: SetRules) {
     this.#cluster = cluster;
     this.#clock = clock;
     this.#rules = rules;
-    this.#lastRecoveryAtMs = clock.monotonicMs();
-    this.#lastProgressAtMs = this.#lastRecoveryAtMs;
+    this.#lastProgressAtMs = clock.monotonicMs();
+    // A dry run checks only once, so it cannot wait to see whether recoveries begin.
+    this.#lastRecoveryAtMs = rules.isDryRun ? -Infinity : this.#lastProgressAtMs;
   }
 
   /** True while recoveries run, including the short pauses before and between them. */
@@ -139,7 +142,10 @@ export class RolloutSteps {
 
   #noteProgress(nodes: readonly RolloutNode[]): void {
     const nowMs = this.#clock.monotonicMs();
-    if (nodes.some((node) => node.incomingCount > 0)) this.#lastRecoveryAtMs = nowMs;
+    if (nodes.some((node) => node.incomingCount > 0)) {
+      this.#lastRecoveryAtMs = nowMs;
+      this.#hasSeenRecovery = true;
+    }
     const count = nodes.reduce((sum, node) => sum + node.activeCopiesCount, 0);
     if (count > this.#activeCopiesCountMax) this.#lastProgressAtMs = nowMs;
     this.#activeCopiesCountMax = Math.max(count, this.#activeCopiesCountMax);
@@ -192,7 +198,10 @@ export class RolloutSteps {
       const busyCount = atRisk.filter(mayGetSecondCopy).length + safe.length - idle.length;
       if (busyCount > 0 && this.#isProgressing) {
         const nodes = counted(busyCount, "node");
-        return { ...recoveryWait, text: `waiting for recoveries of the shards of ${nodes}` };
+        const text = this.#hasSeenRecovery
+          ? `waiting for recoveries of the shards of ${nodes}`
+          : `checking whether the shards of ${nodes} get more copies`;
+        return { ...recoveryWait, text };
       }
       if (safe.length > 0) return { kind: "restart", nodes: safe.slice(0, nodesCountMax) };
       unsafe.push(...atRisk);

@@ -40,7 +40,6 @@ export interface RolloutOptions extends SetRules {
   readonly command: readonly string[];
   /** Maximum time for the restart of a set. */
   readonly expiresInMs: number;
-  readonly isDryRun: boolean;
   readonly isCancel: boolean;
   readonly takesOver: boolean;
   readonly acceptsHealth: boolean;

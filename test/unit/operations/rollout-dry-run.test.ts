@@ -1,0 +1,28 @@
+/** A rollout in an idle cluster never says that it waits for recoveries. */
+import { expect, it } from "vitest";
+
+import { runSimulatedAdmin } from "../../support/cli/simulated-admin.js";
+import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
+
+const cases = [1, 2, 3].flatMap((nodesCount) =>
+  [0, 1, 3].flatMap((replicasCount) =>
+    ["--dry-run", "--dry-run --allow-downtime", "--yes --allow-downtime"].map((flags) => ({
+      nodesCount,
+      replicasCount,
+      flags,
+    })),
+  ),
+);
+
+it.each(cases)(
+  "names no recovery with $nodesCount nodes, $replicasCount replicas and $flags",
+  async ({ nodesCount, replicasCount, flags }) => {
+    const operated = await OperatedCluster.start(nodesCount);
+    await operated.requestIndex("logs", 2, replicasCount);
+    await operated.cluster.clock.pass(10_000);
+    const run = runSimulatedAdmin(operated.cluster, `node rollout ${flags}`);
+    const { exit, output } = await operated.finish(run);
+    expect(output).not.toContain("recover");
+    if (flags.includes("--allow-downtime")) expect(exit).toBe(0);
+  },
+);
