@@ -1,26 +1,24 @@
 /** Compares what the product says with the truth, and then acts on it as an operator would. */
-import { headingOf } from "../../../src/base/finding.js";
-import type { ListDataNodesResponse__Output } from "../../../src/net/protocol/gen/quidditch/master/ListDataNodesResponse.js";
 import type { ListDeletedIndicesResponse__Output } from "../../../src/net/protocol/gen/quidditch/master/ListDeletedIndicesResponse.js";
 import type { ListNodeIntentsResponse__Output } from "../../../src/net/protocol/gen/quidditch/master/ListNodeIntentsResponse.js";
+import type { ListSettingsHistoryResponse__Output } from "../../../src/net/protocol/gen/quidditch/master/ListSettingsHistoryResponse.js";
 import type { PlanAllocationResponse__Output } from "../../../src/net/protocol/gen/quidditch/master/PlanAllocationResponse.js";
 import type { SafeToRestartResponse__Output } from "../../../src/net/protocol/gen/quidditch/master/SafeToRestartResponse.js";
 import { isActive } from "../../../src/state/model.js";
+import { recordPrefix } from "../../../src/state/rollout-record.js";
+import type { Acknowledged } from "../../support/devnode/simulated-cluster.js";
 import { pick } from "../seeded.js";
 import { type Action, type Scene, shardsOf, type Step } from "./scene.js";
 
-/** Acknowledged documents of existing and restorable indices, as `uuid/shard/id`. */
-export function protectedDocuments({ cluster, state, excused }: Scene): string[] {
+/** Acknowledged documents of existing and restorable indices. */
+export function protectedDocuments({ cluster, state, excused }: Scene): Acknowledged[] {
   const uuids = new Set([
     ...[...state.indices.values()].map(({ uuid }) => uuid),
     ...[...state.tombstones.values()].flatMap(({ kept }) => kept?.uuid ?? []),
   ]);
-  return [...cluster.acknowledged]
-    .filter(
-      ([, one]) =>
-        uuids.has(one.indexUuid) && !excused.has(`${one.indexUuid}/${String(one.shard)}`),
-    )
-    .map(([key]) => key);
+  return [...cluster.acknowledged.values()].filter(
+    ({ indexUuid, shard }) => uuids.has(indexUuid) && !excused.has(`${indexUuid}/${String(shard)}`),
+  );
 }
 
 /** Destroys each node that a drain calls empty. */
@@ -36,9 +34,9 @@ async function destroyEmptyNodes(scene: Scene): Promise<void> {
   const own = machines.documentsOn(nodeId);
   const others = machines.ids.filter((id) => id !== nodeId).map((id) => machines.documentsOn(id));
   const last = protectedDocuments(scene).find(
-    (key) => own.has(key) && !others.some((disk) => disk.has(key)),
+    ({ id }) => own.has(id) && !others.some((disk) => disk.has(id)),
   );
-  findings.expect(last === undefined, "empty", () => `only ${nodeId} has ${last ?? ""}`);
+  findings.expect(last === undefined, "empty", () => `only ${nodeId} has ${JSON.stringify(last)}`);
   scene.coverage.count("claim: empty");
   if (machines.dead.size + 2 >= machines.ids.length) return;
   machines.dead.add(nodeId);
@@ -46,7 +44,7 @@ async function destroyEmptyNodes(scene: Scene): Promise<void> {
   scene.coverage.count("empty node destroyed");
 }
 
-function usableShards(scene: Scene, stopped: readonly string[]): string[] {
+export function usableShards(scene: Scene, stopped: readonly string[]): string[] {
   const { machines } = scene;
   const serves = (nodeId: string): boolean =>
     machines.isUp(nodeId) && !stopped.includes(nodeId) && !scene.machines.isOpening(nodeId);
@@ -55,7 +53,7 @@ function usableShards(scene: Scene, stopped: readonly string[]): string[] {
     .map(({ index, shard }) => `${index.name}/${String(shard.number)}`);
 }
 
-async function stopSafeNodes(scene: Scene, { lastsMs }: Step): Promise<void> {
+export async function stopSafeNodes(scene: Scene, { lastsMs }: Step): Promise<void> {
   const { machines, findings } = scene;
   const answer = await scene.call<SafeToRestartResponse__Output>("SafeToRestart", {});
   if (answer === undefined || answer.together.length === 0) return;
@@ -101,15 +99,17 @@ async function loseAsPlanned(scene: Scene, { random, lastsMs }: Step): Promise<v
 async function checkRestorable(scene: Scene): Promise<void> {
   const { machines, findings, cluster } = scene;
   const answer = await scene.call<ListDeletedIndicesResponse__Output>("ListDeletedIndices", {});
-  if (!machines.isKnown || machines.ids.some((id) => scene.machines.isOpening(id))) return;
+  if (!machines.isCalm) return;
   const complete = answer?.indices.filter((one) => one.unavailable_shards_count === 0) ?? [];
   const held = machines.ids.flatMap((nodeId) => cluster.node(nodeId).heldShards());
   for (const { index_uuid: uuid } of complete) {
     const lost = scene.state.tombstones
       .get(uuid)
       ?.kept?.shards.find(
-        ({ number, everStarted }) =>
-          everStarted && !held.some((one) => one.indexUuid === uuid && one.shard === number),
+        ({ number, everStarted, copies }) =>
+          everStarted &&
+          !copies.some(({ nodeId }) => machines.isGo(nodeId) && machines.isUp(nodeId)) &&
+          !held.some((one) => one.indexUuid === uuid && one.shard === number),
       );
     findings.expect(
       lost === undefined,
@@ -120,68 +120,11 @@ async function checkRestorable(scene: Scene): Promise<void> {
   }
 }
 
-/** Returns a reason why an operator must act, or undefined. */
-function needOfAction({ state, machines }: Scene): string | undefined {
-  const shards = shardsOf(state);
-  const red = shards.find(({ shard }) => shard.everStarted && !shard.copies.some(isActive));
-  if (red !== undefined) return `a shard of ${red.index.name} has no active copy`;
-  const blocked = shards.find(
-    ({ index }) => index.settings.custom["index.blocks.read_only_allow_delete"] === "true",
-  );
-  if (blocked !== undefined) return `${blocked.index.name} is blocked`;
-  const down = [...state.nodes.keys()].find((nodeId) => !machines.isUp(nodeId));
-  return machines.isKnown && down !== undefined ? `${down} is down` : undefined;
-}
-
-export async function checkStatus(scene: Scene): Promise<void> {
-  const { state, findings } = scene;
-  if (!scene.hasLeader) return;
-  const { findings: found } = await scene.monitor.report(true);
-  const answer = await scene.call<ListDataNodesResponse__Output>("ListDataNodes", {});
-  if (!scene.isAt(state) || answer === undefined) return;
-  const heading = headingOf(found);
-  const need = needOfAction(scene);
-  findings.expect(heading !== "ok" || need === undefined, "status", () => `ok, but ${need ?? ""}`);
-  const isUsable = shardsOf(state).every(({ shard }) => shard.copies.some(isActive));
-  findings.expect(
-    heading !== "act now" || !isUsable,
-    "status",
-    () => `act now: ${found[0]?.text ?? ""}`,
-  );
-  const listed = [...answer.nodes, ...answer.stopped_nodes].map((node) => node.node_id);
-  for (const { nodeId, kind } of state.intents.values()) {
-    if (kind !== "restart" || state.absences.get(nodeId)?.cause !== "stopped") continue;
-    findings.expect(listed.includes(nodeId), "status", () => `${nodeId} is not listed`);
-    scene.coverage.count("claim: stopped");
-  }
-  scene.delays.noteFindings(found);
-  scene.coverage.count(`status: ${heading}`);
-}
-
-/** Runs a command that `status` suggests for a node. */
-async function followAdvice(scene: Scene, { random }: Step): Promise<void> {
-  const { state } = scene;
-  if (!scene.hasLeader) return;
-  const { findings, pending } = await scene.monitor.report(true);
-  const commands = [
-    ...findings.flatMap((one) => one.commands),
-    ...pending.map((one) => one.cancel_command),
-  ];
-  const ofNodes = commands.flatMap(
-    (line) => /^node (undrain|remove) (\S+)$/.exec(line)?.slice(1).join(" ") ?? [],
-  );
-  if (ofNodes.length === 0 || scene.state !== state) return;
-  const [verb, nodeId = ""] = pick(random, ofNodes).split(" ");
-  const request = { node_id: nodeId, kind: "NODE_INTENT_KIND_DRAIN" };
-  const answer = await (verb === "remove"
-    ? scene.call("RemoveNode", { node_id: nodeId })
-    : scene.call("ClearNodeIntent", request));
-  if (!scene.isAt(state)) return;
-  scene.findings.expect(
-    answer !== undefined,
-    "advice",
-    () => `node ${verb ?? ""} ${nodeId} is rejected`,
-  );
+/** A rollout stores its record in the settings, but it is no change that an operator could revert. */
+export async function checkHistory(scene: Scene): Promise<void> {
+  const answer = await scene.call<ListSettingsHistoryResponse__Output>("ListSettingsHistory", {});
+  const row = answer?.changes.find(({ key }) => key.startsWith(recordPrefix));
+  scene.findings.expect(row === undefined, "history", () => `it shows ${row?.key ?? ""}`);
 }
 
 export const claimActions: Readonly<Record<string, Action>> = {
@@ -189,11 +132,10 @@ export const claimActions: Readonly<Record<string, Action>> = {
   stopSafeNodes,
   loseAsPlanned,
   checkRestorable,
-  followAdvice,
+  checkHistory,
 };
 
 export const requiredOfClaims: readonly string[] = [
-  ...["empty", "safe", "plan", "restorable", "stopped"].map((one) => `claim: ${one}`),
-  ...["ok", "attention", "act now"].map((one) => `status: ${one}`),
+  ...["empty", "safe", "plan", "restorable"].map((one) => `claim: ${one}`),
   "empty node destroyed",
 ];

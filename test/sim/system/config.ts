@@ -7,6 +7,10 @@ export interface SystemConfig {
   readonly mastersCount: number;
   readonly indicesCount: number;
   readonly nodesCount: number;
+  /** The last nodes behave like Go data nodes. */
+  readonly goNodesCount: number;
+  /** The first nodes report no disk. */
+  readonly disklessNodesCount: number;
   readonly hasZones: boolean;
   readonly recoveryMs: number;
   /** Time for which a restarted node reports its copies as initializing. */
@@ -14,6 +18,8 @@ export interface SystemConfig {
   readonly writeEveryMs: number;
   readonly stepEveryMs: number;
   readonly stormMs: number;
+  /** Name of the drill that follows the faults. */
+  readonly drill: string;
 }
 
 const minuteMs = 60_000;
@@ -21,20 +27,25 @@ const minuteMs = 60_000;
 export function drawSystem(
   seed: number,
   kinds: readonly string[],
+  drills: readonly string[],
 ): Drawn & { config: SystemConfig } {
   const random = streamOf(seed, "system");
   const isLong = chance(random, 0.03);
   const stepEveryMs = isLong ? 60_000 : pick(random, [1000, 2500, 5000]);
+  const nodesCount = wholeBetween(random, 2, 6);
   const config = {
     mastersCount: 1,
     indicesCount: 3,
-    nodesCount: wholeBetween(random, 2, 6),
+    nodesCount,
+    goNodesCount: Math.min(nodesCount - 1, pick(random, [0, 0, 0, 0, 1, 2])),
+    disklessNodesCount: pick(random, [0, 0, 1]),
     hasZones: chance(random, 0.5),
     recoveryMs: pick(random, [0, 500, 5000]),
-    openingMs: pick(random, [0, 0, 20_000]),
+    openingMs: pick(random, [0, 0, 20_000, 45_000]),
     writeEveryMs: isLong ? 5000 : pick(random, [300, 1500]),
     stepEveryMs,
     stormMs: isLong ? 120 * minuteMs : Math.min(100 * stepEveryMs, 5 * minuteMs),
+    drill: pick(random, drills),
   };
   const chosen = kinds.filter((kind) => kind === "CreateIndex" || chance(random, 0.55));
   const faults: Fault<string>[] = [];

@@ -31,17 +31,39 @@ async function withFaults(scene: Scene, step: Step, faults: object): Promise<voi
 }
 
 /** Excuses the shards that the node has, because the leader learns of the loss only later. */
-async function loseDisk(scene: Scene, step: Step): Promise<void> {
-  const nodeId = someNode(scene, step);
-  const { state, excused, machines } = scene;
+function excuseCopiesOn({ state, excused }: Scene, nodeId: string): void {
   const kept = [...state.tombstones.values()].flatMap((one) => one.kept ?? []);
   for (const { uuid, shards } of [...state.indices.values(), ...kept]) {
     for (const { number, copies } of shards) {
       if (copies.some((copy) => copy.nodeId === nodeId)) excused.add(`${uuid}/${String(number)}`);
     }
   }
-  machines.wipe(nodeId);
+}
+
+async function loseDisk(scene: Scene, step: Step): Promise<void> {
+  const nodeId = someNode(scene, step);
+  excuseCopiesOn(scene, nodeId);
+  scene.machines.wipe(nodeId);
   await crash(scene, [nodeId], step);
+}
+
+/** What the node stores meanwhile is hidden when the real disk is mounted over it. */
+function startUnmounted(scene: Scene, step: Step): Promise<void> {
+  const nodeId = someNode(scene, step);
+  const excuse = (): void => {
+    excuseCopiesOn(scene, nodeId);
+  };
+  excuse();
+  return scene.machines.startUnmounted(nodeId, step.lastsMs, excuse);
+}
+
+export async function changeLeader(scene: Scene, electionMs: number): Promise<void> {
+  if (!scene.hasLeader) return;
+  scene.note("the leader steps down");
+  scene.machines.disturb();
+  scene.cluster.plane.lead(false);
+  await scene.wait(electionMs);
+  scene.cluster.plane.lead(true);
 }
 
 export async function restoreBackup(scene: Scene): Promise<void> {
@@ -71,6 +93,11 @@ export const faultActions: Readonly<Record<string, Action>> = {
     scene.machines.start(nodeId);
   },
   cutNode: (scene, step) => scene.machines.cutOff([someNode(scene, step)], step.lastsMs),
+  cutFromLeader: (scene, step) =>
+    scene.machines.cutOff([someNode(scene, step)], step.lastsMs, true),
+  deafen: (scene, step) => scene.machines.deafen(someNode(scene, step), step.lastsMs),
+  restartAtOnce: (scene, step) => crash(scene, [someNode(scene, step)], { ...step, lastsMs: 0 }),
+  startUnmounted: (scene, step) => (step.amount < 0.3 ? startUnmounted(scene, step) : undefined),
   cutZone: (scene, step) => scene.machines.cutOff(someZone(scene, step), 2 * step.lastsMs),
   loseDisk: (scene, step) => (step.amount < 0.3 ? loseDisk(scene, step) : undefined),
   fillDisk: (scene, step) =>
@@ -84,14 +111,13 @@ export const faultActions: Readonly<Record<string, Action>> = {
     await scene.wait(durationMs);
     scene.cluster.weather = calmWeather;
   },
-  newLeader: async (scene, { amount }) => {
-    if (!scene.hasLeader) return;
-    scene.note("the leader steps down");
-    scene.machines.disturb();
-    scene.cluster.plane.lead(false);
-    await scene.wait(amount * 2000);
-    scene.cluster.plane.lead(true);
+  newLeader: (scene, { amount }) => changeLeader(scene, amount * 2000),
+  pauseLeader: (scene, { amount }) => {
+    scene.note("the leader is paused");
+    scene.machines.disturb(amount * 5000);
+    scene.cluster.leaderClock.pause(amount * 5000);
   },
+  emptyMaster: (scene, { lastsMs }) => scene.masters.emptyOne(lastsMs),
   backUp: (scene) => {
     if (scene.hasLeader) scene.backup = scene.state;
     return scene.propose({ kind: "cluster.backedUp", version: scene.state.version });

@@ -34,7 +34,7 @@ function shardProblems(scene: Scene, index: IndexRecord, shard: ShardRecord): st
   const { state, machines, cluster } = scene;
   const isUsable = shard.copies.some(isActive);
   const waiting = shard.copies.filter((copy) => copy.state === "UNASSIGNED");
-  const free = state.nodes.sortedValues().find((node) => isFree(scene, node, index, shard));
+  const free = freeNodeFor(scene, index, shard);
   const returned = waiting.find(
     (copy) =>
       shard.inSync.includes(copy.allocationId) &&
@@ -44,16 +44,16 @@ function shardProblems(scene: Scene, index: IndexRecord, shard: ShardRecord): st
         .heldShards()
         .some((one) => one.allocationId === copy.allocationId),
   );
-  const isPlaceable = (isUsable || !shard.everStarted) && waiting.length > 0 && free !== undefined;
+  const isOnGo = shard.copies.some((copy) => isActive(copy) && machines.isGo(copy.nodeId));
   const conditions: readonly (readonly [boolean, string])[] = [
     [index.settings.custom["index.blocks.read_only_allow_delete"] === "true", "is blocked"],
     [shard.copies.some((copy) => copy.state === "INITIALIZING"), "has a copy that does not start"],
-    [isPlaceable, `has an unassigned copy, although ${free?.nodeId ?? ""} is free`],
+    [free !== undefined, `has an unassigned copy, although ${free ?? ""} is free`],
     [!isUsable && returned !== undefined, `does not use its copy on ${returned?.nodeId ?? ""}`],
-    [isUsable && !cluster.takesWrites(shard), "accepts no writes"],
+    [isUsable && !isOnGo && !cluster.takesWrites(shard), "accepts no writes"],
     [
       shard.superseded.some(
-        ({ nodeId }) => (isUsable && machines.isUp(nodeId)) || isRemoved(scene, nodeId),
+        ({ nodeId }) => (isUsable && deletesFiles(scene, nodeId)) || isRemoved(scene, nodeId),
       ),
       "waits for the deletion of an old copy",
     ],
@@ -63,6 +63,26 @@ function shardProblems(scene: Scene, index: IndexRecord, shard: ShardRecord): st
 
 function isRemoved({ state }: Scene, nodeId: string): boolean {
   return state.absences.get(nodeId)?.cause === "removed";
+}
+
+function deletesFiles({ machines }: Scene, nodeId: string): boolean {
+  return machines.isUp(nodeId) && !machines.isGo(nodeId);
+}
+
+/** Returns a node that can take an unassigned copy of the shard, if its disk has space. */
+export function freeNodeFor(
+  scene: Scene,
+  index: IndexRecord,
+  shard: ShardRecord,
+): string | undefined {
+  const { state, machines } = scene;
+  const { copies, everStarted } = shard;
+  const hasSource = copies.some((copy) => isActive(copy) && !machines.isGo(copy.nodeId));
+  if (copies.every((copy) => copy.state !== "UNASSIGNED") || (everStarted && !hasSource))
+    return undefined;
+  return state.nodes
+    .sortedValues()
+    .find((node) => !machines.isGo(node.nodeId) && isFree(scene, node, index, shard))?.nodeId;
 }
 
 /** True only if each rule surely allows the node. */
@@ -111,7 +131,9 @@ function leftovers(scene: Scene): string[] {
   );
   const tombstones = [...state.tombstones.values()].flatMap(({ indexName, kept, holders }) =>
     Object.keys(holders)
-      .filter((nodeId) => kept === undefined && (isRemoved(scene, nodeId) || machines.isUp(nodeId)))
+      .filter(
+        (nodeId) => kept === undefined && (isRemoved(scene, nodeId) || deletesFiles(scene, nodeId)),
+      )
       .map((nodeId) => `the tombstone of ${indexName} waits for ${nodeId}`),
   );
   return [...files, ...tombstones];
@@ -123,11 +145,15 @@ export function lostDocuments(scene: Scene): string[] {
   const documents = protectedDocuments(scene);
   const disks = new Map(machines.ids.map((nodeId) => [nodeId, machines.documentsOn(nodeId)]));
   return shardsOf(state).flatMap(({ index, shard }) => {
-    const own = documents.filter((key) => key.startsWith(`${index.uuid}/${String(shard.number)}/`));
+    const own = documents.filter(
+      (one) => one.indexUuid === index.uuid && one.shard === shard.number,
+    );
     return shard.copies
       .filter(isActive)
       .flatMap(({ nodeId }) =>
-        own.filter((key) => !disks.get(nodeId)?.has(key)).map((key) => `${nodeId} lacks ${key}`),
+        own
+          .filter(({ id }) => !disks.get(nodeId)?.has(id))
+          .map(({ id }) => `${nodeId} lacks ${id} of ${index.name}/${String(shard.number)}`),
       );
   });
 }

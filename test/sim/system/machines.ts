@@ -8,6 +8,13 @@ export const gib: number = 2 ** 30;
 const stopMs = 5000;
 /** Time after a fault in which the leader may not know of it yet. */
 const detectionMs = 25_000;
+const goDetectionMs = 45_000;
+
+interface Cut {
+  readonly nodeIds: readonly string[];
+  /** If true, the nodes still reach the other data nodes. */
+  readonly isFromLeaderOnly: boolean;
+}
 
 export class Machines {
   readonly ids: readonly string[];
@@ -15,11 +22,15 @@ export class Machines {
   /** Nodes that never start again. */
   readonly dead: Set<string> = new Set<string>();
   readonly #stopping = new Set<string>();
-  readonly #startedMs = new Map<string, number>();
+  readonly #openingUntilMs = new Map<string, number>();
+  /** Nodes that send heartbeats, but respond to no call. */
+  readonly deaf: Set<string> = new Set<string>();
   /** Time since which the leader cannot reach a node. */
   readonly #awaySinceMs = new Map<string, number>();
-  readonly #cutCounts = new Map<string, number>();
-  /** Documents on the disk of each node that is down, as `uuid/shard/id`. */
+  readonly #cuts = new Set<Cut>();
+  /** Nodes whose real disk is not mounted. */
+  readonly #unmounted = new Set<string>();
+  /** IDs of the documents on the disk of each node that is down. */
   readonly #disks = new Map<string, ReadonlySet<string>>();
   #disturbedUntilMs = 0;
 
@@ -28,9 +39,16 @@ export class Machines {
     const { cluster, config } = scene;
     this.ids = Array.from({ length: config.nodesCount }, (_, at) => `n${String(at + 1)}`);
     for (const [at, nodeId] of this.ids.entries()) {
-      const equipment = { diskBytes: 100 * gib, copyBytes: gib, recoveryMs: config.recoveryMs };
+      const [isGo, hasDisk] = [this.isGo(nodeId), this.reportsDisk(nodeId)];
+      const equipment = {
+        diskBytes: hasDisk ? 100 * gib : 0,
+        copyBytes: gib,
+        recoveryMs: config.recoveryMs,
+      };
       const labels = { zone: "abc".charAt(at % 3) };
-      this.#changeReports(cluster.addNode(nodeId, { labels, equipment }));
+      this.#changeReports(
+        cluster.addNode(nodeId, { labels, equipment, isGo, hidesDisk: !hasDisk }),
+      );
     }
   }
 
@@ -39,8 +57,14 @@ export class Machines {
     return this.#scene.nowMs >= this.#disturbedUntilMs && this.#stopping.size === 0;
   }
 
+  /** True if, besides, each node has opened its copies. */
+  get isCalm(): boolean {
+    return this.isKnown && !this.ids.some((nodeId) => this.isOpening(nodeId));
+  }
+
   disturb(lastsMs = 0): void {
-    const untilMs = this.#scene.nowMs + lastsMs + detectionMs;
+    const { nowMs, config } = this.#scene;
+    const untilMs = nowMs + lastsMs + (config.goNodesCount > 0 ? goDetectionMs : detectionMs);
     this.#disturbedUntilMs = Math.max(this.#disturbedUntilMs, untilMs);
   }
 
@@ -52,17 +76,26 @@ export class Machines {
     return this.#scene.cluster.node(nodeId).isUp;
   }
 
-  isOpening(nodeId: string): boolean {
-    const { nowMs, config } = this.#scene;
-    return nowMs < (this.#startedMs.get(nodeId) ?? -Infinity) + config.openingMs;
+  isGo(nodeId: string): boolean {
+    return this.ids.indexOf(nodeId) >= this.ids.length - this.#scene.config.goNodesCount;
   }
 
-  start(nodeId: string): void {
+  reportsDisk(nodeId: string): boolean {
+    return !this.isGo(nodeId) && this.ids.indexOf(nodeId) >= this.#scene.config.disklessNodesCount;
+  }
+
+  isOpening(nodeId: string): boolean {
+    return this.#scene.nowMs < (this.#openingUntilMs.get(nodeId) ?? 0);
+  }
+
+  start(nodeId: string, openingMs: number = this.#scene.config.openingMs): void {
     const node = this.#scene.cluster.node(nodeId);
     if (this.dead.has(nodeId) || this.#stopping.has(nodeId) || node.isUp || node.isStarting) return;
     this.#scene.note(`${nodeId} starts`);
-    if (this.#disks.has(nodeId)) this.#startedMs.set(nodeId, this.#scene.nowMs);
-    if (!this.#cutCounts.has(nodeId)) this.#awaySinceMs.delete(nodeId);
+    if (this.#disks.has(nodeId) && !this.isGo(nodeId)) {
+      this.#openingUntilMs.set(nodeId, this.#scene.nowMs + openingMs);
+    }
+    if (!this.#isCut(nodeId)) this.#awaySinceMs.delete(nodeId);
     node.start().catch((thrown: unknown) => {
       this.#scene.findings.add("error", `${nodeId} does not start: ${String(thrown)}`);
     });
@@ -96,26 +129,59 @@ export class Machines {
     this.#disks.set(nodeId, new Set());
   }
 
-  /** Cuts the nodes off from the leader and from all other nodes. */
-  async cutOff(nodeIds: readonly string[], lastsMs: number): Promise<void> {
-    this.#scene.note(`${nodeIds.join(", ")} cut off`);
+  /** Starts the node on an empty disk, and restarts it later on its real one. */
+  async startUnmounted(nodeId: string, lastsMs: number, beforeMount: () => void): Promise<void> {
+    if (this.#unmounted.has(nodeId) || this.#stopping.has(nodeId)) return;
+    this.crash(nodeId);
+    const documents = this.documentsOn(nodeId);
+    this.#scene.note(`the disk of ${nodeId} is not mounted`);
+    const mount = this.#scene.cluster.files.get(nodeId)?.unmount();
+    this.#unmounted.add(nodeId);
     this.disturb(lastsMs);
-    this.#changeCuts(nodeIds, 1);
+    this.start(nodeId);
     await this.#scene.wait(lastsMs);
-    this.#scene.note(`${nodeIds.join(", ")} connected`);
-    this.#changeCuts(nodeIds, -1);
+    this.#unmounted.delete(nodeId);
+    if (this.dead.has(nodeId)) return;
+    beforeMount();
+    this.crash(nodeId);
+    mount?.();
+    this.#disks.set(nodeId, documents);
+    this.start(nodeId);
   }
 
+  async deafen(nodeId: string, lastsMs: number): Promise<void> {
+    this.#scene.note(`${nodeId} responds to no call`);
+    this.disturb(lastsMs);
+    this.deaf.add(nodeId);
+    await this.#scene.wait(lastsMs);
+    this.deaf.delete(nodeId);
+  }
+
+  /** Cuts the nodes off from the leader and, by default, from all other nodes. */
+  async cutOff(
+    nodeIds: readonly string[],
+    lastsMs: number,
+    isFromLeaderOnly = false,
+  ): Promise<void> {
+    const cut = { nodeIds, isFromLeaderOnly };
+    this.#scene.note(`${nodeIds.join(", ")} cut off${isFromLeaderOnly ? " from the leader" : ""}`);
+    this.disturb(lastsMs);
+    this.#cuts.add(cut);
+    this.#applyCuts(nodeIds);
+    await this.#scene.wait(lastsMs);
+    this.#scene.note(`${nodeIds.join(", ")} connected`);
+    this.#cuts.delete(cut);
+    this.#applyCuts(nodeIds);
+  }
+
+  /** Each document of a run has its own ID. */
   documentsOn(nodeId: string): ReadonlySet<string> {
     const node = this.#scene.cluster.node(nodeId);
-    if (!node.isUp) return this.#disks.get(nodeId) ?? new Set();
-    return new Set(
-      node
-        .heldShards()
-        .flatMap(({ indexUuid, shard }) =>
-          node.documents(indexUuid, shard).map(({ id }) => `${indexUuid}/${String(shard)}/${id}`),
-        ),
-    );
+    return node.isUp ? new Set(node.documentIds()) : (this.#disks.get(nodeId) ?? new Set());
+  }
+
+  #isCut(nodeId: string): boolean {
+    return [...this.#cuts].some(({ nodeIds }) => nodeIds.includes(nodeId));
   }
 
   #leave(nodeId: string, how: string): void {
@@ -125,29 +191,30 @@ export class Machines {
     this.disturb();
   }
 
-  #changeCuts(nodeIds: readonly string[], by: number): void {
+  #applyCuts(changedIds: readonly string[]): void {
     const { cluster, nowMs } = this.#scene;
-    for (const nodeId of nodeIds) {
-      const count = (this.#cutCounts.get(nodeId) ?? 0) + by;
-      if (count === 0) this.#cutCounts.delete(nodeId);
-      else this.#cutCounts.set(nodeId, count);
-      const node = cluster.node(nodeId);
-      if (count === 0 && (node.isUp || node.isStarting)) this.#awaySinceMs.delete(nodeId);
+    for (const nodeId of changedIds) {
+      const { isUp, isStarting } = cluster.node(nodeId);
+      if (!this.#isCut(nodeId) && (isUp || isStarting)) this.#awaySinceMs.delete(nodeId);
       else if (!this.#awaySinceMs.has(nodeId)) this.#awaySinceMs.set(nodeId, nowMs);
     }
     cluster.cuts.clear();
-    const others = ["master", ...this.ids.filter((nodeId) => !this.#cutCounts.has(nodeId))];
-    for (const nodeId of this.#cutCounts.keys()) {
-      for (const other of others) cluster.cut(nodeId, other);
+    for (const { nodeIds, isFromLeaderOnly } of this.#cuts) {
+      const others = isFromLeaderOnly ? [] : this.ids.filter((id) => !nodeIds.includes(id));
+      for (const nodeId of nodeIds) {
+        for (const other of ["master", ...others]) cluster.cut(nodeId, other);
+      }
     }
   }
 
   /** The reference node itself opens its copies before it registers. */
   #changeReports(node: SimulatedNode): void {
+    const { nodeId } = node;
     const handle = node.handle.bind(node);
     node.handle = async (method, request) => {
+      if (this.deaf.has(nodeId)) await new Promise<never>(() => undefined);
       const response = await handle(method, request);
-      if (method !== "GetNodeStats" || !this.isOpening(node.nodeId)) return response;
+      if (method !== "GetNodeStats" || !this.isOpening(nodeId)) return response;
       const stats = response as DataNodeStats__Output;
       return {
         ...stats,

@@ -9,9 +9,10 @@ import type { MethodName } from "../../../src/net/protocol/methods.js";
 import type { Command } from "../../../src/state/commands.js";
 import { isActive } from "../../../src/state/model.js";
 import { SimulatedRollout } from "../../support/cli/simulated-rollout.js";
+import { aliasAdd, aliasRemove, indexAliases, tokenSet } from "../../support/state/commands.js";
 import { chance, pick, wholeBetween } from "../seeded.js";
 import { restoreBackup } from "./faults.js";
-import { type Action, indexNames, type Scene, type Step } from "./scene.js";
+import { type Action, indexNames, type Scene, shardsCountOf, type Step } from "./scene.js";
 
 type AdminMethod = MethodName & NamesOf<typeof wire.AllocationAdmin.service>;
 type NamesOf<Service> = keyof { [Name in keyof Service as string extends Name ? never : Name]: 0 };
@@ -35,11 +36,6 @@ function someDangling(
   return all.length === 0 ? undefined : pick(random, all);
 }
 
-/** Each index has a fixed number of shards, which `index adopt` needs. */
-function shardsCountOf(indexName: string): number {
-  return Number(indexName.slice(1));
-}
-
 function rerouteCommand(scene: Scene, step: Step): object | undefined {
   const { index, shard } = scene.someShard(step.random) ?? {};
   if (index === undefined || shard === undefined) return undefined;
@@ -56,14 +52,6 @@ function rerouteCommand(scene: Scene, step: Step): object | undefined {
     { swap_primary: ref },
     { allocate_replica: { ...ref, node_id: to } },
   ]);
-}
-
-function excuseIndex(
-  { excused }: Scene,
-  { indexName, indexUuid }: { indexName: string; indexUuid: string },
-): void {
-  for (let at = 0; at < shardsCountOf(indexName); at += 1)
-    excused.add(`${indexUuid}/${String(at)}`);
 }
 
 /** A text says what calls the method instead. */
@@ -110,7 +98,7 @@ const adminRequests: Readonly<Record<AdminMethod, Request | string>> = {
     ]);
     return { changes: [{ key, value }], expires_in_ms: 1000 + step.random.below(40_000) };
   },
-  ListSettingsHistory: "revertSettings",
+  ListSettingsHistory: "claims.ts",
   RevertSettings: "revertSettings",
   OpenIndex: named,
   CloseIndex: named,
@@ -122,7 +110,7 @@ const adminRequests: Readonly<Record<AdminMethod, Request | string>> = {
   AdoptIndex: (scene, step) => {
     const found = someDangling(scene, step);
     if (found === undefined) return undefined;
-    excuseIndex(scene, found);
+    scene.excuseIndex(found.indexName);
     const settings = { number_of_shards: shardsCountOf(found.indexName), number_of_replicas: 1 };
     return { index_name: found.indexName, index_uuid: found.indexUuid, settings };
   },
@@ -154,8 +142,15 @@ const template = { template: "component", name: "t" } as const;
 const commandActions: Readonly<Record<Command["kind"], Action | string>> = {
   "cluster.init": "the start",
   "cluster.upgrade": "the start",
-  "cluster.move": "the mode move",
-  "cluster.moveStep": "the mode move",
+  // Only the entries of a move that is taken back. The mode `move` runs the move itself.
+  "cluster.move": async (scene) => {
+    await scene.propose({ kind: "cluster.move", to: "kubernetes" });
+    await scene.propose({ kind: "cluster.move", to: "raft" });
+  },
+  "cluster.moveStep": async (scene) => {
+    await scene.propose({ kind: "cluster.moveStep", event: { step: "request" } });
+    await scene.propose({ kind: "cluster.moveStep", event: { step: "cancel" } });
+  },
   "cluster.backedUp": "backUp",
   "cluster.settings": "UpdateClusterSettings",
   "cluster.revertSettings": "RevertSettings",
@@ -181,10 +176,16 @@ const commandActions: Readonly<Record<Command["kind"], Action | string>> = {
       name: pick(random, indexNames),
       patch: { numberOfReplicas: wholeBetween(random, 0, 2) },
     }),
-  "index.aliases": "the mode raft",
-  "index.mappings": "the mode raft",
-  "token.set": "the mode raft",
-  "token.delete": "the mode raft",
+  "index.aliases": (scene, { random }) => {
+    const change = pick(random, [aliasAdd, aliasRemove]);
+    return scene.propose(indexAliases(change(pick(random, indexNames), "all")));
+  },
+  "index.mappings": (scene, { random, no }) => {
+    const mapping = JSON.stringify({ properties: { [`f${String(no)}`]: { type: "keyword" } } });
+    return scene.propose({ kind: "index.mappings", name: pick(random, indexNames), mapping });
+  },
+  "token.set": (scene, { random }) => scene.propose(tokenSet("t", random.below(16).toString(16))),
+  "token.delete": (scene) => scene.propose({ kind: "token.delete", name: "t" }),
   "template.set": (scene) =>
     scene.propose({ kind: "template.set", ...template, body: '{"template":{}}', mustBeNew: false }),
   "template.delete": (scene) =>
@@ -224,8 +225,7 @@ const compositeActions: Readonly<Record<string, Action>> = {
     const name = indexNames.find((one) => !scene.state.indices.has(one));
     if (name === undefined || !scene.hasLeader || step.amount > 0.5) return;
     scene.backup = scene.state;
-    const settings = { number_of_shards: shardsCountOf(name), number_of_replicas: 1 };
-    await scene.call("CreateIndex", { index_name: name, settings, wait_for_active_shards: 0 });
+    await scene.createIndex(name, 1);
     await scene.wait(3000);
     await restoreBackup(scene);
     await scene.wait(8000);
@@ -273,7 +273,5 @@ export const requiredOfOperator: readonly string[] = [
   ...Object.keys({ ...adminRequests, ...indexRequests })
     .filter((method) => method !== "WatchDrain")
     .map((method) => `method: ${method}`),
-  ...Object.entries(commandActions)
-    .filter(([, cause]) => typeof cause !== "string" || !cause.startsWith("the mode"))
-    .map(([kind]) => `command: ${kind}`),
+  ...Object.keys(commandActions).map((kind) => `command: ${kind}`),
 ];

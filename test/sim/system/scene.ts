@@ -2,12 +2,15 @@
 import { status } from "@grpc/grpc-js";
 
 import type { FindingsMonitor } from "../../../src/api/findings/monitor.js";
+import type { FindingsReport } from "../../../src/api/findings/report.js";
+import { ShardAdvisor } from "../../../src/api/findings/shard-advice.js";
+import type { LocalApi } from "../../../src/api/grpc/local-api.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
 import { pause } from "../../../src/host/pause.js";
 import type { Command } from "../../../src/state/commands.js";
 import type { ClusterState, IndexRecord, ShardRecord } from "../../../src/state/model.js";
-import type { DirectCall } from "../../support/api/direct-service.js";
-import { serviceOf } from "../../support/cli/simulated-rollout.js";
+import type { DirectCall, DirectCaller } from "../../support/api/direct-service.js";
+import { serviceOf } from "../../support/cli/simulated-admin.js";
 import type { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
 import { monitorOf } from "../../support/devnode/simulated-findings.js";
 import type { Fault } from "../plan.js";
@@ -16,6 +19,7 @@ import { Coverage, Findings } from "../violation.js";
 import type { SystemConfig } from "./config.js";
 import { Delays } from "./delays.js";
 import { Machines } from "./machines.js";
+import { Masters } from "./masters.js";
 
 export const indexNames = ["i1", "i2", "i3"] as const;
 
@@ -37,12 +41,17 @@ export class Scene {
   readonly coverage: Coverage = new Coverage();
   readonly timeline: string[] = [];
   readonly machines: Machines;
+  readonly masters: Masters = new Masters(this);
   readonly delays: Delays = new Delays(this);
-  readonly monitor: FindingsMonitor;
   /** Shards, as `uuid/number`, whose documents a fault or an operator has put at risk. */
   readonly excused: Set<string> = new Set<string>();
+  /** Time at which an index was last created or deleted. */
+  namesChangedMs = 0;
+  documentsCount = 0;
   backup: ClusterState | undefined;
   readonly #service: DirectCall;
+  #monitor: FindingsMonitor | undefined;
+  #explainingMonitor: FindingsMonitor | undefined;
 
   constructor(cluster: SimulatedCluster, config: SystemConfig) {
     this.cluster = cluster;
@@ -52,7 +61,6 @@ export class Scene {
       () => undefined,
     );
     this.machines = new Machines(this);
-    this.monitor = monitorOf(cluster);
     this.#service = serviceOf(cluster);
   }
 
@@ -93,9 +101,8 @@ export class Scene {
   /** Returns undefined if the call is rejected. An internal error is a violation. */
   async call<Response = object>(method: string, request: object): Promise<Response | undefined> {
     if (!this.hasLeader) return undefined;
-    const caller = { peerAddress: "admin:1", signal: new AbortController().signal };
     try {
-      const response = await this.#service(method, request, caller);
+      const response = await this.#service(method, request, newCaller());
       this.coverage.count(`method: ${method}`);
       this.note(`${method} ${JSON.stringify(request)}`);
       return response as Response;
@@ -108,16 +115,65 @@ export class Scene {
     }
   }
 
+  /** What `status` shows now. Only if `isExplained` does it search for remedies, which is slow. */
+  async status(isExplained = false): Promise<FindingsReport> {
+    const monitor = isExplained
+      ? (this.#explainingMonitor ??= this.#newExplainingMonitor())
+      : (this.#monitor ??= monitorOf(this.cluster, { memberAdmin: this.masters.admin }));
+    return monitor.report(true);
+  }
+
   /** For commands that only the HTTP API or the admin service proposes. */
   async propose(command: Command): Promise<void> {
     if (!this.hasLeader) return;
     await this.cluster.plane.propose(command, { deadlineMs: undefined, origin: "operator" });
   }
 
+  createIndex(name: string, replicasCount: number, delayMs = 60_000): Promise<object | undefined> {
+    const settings = {
+      number_of_shards: shardsCountOf(name),
+      number_of_replicas: replicasCount,
+      node_left_delayed_timeout_ms: delayMs,
+    };
+    return this.call("CreateIndex", { index_name: name, settings, wait_for_active_shards: 0 });
+  }
+
+  /** Excuses the documents of the index with this name, and of dangling indices with it. */
+  excuseIndex(indexName: string): void {
+    const dangling = this.state.nodes.sortedValues().flatMap((node) => node.dangling);
+    const uuids = dangling.filter((one) => one.indexName === indexName).map((one) => one.indexUuid);
+    for (const uuid of [...uuids, this.state.indices.get(indexName)?.uuid ?? ""]) {
+      for (let at = 0; at < shardsCountOf(indexName); at += 1)
+        this.excused.add(`${uuid}/${String(at)}`);
+    }
+  }
+
   someShard(random: Random): { index: IndexRecord; shard: ShardRecord } | undefined {
     const index = this.state.indices.get(pick(random, indexNames));
     return index && { index, shard: pick(random, index.shards) };
   }
+
+  /** Each explanation has a new advisor, so that none comes from a cache. */
+  #newExplainingMonitor(): FindingsMonitor {
+    const { cluster, masters } = this;
+    const call = (method: string, request: object): Promise<object> =>
+      this.#service(method, request, newCaller());
+    const api = { call } as unknown as LocalApi;
+    const deps = { clock: cluster.clock, controlPlane: cluster.plane, api };
+    return monitorOf(cluster, {
+      memberAdmin: masters.admin,
+      advisor: { isSlow: false, of: (shard) => new ShardAdvisor(deps).of(shard) },
+    });
+  }
+}
+
+function newCaller(): DirectCaller {
+  return { peerAddress: "admin:1", signal: new AbortController().signal };
+}
+
+/** The name of each index ends with its number of shards, which `index adopt` needs. */
+export function shardsCountOf(indexName: string): number {
+  return Number(indexName.slice(-1));
 }
 
 export function shardsOf({ indices }: ClusterState): { index: IndexRecord; shard: ShardRecord }[] {

@@ -7,64 +7,69 @@ import { createHash } from "node:crypto";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
 import type { Outcome, SimMode } from "../mode.js";
-import { chance, exponential, pick, streamOf } from "../seeded.js";
-import { checkStatus, claimActions, requiredOfClaims } from "./claims.js";
+import { chance, pick, streamOf } from "../seeded.js";
+import { followAdvice, requiredOfAdvice } from "./advice.js";
+import { claimActions, requiredOfClaims } from "./claims.js";
+import { requiredOfClients, writeUntil } from "./clients.js";
 import { drawSystem, type SystemConfig } from "./config.js";
 import { massLossDelayMs } from "./delays.js";
+import { drills, requiredOfDrills } from "./drills.js";
 import { faultActions } from "./faults.js";
 import { lostDocuments, openWork } from "./final-check.js";
 import { operatorActions, requiredOfOperator, rolloutOf } from "./operator.js";
 import { type Action, Scene, stepOf } from "./scene.js";
+import { checkStatus, requiredOfStatus } from "./status.js";
 
 const actions: Readonly<Record<string, Action>> = {
   ...operatorActions,
   ...faultActions,
   ...claimActions,
+  followAdvice,
 };
 /** Checks and the requests that they need are more frequent than the other steps. */
 const kinds = [
   ...Object.keys(actions),
   ...Object.keys(claimActions),
   ...["CreateIndex", "CreateIndex", "SetNodeIntent", "SetNodeIntent", "destroyEmptyNodes"],
+  ...["followAdvice", "followAdvice", "followAdvice"],
 ];
 const roundMs = 10_000;
 const roundsCountMax = 100;
+const drillMsMax = 30 * 60_000;
 
 export const systemMode: SimMode = {
   name: "system",
-  draw: (seed) => drawSystem(seed, kinds),
+  draw: (seed) => drawSystem(seed, kinds, Object.keys(drills)),
   simulate,
   required: [
     ...requiredOfOperator,
     ...requiredOfClaims,
+    ...requiredOfStatus,
+    ...requiredOfAdvice,
+    ...requiredOfClients,
+    ...requiredOfDrills,
     "claim: delayed",
     "copy rebuilt after its delay",
     "node restarted by a rollout",
     "backup restored",
-    "write with old routing",
   ],
   largeSeedsCount: 300,
 };
 
 async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Outcome> {
-  const { config, plan } = drawSystem(seed, kinds);
+  const { config, plan } = drawSystem(seed, kinds, Object.keys(drills));
   const scene = await openScene(seed, config);
   const { cluster, findings, coverage, timeline } = scene;
-  const pass = (ms: number): Promise<boolean> =>
-    cluster.clock.passUntil(() => findings.isFailed(), ms);
   const startMs = scene.nowMs;
-  writeUntil(scene, seed, startMs + config.stormMs);
+  writeUntil(scene, streamOf(seed, "writes"), startMs + config.stormMs);
   for (const fault of plan.faults.filter(({ no }) => !dropped.has(no))) {
-    if (await pass(Math.max(0, startMs + fault.atMs - scene.nowMs))) break;
+    if (await pass(scene, Math.max(0, startMs + fault.atMs - scene.nowMs))) break;
     scene.run(fault.kind, () => actions[fault.kind]?.(scene, stepOf(fault)));
     if (fault.no % 3 === 0) scene.run("status", () => checkStatus(scene));
     for (const text of cluster.rivals()) findings.add("one primary", text);
   }
-  if (!findings.isFailed()) await settle(scene, seed, pass);
-  for (const text of findings.isFailed() ? [] : lostDocuments(scene))
-    findings.add("documents", text);
+  if (!findings.isFailed()) await finish(scene, seed);
   rolloutOf(scene)?.kill();
-  scene.monitor.close();
   return {
     violation: findings.first,
     traceHash: createHash("sha256").update(timeline.join("\n")).digest("hex").slice(0, 16),
@@ -103,6 +108,8 @@ function watch(scene: Scene): void {
       scene.coverage.count(`command: ${plane.proposed.at(-1)?.kind ?? ""}`);
       scene.delays.onDelta(delta);
       for (const change of delta.changes) {
+        if (change.kind === "index" && change.before?.uuid !== change.after?.uuid)
+          scene.namesChangedMs = scene.nowMs;
         if (change.kind === "node")
           scene.note(`  ${change.nodeId} is ${change.after?.status ?? "gone"}`);
         if (change.kind !== "move") continue;
@@ -116,63 +123,24 @@ function watch(scene: Scene): void {
   });
 }
 
-/** Half of the writes go to any copy that acts as a primary, as with an old routing table. */
-function writeUntil(scene: Scene, seed: number, endMs: number): void {
-  const { cluster, machines, config } = scene;
-  const random = streamOf(seed, "writes");
-  const writeAnywhere = async (id: string): Promise<void> => {
-    const node = cluster.node(pick(random, machines.ids));
-    const acting = node.heldShards().filter(({ actingTerm }) => actingTerm !== undefined);
-    if (acting.length === 0) return;
-    const { indexName, indexUuid, shard } = pick(random, acting);
-    const request = {
-      index_name: indexName,
-      index_uuid: indexUuid,
-      shard_id: shard,
-      document_id: id,
-      body: Buffer.from("x"),
-    };
-    const isDone = await node.handle("PutDocument", request).then(
-      () => true,
-      () => false,
-    );
-    if (!isDone) return;
-    cluster.acknowledged.set(`${indexUuid}/${String(shard)}/${id}`, {
-      indexUuid,
-      shard,
-      id,
-      body: "x",
-    });
-    scene.coverage.count("write with old routing");
-  };
-  scene.run("clients", async () => {
-    for (let count = 1; scene.nowMs < endMs; count += 1) {
-      const id = `d${String(count)}`;
-      const place = chance(random, 0.5) ? scene.someShard(random) : undefined;
-      scene.run("write", () =>
-        place
-          ? cluster.write(place.index.name, place.shard.number, { id, body: "x" })
-          : writeAnywhere(id),
-      );
-      await scene.wait(exponential(random, config.writeEveryMs));
-    }
-  });
-}
-
 function loseDuringCreation(scene: Scene, nodeId: string): void {
   const { machines } = scene;
   machines.dead.add(nodeId);
   scene.run("the last loss", () => machines.cutOff([nodeId], 3000));
   scene.run("the last loss", async () => {
-    const settings = { number_of_shards: 3, number_of_replicas: 2 };
-    await scene.call("CreateIndex", { index_name: "last", settings, wait_for_active_shards: 0 });
+    await scene.createIndex("last3", 2);
     machines.crash(nodeId);
   });
 }
 
 function tend(scene: Scene, round: number, removedId: string): void {
   const { machines } = scene;
-  for (const nodeId of machines.ids) machines.start(nodeId);
+  for (const nodeId of machines.ids) {
+    // A Go node registers only at its start.
+    const isForgotten = machines.isGo(nodeId) && !scene.state.nodes.has(nodeId);
+    if (isForgotten && machines.isKnown) machines.crash(nodeId);
+    machines.start(nodeId);
+  }
   if (round === 6) rolloutOf(scene)?.kill();
   if (round % 12 === 0) scene.run("retry", () => scene.call("RetryFailed", {}));
   if (round === 12 && machines.dead.has(removedId)) {
@@ -181,23 +149,44 @@ function tend(scene: Scene, round: number, removedId: string): void {
   scene.run("status", () => checkStatus(scene));
 }
 
-/** In half of the runs, a node dies for good while an index is created. The operator only retries. */
-async function settle(
-  scene: Scene,
-  seed: number,
-  pass: (ms: number) => Promise<boolean>,
-): Promise<void> {
-  const { machines, findings } = scene;
+function pass({ cluster, findings }: Scene, ms: number): Promise<boolean> {
+  return cluster.clock.passUntil(() => findings.isFailed(), ms);
+}
+
+/** In half of the runs, a node dies for good while an index is created. Then the drill follows. */
+async function finish(scene: Scene, seed: number): Promise<void> {
+  const { machines, findings, config, cluster } = scene;
   const random = streamOf(seed, "the end");
   const victim = pick(random, machines.ids);
   scene.note("the faults end");
   if (chance(random, 0.5)) loseDuringCreation(scene, victim);
+  await settle(scene, 14, seed % 2 === 0 ? victim : "");
+  if (findings.isFailed() || machines.ids.every((id) => machines.dead.has(id) || machines.isGo(id)))
+    return;
+  scene.note(`the drill ${config.drill} starts`);
+  let isDone = false;
+  scene.run(config.drill, async () => {
+    const step = { no: 0, atMs: 0, kind: config.drill, who: seed, amount: 0, lastsMs: 5000 };
+    await drills[config.drill]?.(scene, stepOf(step));
+    isDone = true;
+  });
+  const hasEnded = await cluster.clock.passUntil(() => isDone || findings.isFailed(), drillMsMax);
+  findings.expect(hasEnded, "liveness", () => `the drill ${config.drill} does not end`);
+  await settle(scene, 2, "");
+}
+
+/** Runs the final check until it passes. The operator only starts nodes, and retries copies. */
+async function settle(scene: Scene, roundsCountMin: number, removedId: string): Promise<void> {
+  const { machines, findings } = scene;
   let open: string[] = [];
   for (let round = 1, version = -1; round <= roundsCountMax; round += 1) {
-    if (await pass(roundMs)) return;
-    tend(scene, round, seed % 2 === 0 ? victim : "");
+    if (await pass(scene, roundMs)) return;
+    tend(scene, round, removedId);
     open = scene.state.version === version ? openWork(scene) : ["the version still rises"];
-    if (round > 13 && open.length === 0 && machines.isKnown && scene.hasLeader) return;
+    if (round >= roundsCountMin && open.length === 0 && machines.isCalm && scene.hasLeader) {
+      for (const text of lostDocuments(scene)) findings.add("documents", text);
+      return;
+    }
     ({ version } = scene.state);
   }
   findings.add("liveness", open.slice(0, 5).join("; ") || "the faults have not ended");

@@ -1,0 +1,86 @@
+/** Runs the commands that `status` suggests, with the real quidditch-admin. */
+import type { Finding } from "../../../src/base/finding.js";
+import { runSimulatedAdmin } from "../../support/cli/simulated-admin.js";
+import { pick } from "../seeded.js";
+import { type Scene, shardsCountOf, type Step } from "./scene.js";
+
+const lossFlag = "--accept-data-loss";
+
+export const requiredOfAdvice: readonly string[] = [
+  ...["index adopt", "index discard", "index settings", "node include", "node list"],
+  ...["node remove", "node rollout", "node undrain", "settings set", "settings unset"],
+  ...["shard explain", "shard retry"],
+].map((command) => `advice: ${command}`);
+
+/** A command must succeed, or name the flag with which it does. */
+export async function followAdvice(scene: Scene, { random }: Step, prefix = ""): Promise<void> {
+  const { state, findings } = scene;
+  if (!scene.hasLeader) return;
+  const report = await scene.status(true);
+  const lines = [
+    ...report.findings.flatMap(commandsOf),
+    ...report.pending.map((one) => one.cancel_command),
+  ]
+    // This mode has neither real members nor HTTP.
+    .filter((line) => line !== "" && !/^(member|api) /.test(line) && line.startsWith(prefix));
+  if (lines.length === 0 || !scene.isAt(state)) return;
+  const line = withValues(pick(random, lines));
+  const { isKnown: wasKnown } = scene.machines;
+  let { exit, output } = await run(scene, line);
+  if (exit !== 0 && output.includes(lossFlag) && !line.includes(lossFlag)) {
+    ({ exit, output } = await run(scene, `${line} ${lossFlag}`));
+  }
+  if (exit === 0) scene.coverage.count(`advice: ${line.split(" ", 2).join(" ")}`);
+  else if (
+    scene.isAt(state) &&
+    wasKnown &&
+    scene.machines.isKnown &&
+    !namesDownNode(scene, output) &&
+    !lacksShard(scene, output)
+  ) {
+    findings.add("advice", `${line} exits with ${String(exit)}: ${output}`);
+  }
+}
+
+/** True if the rejection says to start a node that really is down. */
+function namesDownNode({ machines }: Scene, output: string): boolean {
+  const [, nodeId] = /node \[(\w+)\].* does not answer.*start it/.exec(output) ?? [];
+  return nodeId !== undefined && !machines.isUp(nodeId);
+}
+
+/** True if an adoption was rejected because of a shard that really is on no running node. */
+function lacksShard({ state }: Scene, output: string): boolean {
+  const [, name, shard] = /\[(\w+)\]\[(\d+)\] is on no data node that responds/.exec(output) ?? [];
+  const held = state.nodes
+    .sortedValues()
+    .flatMap(({ status, dangling }) => (status === "healthy" ? dangling : []));
+  return (
+    name !== undefined && !held.some((one) => one.indexName === name && one.shard === Number(shard))
+  );
+}
+
+function commandsOf({ commands, advice, consequences }: Finding): string[] {
+  const quoted = [advice, ...consequences].join(" ").matchAll(/'quidditch-admin ([^']+)'/g);
+  const complete = [...quoted]
+    .map(([, line = ""]) => line)
+    .filter((line) => !line.includes("NODE"));
+  return [...commands, ...complete];
+}
+
+function withValues(line: string): string {
+  return line
+    .replace(
+      /(\S+) --shards N/,
+      (_, name: string) => `${name} --shards ${String(shardsCountOf(name))}`,
+    )
+    .replace("=N", "=0");
+}
+
+async function run(scene: Scene, line: string): ReturnType<typeof runSimulatedAdmin> {
+  const [, verb, name = ""] = line.split(" ");
+  const losesData = verb === "adopt" || line.includes(lossFlag);
+  if (losesData) scene.excuseIndex(name);
+  const result = await runSimulatedAdmin(scene.cluster, line);
+  scene.note(`quidditch-admin ${line}: exit ${String(result.exit)}`);
+  return result;
+}
