@@ -111,6 +111,13 @@ const bugs: readonly Bug[] = [
     foundBy: "empty",
   },
   {
+    name: "status-calls-a-node-drained-during-a-move",
+    file: "api/findings/monitor.ts",
+    find: "view.load(nodeId).held.size",
+    replace: "view.load(nodeId).copies",
+    foundBy: "empty",
+  },
+  {
     name: "drain-ignores-deleted-indices",
     file: "placement/explain/last-copies.ts",
     find: "check(kept, shard, true);",

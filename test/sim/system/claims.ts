@@ -21,16 +21,9 @@ export function protectedDocuments({ cluster, state, excused }: Scene): Acknowle
   );
 }
 
-/** Destroys each node that a drain calls empty. */
-async function destroyEmptyNodes(scene: Scene): Promise<void> {
+/** Another disk must have each acknowledged document of a node that the product calls empty. */
+export function checkEmpty(scene: Scene, nodeId: string): void {
   const { machines, findings } = scene;
-  const answer = await scene.call<ListNodeIntentsResponse__Output>("ListNodeIntents", {});
-  const empty = answer?.intents.find(
-    ({ intent, progress }) =>
-      progress?.is_empty === true && !machines.dead.has(intent?.node_id ?? ""),
-  );
-  const nodeId = empty?.intent?.node_id;
-  if (nodeId === undefined) return;
   const own = machines.documentsOn(nodeId);
   const others = machines.ids.filter((id) => id !== nodeId).map((id) => machines.documentsOn(id));
   const last = protectedDocuments(scene).find(
@@ -38,6 +31,19 @@ async function destroyEmptyNodes(scene: Scene): Promise<void> {
   );
   findings.expect(last === undefined, "empty", () => `only ${nodeId} has ${JSON.stringify(last)}`);
   scene.coverage.count("claim: empty");
+}
+
+/** Destroys each node that a drain calls empty. */
+async function destroyEmptyNodes(scene: Scene): Promise<void> {
+  const { machines } = scene;
+  const answer = await scene.call<ListNodeIntentsResponse__Output>("ListNodeIntents", {});
+  const empty = answer?.intents.find(
+    ({ intent, progress }) =>
+      progress?.is_empty === true && !machines.dead.has(intent?.node_id ?? ""),
+  );
+  const nodeId = empty?.intent?.node_id;
+  if (nodeId === undefined) return;
+  checkEmpty(scene, nodeId);
   if (machines.dead.size + 2 >= machines.ids.length) return;
   machines.dead.add(nodeId);
   machines.wipe(nodeId);

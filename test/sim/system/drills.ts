@@ -202,9 +202,25 @@ async function restartUnnoticed(scene: Scene, step: Step): Promise<void> {
   await untilIdle(scene);
   const nodeId = pick(step.random, runningNodes(scene));
   scene.machines.crash(nodeId);
-  scene.machines.start(nodeId, 90_000);
+  const isStuck = chance(step.random, 0.1);
+  scene.machines.start(nodeId, isStuck ? 720_000 : 90_000);
   await untilIdle(scene);
+  if (isStuck) await checkUnopened(scene, nodeId);
   await stopSafeNodes(scene, step);
+}
+
+async function checkUnopened(scene: Scene, nodeId: string): Promise<void> {
+  await scene.wait(610_000);
+  const { findings } = await scene.status();
+  const hasCopy = shardsOf(scene.state).some(({ shard }) =>
+    shard.copies.some((copy) => isActive(copy) && copy.nodeId === nodeId),
+  );
+  const isReported = findings.some(({ kind }) => kind === "copies_not_opened");
+  scene.findings.expect(
+    isReported || !hasCopy,
+    "status",
+    () => `it omits that ${nodeId} opens no copy`,
+  );
 }
 
 export const drills: Readonly<Record<string, Action>> = {

@@ -5,6 +5,7 @@ import type { ListDataNodesResponse__Output } from "../../../src/net/protocol/ge
 import { isActive } from "../../../src/state/model.js";
 import { recordPrefix } from "../../../src/state/rollout-record.js";
 import { floodBlockSetting } from "../../../src/state/settings-table.js";
+import { checkEmpty } from "./claims.js";
 import { type Scene, shardsOf } from "./scene.js";
 
 export const requiredOfStatus: readonly string[] = [
@@ -22,6 +23,9 @@ export async function checkStatus(scene: Scene): Promise<void> {
   checkHeading(scene, report);
   checkPending(scene, report);
   checkStoppedNodes(scene, nodes);
+  for (const { kind, subjects } of report.findings) {
+    if (kind === "node_drained") checkEmpty(scene, subjects[0] ?? "");
+  }
   scene.delays.noteFindings(report.findings);
   if (isOneEmpty) await checkEmptiedMaster(scene, report);
 }
