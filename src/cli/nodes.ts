@@ -220,7 +220,7 @@ export async function listIntents(nodeId: string, context: CommandContext): Prom
   if (problem !== undefined) warn([problem], context);
 }
 
-type DataNodes = Omit<ListDataNodesResponse__Output, "next_page_token">;
+type DataNodes = Omit<ListDataNodesResponse__Output, "next_page_token" | "removed_node_ids">;
 
 export async function allDataNodes(context: CommandContext): Promise<DataNodes> {
   const page = (token: string): Promise<ListDataNodesResponse__Output> =>
@@ -375,6 +375,7 @@ function renderIntents(statuses: readonly NodeIntentStatus__Output[]): string[] 
 
 function progressText(progress: DrainProgress__Output): string {
   if (progress.is_empty) return "empty";
+  if (progress.copies_left === 0) return "waiting for the node to report its shards";
   const waiting = Object.entries(progress.waiting)
     .sort(([a], [b]) => (a < b ? -1 : 1))
     // `ok` means that the rules allow the move, but other moves come first.
@@ -418,6 +419,9 @@ function lastCopyText({ index_name: name, index_uuid: uuid, ...copy }: LastCopy_
       `To give it up now: quidditch-admin index purge -- ${uuid}. To keep it, if no other index has ` +
       `its name: quidditch-admin index undelete -- ${uuid}`
     );
+  }
+  if (copy.is_dangling) {
+    return `the node has a dangling shard of ${name}, with documents that may exist nowhere else. To use or discard it: quidditch-admin status`;
   }
   return copy.is_outdated
     ? `the node has an outdated copy of a shard that has no active copy: quidditch-admin shard explain ${name}`

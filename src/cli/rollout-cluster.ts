@@ -50,7 +50,7 @@ export interface Snapshot {
   readonly nodes: ReadonlyMap<string, RolloutNode>;
   /** The `reason` of each announced restart, by node ID. */
   readonly restarts: ReadonlyMap<string, string>;
-  /** Nodes that are being drained or replaced. */
+  /** Nodes that are being drained or replaced, or were removed. */
   readonly leaving: ReadonlySet<string>;
   /** The cluster settings that store the {@link RolloutRecord}. */
   readonly stored: ReadonlyMap<string, string>;
@@ -111,7 +111,10 @@ export class RolloutCluster {
     return {
       nodes: new Map(nodes.map((node) => [node.nodeId, node])),
       restarts: new Map(restarts.map((intent) => [intent.node_id, intent.reason])),
-      leaving: new Set(intents.filter(isEmptying).map((intent) => intent.node_id)),
+      leaving: new Set([
+        ...intents.filter(isEmptying).map((intent) => intent.node_id),
+        ...pages.flatMap((page) => page.removed_node_ids),
+      ]),
       stored: new Map(stored.map(({ key, value }) => [key, value])),
     };
   }

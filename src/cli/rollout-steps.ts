@@ -47,7 +47,7 @@ export function isPending(node: RolloutNode, record: RolloutRecord): boolean {
 
 /**
  * Returns a wait step if a node has gone down since the start of the rollout, and is not being
- * restarted, drained or replaced.
+ * restarted, drained or replaced, and was not removed.
  */
 export function lostNodesStep(snapshot: Snapshot, record: RolloutRecord): WaitStep | undefined {
   const { nodes, restarts, leaving } = snapshot;
@@ -69,6 +69,7 @@ function worseHealthStep(cause: string, problem: string): WaitStep {
   return { kind: "wait", cause, text: `waiting because ${problem}`, stop };
 }
 
+const openingCause = "opening ";
 const recoveryWait = { kind: "wait", cause: "recoveries" } as const;
 const nodeLeftStep: WaitStep = {
   kind: "wait",
@@ -162,9 +163,12 @@ export class RolloutSteps {
   ): Promise<WaitStep | undefined> {
     const isSafe = step.kind === "restart" && step.causesDowntime !== true;
     if (isSafe && nodes.some((node) => node.incomingCount > 0)) return undefined;
-    if (step.kind === "wait" && step.cause === "red") return undefined;
+    if (step.kind === "wait" && (step.cause === "red" || step.cause.startsWith(openingCause)))
+      return undefined;
     const { count } = await this.#cluster.missingCopies(record.newestIndexAtMs);
     if (count <= record.missingCopiesCount) return undefined;
+    const openingId = (await this.#cluster.advice([]))?.opening_node_id ?? "";
+    if (openingId !== "") return openingWait(openingId);
     const copies = counted(count - record.missingCopiesCount, "more copy is", "more copies are");
     if (!this.#isRecovering) return worseHealthStep("copies", `${copies} unassigned`);
     return { ...recoveryWait, text: `waiting for ${counted(count, "copy", "copies")} to recover` };
@@ -181,6 +185,7 @@ export class RolloutSteps {
       const advice = await this.#cluster.advice(candidates.map(({ nodeId }) => nodeId));
       if (advice === undefined) return nodeLeftStep;
       const redCount = advice.already_down_count - record.redShardsCount;
+      if (redCount > 0 && advice.opening_node_id !== "") return openingWait(advice.opening_node_id);
       if (redCount > 0) {
         return worseHealthStep(
           "red",
@@ -244,7 +249,7 @@ function openingWait(nodeId: string): WaitStep {
   const text = `${nodeId} has not opened its copies. Check its log, then run the rollout again`;
   return {
     kind: "wait",
-    cause: `opening ${nodeId}`,
+    cause: `${openingCause}${nodeId}`,
     text: `waiting for ${nodeId} to open its copies`,
     stop: { afterMs, exit: unhealthyExit, text },
   };

@@ -11,6 +11,7 @@ import type { UnfencedNodeDelays } from "./initial-scan.js";
 import type { NodeTracker } from "./node-tracker.js";
 import type { HeldShards } from "./held-shards.js";
 import { limits } from "./limits.js";
+import { fits } from "./shard-fate.js";
 import type { WorkloadTracker } from "./workload-tracker.js";
 
 export interface LeaderStatsSources {
@@ -35,17 +36,19 @@ export function leaderStatsOf(sources: LeaderStatsSources, nowMs: number): Leade
       const liveness = trackers.get(nodeId)?.liveness;
       return liveness !== undefined && (!liveness.reachable || liveness.answeredAtMs < sinceMs);
     },
-    isOpening: (nodeId, key) =>
-      trackers
-        .get(nodeId)
-        ?.held?.of(key)
-        .some(({ phase }) => phase === "initializing") === true,
+    awaitsReport: (nodeId) => trackers.get(nodeId)?.awaitsFirstReport === true,
+    isOpening: (nodeId, key) => {
+      const uuid = sources.view.place(key)?.index.uuid ?? "";
+      const entries = trackers.get(nodeId)?.held?.of(key) ?? [];
+      return entries.some(
+        ({ phase, indexUuid }) => phase === "initializing" && fits(indexUuid, uuid),
+      );
+    },
     lacks: (nodeId, { indexName, indexUuid, shard }) =>
       trackers
         .get(nodeId)
         ?.held?.of(shardKey(indexName, shard))
-        // Go data nodes report empty IDs, which match any copy.
-        .some((entry) => entry.indexUuid === "" || entry.indexUuid === indexUuid) === false,
+        .some((entry) => fits(entry.indexUuid, indexUuid)) === false,
     isRefused: (nodeId, { indexName, shard }) => {
       const untilMs = trackers.get(nodeId)?.refusals.get(shardKey(indexName, shard));
       return untilMs !== undefined && untilMs > nowMs;
@@ -84,13 +87,12 @@ function hasUsableCopy(
   if (held === undefined || shard === undefined) return false;
   // The node's report must be newer than the last change of the shard.
   if (held.requestedAtVersion < shard.version) return false;
-  // Go data nodes report empty IDs, which match any copy.
   return held
     .of(key)
     .some(
       (entry) =>
-        (entry.indexUuid === "" || entry.indexUuid === ref.indexUuid) &&
-        (entry.allocationId === "" || entry.allocationId === ref.allocationId) &&
+        fits(entry.indexUuid, ref.indexUuid) &&
+        fits(entry.allocationId, ref.allocationId) &&
         entry.phase !== "initializing" &&
         entry.failure === "",
     );

@@ -86,11 +86,25 @@ export function shardDispositionOf(context: NodeContext, entry: ReportedShard): 
     );
     if (old !== undefined) return supersededFate(context, { index, shard }, old);
     if (isLateCopy(context, entry, shard)) {
-      const late = { nodeId: node.nodeId, allocationId: entry.allocationId };
-      return supersededFate(context, { index, shard }, late);
+      return lateFate(context, { index, shard }, entry.allocationId);
     }
   }
   return mayBeDangling(node, entry) ? { kind: "dangling" } : deletedFate(context, entry);
+}
+
+/**
+ * While a shard has lost all its copies, a late copy is listed as dangling, because it may still
+ * have the files of an earlier one.
+ */
+function lateFate(
+  context: NodeContext,
+  place: IndexAndShard,
+  allocationId: string,
+): ShardDisposition {
+  const { everStarted, copies } = place.shard;
+  if (everStarted && copies.every(({ state }) => state === "UNASSIGNED"))
+    return { kind: "dangling" };
+  return supersededFate(context, place, { nodeId: context.node.nodeId, allocationId });
 }
 
 /** Decides about a shard that is no known copy of an existing index. */

@@ -46,7 +46,7 @@ export interface Reconciled {
   readonly cleaned?: readonly string[];
   /** The copy is recovering, so another report is needed. */
   readonly recovering?: boolean;
-  /** True if the node is still opening an active copy, false if only an outdated report says so. */
+  /** True if the node is still opening an existing copy, false if only an outdated report says so. */
   readonly opening?: boolean;
   /** The node's report is older than the shard's record in the state, so a new report is needed. */
   readonly stale?: boolean;
@@ -85,7 +85,7 @@ function sortEntries(
     if (fate.kind === "copy") ownEntries.push(entry);
     if (fate.kind === "delete") cleanupOrder = deleteOrder(context, entry, fate);
     if (fate.kind === "restorable") cleanupOrder ??= writeBlockOrder(context, entry, fate.index);
-    if (fate.kind === "dangling") cleanupOrder ??= standDownOrder(context, entry);
+    if (fate.kind === "dangling") cleanupOrder ??= danglingBlockOrder(context, entry);
   }
   return { ownEntries, cleanupOrder };
 }
@@ -331,21 +331,22 @@ function writeBlockOrder(
 }
 
 /**
- * Returns the order that ends the role of a dangling primary. After a restore, it would otherwise
- * acknowledge documents that no index of the cluster has. Its files and its term stay.
+ * Returns the order that makes a dangling primary reject writes. After a restore, it would otherwise
+ * acknowledge documents that no index of the cluster has. It keeps its role and its term, by which a
+ * later restore finds the newest copy.
  */
-function standDownOrder(
+function danglingBlockOrder(
   { node, state }: NodeContext,
   entry: ReportedShard,
 ): UpdateOrder | undefined {
-  const isActing = entry.isPrimary && entry.failure === "" && entry.allocationId !== "";
+  const isActing = entry.isPrimary && entry.failure === "" && entry.writeBlocked === false;
   if (!isActing || !hasCapability(node, "peer_recovery")) return undefined;
   const { indexName, indexUuid, shard, allocationId, primaryTerm } = entry;
   return {
     kind: "update",
     nodeId: node.nodeId,
     ...{ indexName, indexUuid, shard, allocationId, primaryTerm },
-    primary: false,
+    primary: true,
     peers: [],
     writeBlocked: true,
     shardVersion: state.version,

@@ -2,11 +2,29 @@
  * Records of data nodes that are away. They do not depend on the copies of a node, which are
  * rebuilt elsewhere, so every leader knows when and why each node has left.
  */
-import { type ClusterState, intentKey, type NodeRecord } from "./model.js";
+import { type ClusterState, type DanglingShard, intentKey, type NodeRecord } from "./model.js";
 import type { Absence } from "./node-facts.js";
 
 export function isRemoved({ absences }: Pick<ClusterState, "absences">, nodeId: string): boolean {
   return absences.get(nodeId)?.cause === "removed";
+}
+
+/** True if the node is registered, and not offline. */
+export function isRunning({ nodes }: Pick<ClusterState, "nodes">, nodeId: string): boolean {
+  return (nodes.get(nodeId)?.status ?? "offline") !== "offline";
+}
+
+/** True if an operator drains or replaces the node, and so may destroy it. */
+export function isLeaving({ intents }: Pick<ClusterState, "intents">, nodeId: string): boolean {
+  return intents.has(intentKey("drain", nodeId)) || intents.has(intentKey("replace", nodeId));
+}
+
+/** Returns the dangling shards of a registered or stopped node. */
+export function danglingOn(
+  { nodes, absences }: ClusterState,
+  nodeId: string,
+): readonly DanglingShard[] {
+  return (nodes.get(nodeId) ?? absences.get(nodeId))?.dangling ?? [];
 }
 
 /**
@@ -33,7 +51,8 @@ export function allExpectedBack(
 }
 
 /** For lists that show stopped nodes beside the registered ones. */
-export function asNodeRecord({ nodeId, bindAddr, grpcPort, attributes }: Absence): NodeRecord {
+export function asNodeRecord(absence: Absence): NodeRecord {
+  const { nodeId, bindAddr, grpcPort, attributes, dangling = [] } = absence;
   return {
     nodeId,
     nodeType: "data",
@@ -46,6 +65,6 @@ export function asNodeRecord({ nodeId, bindAddr, grpcPort, attributes }: Absence
     incarnation: 0,
     processUuid: "",
     joinedAtMs: 0,
-    dangling: [],
+    dangling,
   };
 }

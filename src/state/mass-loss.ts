@@ -4,7 +4,7 @@
  * Detection uses only the replicated state, so a new leader finds the same loss. The state machine
  * does not use this file, so its rules may differ between releases.
  */
-import { asNodeRecord } from "./absence.js";
+import { asNodeRecord, isLeaving, isRunning } from "./absence.js";
 import { allocationSettings } from "./allocation-settings.js";
 import { unregisteredDetail } from "./commands/nodes.js";
 import { indexHealth } from "./health.js";
@@ -31,11 +31,15 @@ const lostCountMin = 2;
  */
 export type NodeLoss = Pick<UnassignedCopy, "sinceMs" | "detail">;
 
-/** Returns the loss of a node if it counts although no copy waits for it. */
-export function recordedLoss({ absences }: ClusterState, nodeId: string): NodeLoss | undefined {
-  const absence = absences.get(nodeId);
+/**
+ * Returns the loss of a node if it counts although no copy waits for it. An empty node that was
+ * stopped or drained is no loss.
+ */
+export function recordedLoss(state: ClusterState, nodeId: string): NodeLoss | undefined {
+  const absence = state.absences.get(nodeId);
   if (absence === undefined || absence.cause === "removed") return undefined;
-  return absence.cause === "lost" || absence.hadCopies ? { ...absence, detail: "" } : undefined;
+  const isUnplanned = absence.cause === "lost" && !isLeaving(state, nodeId);
+  return isUnplanned || absence.hadCopies ? { ...absence, detail: "" } : undefined;
 }
 
 export function massLossDelayMs(settings: ClusterState["settings"]): number {
@@ -120,9 +124,8 @@ export function findMassLoss(
   return found;
 }
 
-function isAway({ nodes, intents }: ClusterState, nodeId: string): boolean {
-  const status = nodes.get(nodeId)?.status ?? "offline";
-  return status === "offline" && !intents.has(intentKey("restart", nodeId));
+function isAway(state: ClusterState, nodeId: string): boolean {
+  return !isRunning(state, nodeId) && !state.intents.has(intentKey("restart", nodeId));
 }
 
 interface LostNode {

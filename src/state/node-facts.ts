@@ -2,14 +2,17 @@
 import {
   boolean,
   type Codec,
+  list,
   natural,
   object,
   oneOf,
+  optional,
   record,
   string,
   type TextCodec,
   withText,
 } from "./codec.js";
+import { type DanglingShard, shardRefCodec } from "./shard-ref.js";
 
 export interface NodeAttributes {
   readonly storageTier: string;
@@ -43,6 +46,8 @@ export interface Absence {
   readonly bindAddr: string;
   readonly grpcPort: number;
   readonly attributes: NodeAttributes;
+  /** The dangling shards of a stopped node. Omitted if it has none. */
+  readonly dangling?: readonly DanglingShard[];
 }
 
 export const absenceCodec: TextCodec<Absence> = withText(
@@ -54,5 +59,6 @@ export const absenceCodec: TextCodec<Absence> = withText(
     bindAddr: string,
     grpcPort: natural,
     attributes: nodeAttributesCodec,
+    dangling: optional(list(shardRefCodec)),
   }),
 );

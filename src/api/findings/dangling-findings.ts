@@ -3,6 +3,7 @@
  * for example after an old backup was restored.
  */
 import type { Finding } from "../../base/finding.js";
+import { indexNamesOfAlias } from "../../state/health.js";
 import type { ClusterState } from "../../state/model.js";
 import type { ClusterFacts, DanglingShards, UnusedCopy } from "./facts.js";
 import { counted, listed } from "./words.js";
@@ -65,18 +66,22 @@ export function danglingFindings({ dangling, state }: ClusterFacts): Finding[] {
 function remedyFor(
   name: string,
   uuids: readonly string[],
-  { indices }: ClusterState,
+  state: ClusterState,
 ): Pick<Finding, "advice" | "commands"> {
   const known = uuids.filter((uuid) => uuid !== "");
   const isOnGoNode = known.length < uuids.length;
-  const isAmbiguous = uuids.length > 1 || indices.has(name);
+  const isNameInUse = state.indices.has(name) || indexNamesOfAlias(state, name).length > 0;
+  const isAmbiguous = uuids.length > 1 || isNameInUse;
   const targets = isAmbiguous || isOnGoNode ? known : [name];
   const discards = targets.slice(0, discardsCountMax).map(discardCommand);
   const removal = isOnGoNode
     ? `stop each Go data node that has it, and move the folder ${name} out of its data directory`
     : "discard it";
-  if (indices.has(name)) {
-    const advice = `Another index is named ${name} now. To adopt the dangling index, first delete that one. Otherwise, ${removal}`;
+  if (known.some((uuid) => state.tombstones.has(uuid))) {
+    return { advice: `The index ${name} was deleted, so discard its shards`, commands: discards };
+  }
+  if (isNameInUse) {
+    const advice = `Another index or an alias is named ${name} now. To adopt the dangling index, first free the name. Otherwise, ${removal}`;
     return { advice, commands: discards };
   }
   if (known.length > 1) {

@@ -58,13 +58,14 @@ export interface DataNodeFacts {
   readonly disk: DiskFigures | undefined;
   /** Includes the copies that are moving away. */
   readonly copiesCount: number;
-  /** True if the node is drained, but has the last copy of a shard that cannot move. */
-  readonly hasLastCopy?: boolean;
-  /** Number of active copies that the node has been opening for a long time. */
+  /** Number of copies that the node has been opening for a long time. */
   readonly unopenedCount?: number;
   /** Known to the leader only. */
   readonly access?: NodeAccess;
 }
+
+/** The node has the last copy of a shard that cannot move, or has not reported its shards. */
+export type DrainObstacle = "last_copy" | "no_report";
 
 export interface UnusedCopy {
   readonly indexName: string;
@@ -111,6 +112,8 @@ export interface ClusterFacts {
   readonly masters: readonly MasterFacts[];
   /** Known to the leader only. */
   readonly dataNodes: ReadonlyMap<string, DataNodeFacts>;
+  /** Drained nodes that are not empty even without their assigned copies. Known to the leader only. */
+  readonly unfinishedDrains?: ReadonlyMap<string, DrainObstacle>;
   /** Shard copies that are not active, grouped by cause. */
   readonly missing: readonly CauseGroup[];
   /**

@@ -19,7 +19,7 @@ import { canFinish } from "../upgrade.js";
 import { clusterFindings } from "./cluster-findings.js";
 import { type FindingsReport, fromMessage, fromTimedMessage, type TimedFinding } from "./report.js";
 import { findDanglingShards } from "./dangling-findings.js";
-import type { ClusterFacts, DataNodeFacts, MasterFacts } from "./facts.js";
+import type { ClusterFacts, DataNodeFacts, DrainObstacle, MasterFacts } from "./facts.js";
 import { LossChecks } from "./loss-risks.js";
 import type { MemberLink, MemberReport } from "./member-link.js";
 import { type CauseGroup, groupMissingCopies } from "./missing-copies.js";
@@ -177,6 +177,7 @@ export class FindingsMonitor {
       waitsBecause: memberStatus().waitsBecause,
       reachedLeaderId: memberStatus().reachedLeaderId,
       dataNodes: this.#dataNodes(state),
+      unfinishedDrains: this.#unfinishedDrains(state),
       massLossEndsMs: this.#massLossEnds(),
       losses: this.losses.result,
       canFinishUpgrade: upgrade !== undefined && canFinish(upgrade),
@@ -301,6 +302,19 @@ export class FindingsMonitor {
     return new Map(nodeIds.map((nodeId) => [nodeId, lost?.massLossEnd(nodeId)?.timeMs ?? 0]));
   }
 
+  #unfinishedDrains({ intents }: ClusterState): ReadonlyMap<string, DrainObstacle> {
+    const { leaderQueries } = this.#deps;
+    const [view, leaderStats] = [leaderQueries.view(), leaderQueries.leaderStats()];
+    const obstacles = new Map<string, DrainObstacle>();
+    if (view === undefined || leaderStats === undefined) return obstacles;
+    for (const { nodeId } of [...intents.values()].filter(isEmptying)) {
+      if (immovableCopies({ view, leaderStats }, nodeId).length > 0)
+        obstacles.set(nodeId, "last_copy");
+      else if (leaderStats.awaitsReport?.(nodeId) === true) obstacles.set(nodeId, "no_report");
+    }
+    return obstacles;
+  }
+
   #dataNodes({ nodes }: ClusterState): ReadonlyMap<string, DataNodeFacts> {
     const { leaderQueries } = this.#deps;
     const [view, leaderStats] = [leaderQueries.view(), leaderQueries.leaderStats()];
@@ -312,9 +326,6 @@ export class FindingsMonitor {
       const { lastSeenMs, disk, isReachable, heartbeatAgeMs, unopenedCount = 0 } = figures;
       facts.set(nodeId, {
         ...{ lastSeenMs, disk, unopenedCount, copiesCount: view.load(nodeId).held.size },
-        hasLastCopy:
-          view.intentsOf(nodeId).some(isEmptying) &&
-          immovableCopies({ view, leaderStats }, nodeId).length > 0,
         access: {
           ...{ isReachable, heartbeatAgeMs },
           hasSentHeartbeat: figures.hasSentHeartbeat === true,

@@ -1,20 +1,17 @@
 /**
- * Findings (problems that `status` shows) about data nodes: lost nodes and their shards, full
- * disks, dangling shards, and intents. An intent is an operator's order to drain, replace, restart
- * or exclude a node. `facts.missing` has the missing copies in groups, one for each lost node or
- * other cause.
+ * Findings (problems that `status` shows) about data nodes: lost nodes and their shards, copies that
+ * do not open, and full disks. `facts.missing` has the missing copies in groups, one for each lost
+ * node or other cause.
  */
 import { durationText } from "../../base/text.js";
 import { timeText } from "./time-text.js";
-import type { Finding, Severity } from "../../base/finding.js";
-import { isEmptying } from "../../placement/rules/node-selection.js";
+import type { Finding } from "../../base/finding.js";
 import { allocationSettings } from "../../state/allocation-settings.js";
 import { massLossDelayMs } from "../../state/mass-loss.js";
 import {
   type ClusterState,
   intentKey,
   type NodeIntent,
-  type NodeIntentKind,
   type NodeRecord,
 } from "../../state/model.js";
 import { type Watermark, watermarkBytes } from "../../state/setting-values.js";
@@ -197,6 +194,14 @@ function conditionOf(
   const unreachable = unreachableAdvice(facts, nodes, Math.min(...lostMs));
   if (status !== "offline") return { kind: "node_unhealthy", text, advice: unreachable };
   if (unreachable !== "") return { kind: "node_lost", text, advice: unreachable };
+  // The removal of a node with the last copy of a shard would be rejected.
+  if (isAnyUnusable(facts.missing.filter(({ nodeId }) => names.includes(nodeId)))) {
+    return {
+      kind: "node_lost",
+      text,
+      advice: `Start ${it}: the log of the node says why it stopped`,
+    };
+  }
   const isDrained = names.every((name) => facts.state.intents.has(intentKey("drain", name)));
   const advice = isDrained
     ? `If ${it === "it" ? it : "they"} will not return, ${removalAdvice(names)}`
@@ -215,7 +220,7 @@ function nodesText(names: readonly string[]): string {
   return `${names.length === 1 ? "Data node" : "Data nodes"} ${listed(names)}`;
 }
 
-/** The state has these copies as started, so the health of their indices stays green. */
+/** After a quick restart, the state has these copies as started, so their indices stay green. */
 function unopenedFindings({ dataNodes }: ClusterFacts): Finding[] {
   const slow = [...dataNodes].filter(([, { unopenedCount = 0 }]) => unopenedCount > 0);
   if (slow.length === 0) return [];
@@ -228,7 +233,7 @@ function unopenedFindings({ dataNodes }: ClusterFacts): Finding[] {
       subjects,
       severity: "warning",
       text: `${nodes} not opened ${counted(count, "copy", "copies")} for a long time`,
-      consequences: ["These copies count as started, but may not serve requests"],
+      consequences: ["These copies may not serve requests, even if their index is green"],
       advice: "Check the log and the disk there. If the node makes no progress, restart it",
       commands: ["node safe-to-restart"],
     },
@@ -271,96 +276,4 @@ function diskFindings(facts: ClusterFacts): Finding[] {
 function isAbove(mark: Watermark, { disk }: Pick<DataNodeFacts, "disk">): boolean {
   if (disk === undefined || disk.totalBytes === 0) return false;
   return disk.usedBytes >= watermarkBytes(mark, disk.totalBytes);
-}
-
-const hourMs = 3_600_000;
-
-/** Age from which the operator has probably forgotten an intent. */
-const forgottenAfterMs: Readonly<Record<NodeIntentKind, number>> = {
-  drain: 24 * hourMs,
-  replace: 24 * hourMs,
-  restart: hourMs,
-  exclude: 7 * 24 * hourMs,
-};
-
-const intentTexts: Readonly<Record<NodeIntentKind, string>> = {
-  drain: "drained",
-  replace: "being replaced",
-  restart: "marked for a restart",
-  exclude: "excluded",
-};
-
-/** Reports nodes that get no copies because of an intent, which operators can forget. */
-export function intentFindings(facts: ClusterFacts): Finding[] {
-  return [...facts.state.intents.values()].flatMap((intent) => {
-    const { nodeId, kind } = intent;
-    const node = facts.state.nodes.get(nodeId);
-    // Skips nodes that `lostNodeFindings` reports: unhealthy nodes, and nodes that have
-    // unregistered for a restart and whose copies are missing.
-    const isLost = facts.missing.some((group) => group.nodeId === nodeId);
-    const isReported =
-      node === undefined ? kind === "restart" && isLost : node.status !== "healthy";
-    return isReported ? [] : [intentFinding(facts, intent)];
-  });
-}
-
-function intentFinding(facts: ClusterFacts, intent: NodeIntent): Finding {
-  const { nodeId, kind, sinceMs, owner, reason } = intent;
-  const ageMs = facts.nowMs - sinceMs;
-  const by = owner === "" ? "" : ` by ${owner}`;
-  const why = reason === "" ? "" : ` (${reason})`;
-  const node = facts.state.nodes.get(nodeId);
-  const text =
-    node === undefined
-      ? `Data node ${nodeId} is ${intentTexts[kind]}${by}${why}, but is not registered`
-      : `Data node ${nodeId} is ${intentTexts[kind]}${by}${why}`;
-  const { copiesCount, hasLastCopy = false } = facts.dataNodes.get(nodeId) ?? {};
-  // An empty node needs action: the operator must stop it or cancel the intent.
-  const isDone = isEmptying(intent) && copiesCount === 0 && !hasLastCopy;
-  const needsAction = ageMs >= forgottenAfterMs[kind] || isDone || hasLastCopy;
-  const severity: Severity = needsAction ? "warning" : "info";
-  return {
-    kind: kindOf(isDone, needsAction),
-    subjects: [nodeId],
-    severity,
-    text,
-    consequences: [
-      "It gets no new copies",
-      ...(isEmptying(intent) ? copiesLeftTexts(facts, nodeId) : []),
-    ],
-    advice: needsAction
-      ? `This was requested ${durationText(ageMs)} ago. If the node should stay in the cluster, cancel the intent`
-      : "",
-    commands: [isEmptying(intent) ? `node undrain ${nodeId}` : `node include ${nodeId}`],
-    ...retirementAdvice(facts, intent),
-    startedMs: sinceMs,
-  };
-}
-
-function retirementAdvice(
-  { state: { absences }, missing }: ClusterFacts,
-  intent: NodeIntent,
-): Pick<Finding, "advice" | "commands"> | undefined {
-  const { nodeId } = intent;
-  if (!isEmptying(intent) || absences.get(nodeId)?.cause !== "stopped") return undefined;
-  // While copies wait for the node, it may have the last one, and its removal would be rejected.
-  if (missing.some((one) => one.nodeId === nodeId)) return undefined;
-  return {
-    advice: "If the node will not return, remove it. Otherwise, cancel the intent",
-    commands: [`node remove ${nodeId}`, `node undrain ${nodeId}`],
-  };
-}
-
-function copiesLeftTexts({ dataNodes }: ClusterFacts, nodeId: string): string[] {
-  const { copiesCount = 0, hasLastCopy = false } = dataNodes.get(nodeId) ?? {};
-  const lastCopies = `It has last copies that cannot move: see 'quidditch-admin node intents ${nodeId}'`;
-  return [
-    ...(hasLastCopy ? [lastCopies] : []),
-    ...(copiesCount > 0 ? [`${counted(copiesCount, "copy has", "copies have")} not left yet`] : []),
-  ];
-}
-
-function kindOf(isDone: boolean, isOld: boolean): string {
-  if (isDone) return "node_drained";
-  return isOld ? "old_node_intent" : "node_intent";
 }

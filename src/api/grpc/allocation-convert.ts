@@ -3,7 +3,11 @@
  * unassigned copies to the messages of the gRPC service AllocationAdmin. Times of the leader's
  * monotonic clock become durations from now, because clients do not have this clock.
  */
-import { type Change, describeChange } from "../../placement/explain/changes.js";
+import {
+  type Change,
+  describeChange,
+  hypotheticalNodePrefix,
+} from "../../placement/explain/changes.js";
 import type { Advice } from "../../placement/explain/advice.js";
 import type { Decision } from "../../placement/rules/decision.js";
 import { counted } from "../../base/counted.js";
@@ -181,7 +185,9 @@ function commandLineOf(change: Change, ref: ShardName): string {
     case "accept_data_loss": {
       const { action, nodeId } = change;
       const verb = action === "stalePrimary" ? "allocate-stale-primary" : "allocate-empty-primary";
-      return `shard ${verb} ${shard} ${nodeId} --accept-data-loss`;
+      // The operator must add this node first, and chooses its ID.
+      const target = nodeId.startsWith(hypotheticalNodePrefix) ? "NEW_NODE" : nodeId;
+      return `shard ${verb} ${shard} ${target} --accept-data-loss`;
     }
     case "raise_max_shards":
     case "free_disk":

@@ -34,6 +34,7 @@ import { shardKey } from "../../placement/view/cluster-view.js";
 import type { NodeReportedCopy } from "../../placement/view/leader-stats.js";
 import { counted } from "../../base/counted.js";
 import { compareStrings } from "../../base/sorted.js";
+import { asNodeRecord } from "../../state/absence.js";
 import { limits } from "../../state/limits.js";
 import type { LeaderQueries } from "../../data-nodes/controller.js";
 import type { DiscardIndexRequest__Output } from "../../net/protocol/gen/quidditch/master/DiscardIndexRequest.js";
@@ -242,17 +243,33 @@ function findOnAllNodes(requested: RequestedIndex, sources: Sources): FoundShard
       byShard.set(shard, [...known, { node, copy }]);
     }
   }
-  if (byShard.size === 0) return [];
-  const count = shardsCountOf(requested, [...byShard.keys()]);
-  const unresponsive = [...sources.state.nodes.sortedValues()].filter(
+  const unresponsive = [
+    ...sources.state.nodes.sortedValues(),
+    ...stoppedHolders(sources.state),
+  ].filter(
     ({ nodeId, dangling }) =>
       dangling.length > 0 && sources.reportedCopies(nodeId, "") === undefined,
   );
+  if (byShard.size === 0) {
+    // For example, a new leader has no reports yet.
+    const listed = unresponsive.flatMap(({ dangling }) => dangling);
+    const shard = listed.find(({ indexName }) => indexName === requested.name)?.shard;
+    if (shard !== undefined) throw noHolderError(requested.name, shard);
+    return [];
+  }
+  const count = shardsCountOf(requested, [...byShard.keys()]);
   return Array.from({ length: count }, (_, shard) => {
     const best = newestCopy(requested, shard, byShard.get(shard) ?? []);
     requireHoldersRespond(requested, shard, unresponsive);
     return toFoundShard(best, sources.newId);
   });
+}
+
+function stoppedHolders({ absences }: ClusterState): NodeRecord[] {
+  return absences
+    .sortedValues()
+    .filter(({ dangling }) => dangling !== undefined)
+    .map(asNodeRecord);
 }
 
 function requireHoldersRespond(
@@ -317,10 +334,7 @@ function newestCopy(
   );
   const details = { index: name, shard };
   const where = `shard [${name}][${String(shard)}]`;
-  if (best === undefined) {
-    const text = `${where} is on no data node that responds: start the node that has it`;
-    throw new MasterError("wrong_state", text, details);
-  }
+  if (best === undefined) throw noHolderError(name, shard);
   const isUnambiguous = next === undefined || next.copy.primaryTerm < best.copy.primaryTerm;
   if (isUnambiguous || acceptDataLoss) return best;
   const who = all
@@ -331,6 +345,11 @@ function newestCopy(
     "stop the nodes with outdated copies, or accept that documents may be missing: repeat the " +
     "command with --accept-data-loss, which keeps the copy with the most documents";
   throw new MasterError("wrong_state", text, details);
+}
+
+function noHolderError(name: string, shard: number): MasterError {
+  const text = `shard [${name}][${String(shard)}] is on no data node that responds: start the node that has it`;
+  return new MasterError("wrong_state", text, { index: name, shard });
 }
 
 function toFoundShard({ node, copy }: ReportedCopy, newId: () => string): FoundShard {

@@ -110,6 +110,7 @@ export async function safeToRestart(
     })),
     already_down: advice.alreadyDown.map(toAtRisk),
     already_down_count: advice.alreadyDownCount,
+    opening_node_id: advice.openingNodeId ?? "",
     cluster_version: version,
   };
 }

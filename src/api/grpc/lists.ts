@@ -82,6 +82,7 @@ export function listDataNodes(
     cluster_version: view.state.version,
     versions: Object.fromEntries(leaderQueries.versionCounts()),
     stopped_nodes: rest.length > page.length ? [] : stoppedNodes(view),
+    removed_node_ids: rest.length > page.length ? [] : removedNodeIds(view),
   };
   function* parts(): Generator<ListDataNodesResponse, undefined> {
     const means = meanWorkloads(
@@ -103,6 +104,12 @@ export function listDataNodes(
 function mustBeEmpty(node: NodeRecord, view: ClusterView): boolean {
   const isExcluded = clusterSettingsAgainst(view.state.settings, node) !== undefined;
   return isExcluded || view.intentsOf(node.nodeId).some(isEmptying);
+}
+
+function removedNodeIds({ state }: ClusterView): string[] {
+  return state.absences
+    .sortedValues()
+    .flatMap(({ nodeId, cause }) => (cause === "removed" ? [nodeId] : []));
 }
 
 function stoppedNodes(view: ClusterView): DataNode[] {

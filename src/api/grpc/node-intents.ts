@@ -220,6 +220,7 @@ async function progressOf(
       shard_id: copy.shard,
       is_deleted: copy.isDeleted,
       is_outdated: copy.isOutdated,
+      is_dangling: copy.isDangling === true,
     })),
     last_copies_count: progress.lastCopies.length,
     next: progress.riskOrder.map(toLeaving),

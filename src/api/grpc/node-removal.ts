@@ -92,7 +92,10 @@ function requireNoLastCopy(lastCopies: readonly LastCopy[], nodeId: string): voi
   throw new MasterError("wrong_state", text, { nodeId, shardsCount: shards.length });
 }
 
-function removalWarning({ indexName, isDeleted }: LastCopy): string {
+function removalWarning({ indexName, isDeleted, isDangling }: LastCopy): string {
+  if (isDangling) {
+    return `the node has a dangling shard of [${indexName}], with documents that may exist nowhere else: keep its disk`;
+  }
   return isDeleted
     ? `the node had the last copy of a shard of the deleted index [${indexName}], so a restore of that index would be incomplete`
     : `the node has an outdated copy of a shard of [${indexName}], which has no complete copy now: keep its disk`;

@@ -4,6 +4,7 @@
  * had ended.
  */
 import { compareStrings } from "../../base/sorted.js";
+import { isRunning } from "../../state/absence.js";
 import { isActive, primaryOf, type CopyRole, type NodeIntent } from "../../state/model.js";
 import { type Advice, adviseInSteps } from "./advice.js";
 import type { CopyQuestion, DeciderCode, Decision, NodeQuestion } from "../rules/decision.js";
@@ -60,7 +61,7 @@ export interface DrainProgress {
   readonly unjudgedCount: number;
   /** Undefined if the speed is unknown or a copy is stuck. */
   readonly etaSeconds: number | undefined;
-  /** Last complete copies that cannot move: unassigned ones, and those of deleted indices. */
+  /** Last complete copies that cannot move: unassigned and dangling ones, and those of deleted indices. */
   readonly lastCopies: readonly LastCopy[];
   /** True if nothing is lost when the node is destroyed. */
   readonly isEmpty: boolean;
@@ -102,7 +103,8 @@ export function* checkDrainInSteps(
     unjudgedCount: check.unjudgedCount,
     etaSeconds: check.stuckCount + lastCopies.length > 0 ? undefined : etaSeconds(sizes, rate),
     lastCopies,
-    isEmpty: sizes.copiesLeft === 0,
+    // The first report of a node can show files that the state does not know.
+    isEmpty: sizes.copiesLeft === 0 && leaderStats.awaitsReport?.(nodeId) !== true,
     riskOrder: left.slice(0, limits.listedShardsCountMax).map(({ leaving }) => leaving),
   };
 }
@@ -117,14 +119,14 @@ export function immovableCopies(
   const stays = (id: string): boolean => staysInCluster(view, id) && leaderStats.isReady(id);
   const { held } = view.load(nodeId);
   return lastCopiesOn(facts, nodeId, stays).filter(
-    ({ indexName, shard, isDeleted }) => isDeleted || !held.has(shardKey(indexName, shard)),
+    ({ indexName, shard, isDeleted, isDangling = false }) =>
+      isDeleted || isDangling || !held.has(shardKey(indexName, shard)),
   );
 }
 
 /** The operator may already have destroyed a node that is down or drained. */
 function staysInCluster(view: ClusterView, nodeId: string): boolean {
-  const status = view.state.nodes.get(nodeId)?.status ?? "offline";
-  return status !== "offline" && !view.intentsOf(nodeId).some(isEmptying);
+  return isRunning(view.state, nodeId) && !view.intentsOf(nodeId).some(isEmptying);
 }
 
 interface CopyOnNode {

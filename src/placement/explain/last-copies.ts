@@ -3,8 +3,9 @@
  * even while it is unassigned, while its node still opens it, or while its index is deleted and can
  * be restored.
  */
+import { ownValue } from "../../base/own-value.js";
 import { compareStrings } from "../../base/sorted.js";
-import { isRemoved } from "../../state/absence.js";
+import { danglingOn, isRemoved, isRunning } from "../../state/absence.js";
 import {
   type ClusterState,
   type IndexRecord,
@@ -12,6 +13,7 @@ import {
   missingOn,
   type ShardCopy,
   type ShardRecord,
+  type ShardRef,
   type Tombstone,
 } from "../../state/model.js";
 import type { ClusterView } from "../view/cluster-view.js";
@@ -25,6 +27,8 @@ export interface LastCopy {
   readonly isDeleted: boolean;
   /** True if the copy is not in-sync, but may be all that is left of a shard. */
   readonly isOutdated: boolean;
+  /** True if the cluster does not use the copy, which may have documents that no other has. */
+  readonly isDangling?: true;
 }
 
 export interface LastCopyFacts {
@@ -41,8 +45,11 @@ export function lastCopiesOn(
   nodeId: string,
   stays: (otherId: string) => boolean,
 ): LastCopy[] {
-  const { held, returning, deleted } = view.load(nodeId);
-  const found: LastCopy[] = [];
+  const { held, returning, superseded, deleted } = view.load(nodeId);
+  const found = danglingCopies(view.state, nodeId);
+  // A copy that was missing can be back, for example after its disk was mounted.
+  const mayBeBack = (ref: ShardRef): boolean =>
+    isRunning(view.state, nodeId) && leaderStats.lacks?.(nodeId, ref) === false;
   const check = (index: IndexRecord, shard: ShardRecord, isDeleted: boolean): void => {
     const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
     // The report of a node shows a lost copy before the state does.
@@ -51,10 +58,10 @@ export function lastCopiesOn(
     );
     if (holders.some((id) => id !== nodeId && stays(id))) return;
     const isOutdated = !holders.includes(nodeId);
-    if (isOutdated && (isDeleted || !hasOutdatedDataOnly(shard, nodeId))) return;
+    if (isOutdated && (isDeleted || !hasOutdatedDataOnly(shard, nodeId, mayBeBack(ref)))) return;
     found.push({ ...ref, isDeleted, isOutdated });
   };
-  for (const key of new Set([...held, ...returning])) {
+  for (const key of new Set([...held, ...returning, ...superseded])) {
     const place = view.place(key);
     if (place !== undefined) check(place.index, place.shard, false);
   }
@@ -66,14 +73,25 @@ export function lastCopiesOn(
   return found.sort(compareLastCopies);
 }
 
+/** Omits the shards of deleted indices, which the operator has given up or which have other copies. */
+function danglingCopies(state: ClusterState, nodeId: string): LastCopy[] {
+  return danglingOn(state, nodeId)
+    .filter(({ indexUuid }) => !state.tombstones.has(indexUuid))
+    .map((ref) => ({ ...ref, isDeleted: false, isOutdated: true, isDangling: true }));
+}
+
 /** Returns the deleted index, in which a copy that its node lacks does not count as in-sync. */
 export function restorableIndex(tombstone: Tombstone): IndexRecord | undefined {
-  const { kept, missing } = tombstone;
-  if (kept === undefined || missing === undefined) return kept;
+  const { kept, holders } = tombstone;
+  if (kept === undefined) return undefined;
+  // A Go data node stops being a holder when it reports that the files are gone.
+  const lacks = (nodeId: string, number: number): boolean =>
+    ownValue(holders, nodeId) === undefined || missingOn(tombstone, nodeId).includes(number);
   const shards = kept.shards.map((shard) => {
     const lacking = shard.copies
-      .filter(({ nodeId }) => missingOn(tombstone, nodeId).includes(shard.number))
+      .filter(({ nodeId }) => lacks(nodeId, shard.number))
       .map(({ allocationId }) => allocationId);
+    if (lacking.length === 0) return shard;
     return { ...shard, inSync: shard.inSync.filter((id) => !lacking.includes(id)) };
   });
   return { ...kept, shards };
@@ -89,10 +107,8 @@ export function deletedLostWithout(facts: LastCopyFacts, nodeIds: ReadonlySet<st
 }
 
 /** Counts the shards of a deleted index that have no complete copy on a running node. */
-export function countUnavailableShards({ nodes }: ClusterState, index: IndexRecord): number {
-  const isRunning = (nodeId: string): boolean =>
-    (nodes.get(nodeId)?.status ?? "offline") !== "offline";
-  return index.shards.filter((shard) => isLostWithout(shard, (id) => !isRunning(id))).length;
+export function countUnavailableShards(state: ClusterState, index: IndexRecord): number {
+  return index.shards.filter((shard) => isLostWithout(shard, (id) => !isRunning(state, id))).length;
 }
 
 /** Counts the shards of a deleted index whose complete copies are all gone for good. */
@@ -117,11 +133,18 @@ export function completeHolders(shard: ShardRecord): string[] {
 }
 
 /** True if the shard has no active copy, and an operator may need the files on this node. */
-function hasOutdatedDataOnly({ copies, everStarted }: ShardRecord, nodeId: string): boolean {
+function hasOutdatedDataOnly(
+  { copies, everStarted, superseded }: ShardRecord,
+  nodeId: string,
+  mayBeBack: boolean,
+): boolean {
   if (!everStarted || copies.some(isActive)) return false;
+  if (superseded.some((old) => old.nodeId === nodeId)) return true;
   return copies.some(
     (copy) =>
-      copy.nodeId === nodeId && copy.state === "UNASSIGNED" && copy.reason !== "copy_missing",
+      copy.nodeId === nodeId &&
+      copy.state === "UNASSIGNED" &&
+      (copy.reason !== "copy_missing" || mayBeBack),
   );
 }
 

@@ -8,7 +8,7 @@ import { sortedStrings } from "../../base/sorted.js";
 import { type IndexRecord, isActive, type ShardCopy, type ShardRecord } from "../../state/model.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import type { LeaderStats } from "../view/leader-stats.js";
-import { completeCopies } from "./last-copies.js";
+import { completeCopies, completeHolders } from "./last-copies.js";
 import { limits } from "../limits.js";
 import { assert, assertDefined } from "../../base/assert.js";
 
@@ -45,6 +45,8 @@ export interface RestartAdvice {
   /** The first few shards without an active copy, sorted by index name. */
   readonly alreadyDown: readonly ShardAtRisk[];
   readonly alreadyDownCount: number;
+  /** A node that is opening the copy of a shard without an active copy. */
+  readonly openingNodeId?: string | undefined;
 }
 
 /**
@@ -119,15 +121,18 @@ class RestartCheck {
   add(index: IndexRecord, shard: ShardRecord): void {
     const usable = completeCopies(shard).filter(isActive);
     const at = { indexName: index.name, shard: shard.number };
-    if (usable.length === 0) addRisk(this.#down, { ...at, why: "already_down" });
+    const key = shardKey(index.name, shard.number);
+    const isOpening = (nodeId: string): boolean =>
+      this.#leaderStats.isOpening?.(nodeId, key) === true;
+    if (usable.length === 0) {
+      addRisk(this.#down, { ...at, why: "already_down" });
+      this.#down.openingNodeId ??= completeHolders(shard).find(isOpening);
+    }
     for (const { nodeId } of usable) {
       const position = this.#positions.get(nodeId);
       if (position !== undefined) this.#copies[position] = (this.#copies[position] ?? 0) + 1;
     }
-    const key = shardKey(index.name, shard.number);
-    const opening = usable
-      .map(({ nodeId }) => nodeId)
-      .filter((nodeId) => this.#leaderStats.isOpening?.(nodeId, key) === true);
+    const opening = usable.map(({ nodeId }) => nodeId).filter(isOpening);
     const atRisk = placementsOf(shard, usable).flatMap((nodeIds) =>
       this.#check(nodeIds, opening, at),
     );
@@ -205,6 +210,7 @@ class RestartCheck {
       }),
       alreadyDown: this.#down.first,
       alreadyDownCount: this.#down.count,
+      openingNodeId: this.#down.openingNodeId,
     };
   }
 

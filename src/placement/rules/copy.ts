@@ -3,7 +3,7 @@
  * now, and whether a started copy may be moved to balance the cluster.
  */
 import { counted } from "../../base/counted.js";
-import { isRemoved } from "../../state/absence.js";
+import { isRemoved, isRunning } from "../../state/absence.js";
 import {
   allocationSettings,
   indexAllocationSettings,
@@ -127,12 +127,19 @@ export function retryDelayMs(failedAttempts: number, allocationId: string): numb
  * cancelled. Each of these waits ends early when the node has returned and reported its shards.
  */
 export function decideDelayed(question: CopyQuestion): Decision {
-  const { copy, view, index, shard, key, leaderStats } = question;
+  const { copy, view } = question;
   if (copy.state !== "UNASSIGNED") return yes;
   const { nodeId } = copy;
   if (copy.role === "primary" || nodeId === "" || isRemoved(view.state, nodeId)) return yes;
-  if (copy.reason === "primary_failed") return awaitProbe(question);
-  if (copy.reason !== "node_left") return yes;
+  // Before the feature `absences`, the loss of the node does not change this reason.
+  const isFailed = copy.reason === "primary_failed";
+  if (isFailed && isRunning(view.state, nodeId)) return awaitProbe(question);
+  return isFailed || copy.reason === "node_left" ? awaitNode(question) : yes;
+}
+
+function awaitNode(question: CopyQuestion): Decision {
+  const { copy, view, index, shard, key, leaderStats } = question;
+  const { nodeId } = copy;
   const isBack = view.state.nodes.get(nodeId)?.status === "healthy" && leaderStats.isReady(nodeId);
   if (isBack) return yes;
   const restart = view.intentsOf(nodeId).find((intent) => intent.kind === "restart");
@@ -156,14 +163,13 @@ export function decideDelayed(question: CopyQuestion): Decision {
 
 /**
  * A primary gives up on a replica before the leader gives up on its node. So the copy waits until
- * the node responds or is lost. The loss changes the reason of the copy to `node_left`. A node that
+ * the node responds or is lost. A node that
  * sends heartbeats but answers no call is never lost, so the wait has a limit.
  */
 function awaitProbe({ copy, view, index, key, leaderStats }: CopyQuestion): Decision {
   const { nodeId, slot } = copy;
-  const isLost = (view.state.nodes.get(nodeId)?.status ?? "offline") === "offline";
   const sinceMs = view.unassignedSinceMs(key, slot);
-  if (isLost || leaderStats.isSilentSince?.(nodeId, sinceMs) !== true) return yes;
+  if (leaderStats.isSilentSince?.(nodeId, sinceMs) !== true) return yes;
   const waitMsMax = Math.max(index.settings.delayedTimeoutMs, limits.probeWaitMs);
   if (leaderStats.nowMs - sinceMs >= waitMsMax) return yes;
   const text = `waiting until ${nodeId} responds or is lost, because the primary could not write to it`;

@@ -35,8 +35,8 @@ export function decideNodeStatus({ node, leaderStats }: NodeQuestion): Decision 
 }
 
 /**
- * A node with an intent gets no new copies. With `restart` or `exclude`, the node gets back the
- * copies that it had. The copies of a replaced node may only go to its replacement, which takes no
+ * A node with an intent gets no new copies. With `restart` or `exclude`, or as a replacement, the
+ * node gets back the copies that it had. The copies of a replaced node may only go to its replacement, which takes no
  * other copies until the replaced node is empty.
  */
 export function decideNodeIntent(question: NodeQuestion): Decision {
@@ -45,6 +45,7 @@ export function decideNodeIntent(question: NodeQuestion): Decision {
   for (const intent of view.intentsOf(node.nodeId)) {
     if (isEmptying(intent) || !isReturning(question)) return rejectedBy(intent);
   }
+  if (isReturning(question)) return yes;
   const from = { nodeId: copy.nodeId, isAssigned: copy.state !== "UNASSIGNED" };
   const intent = replaceConflict(view, { from, to: node.nodeId }, (nodeId) => {
     const { held, returning } = view.load(nodeId);

@@ -6,7 +6,7 @@
  * the copies that their nodes have lost since.
  */
 import { assertDefined } from "../../base/assert.js";
-import { isRemoved } from "../absence.js";
+import { isLeaving, isRemoved, isRunning } from "../absence.js";
 import { boolean, list, natural, object, optional, string } from "../codec.js";
 import { deleteBlock, findIndex, staleEpoch, type Draft, type IndexTarget } from "../draft.js";
 import { limits } from "../limits.js";
@@ -36,7 +36,7 @@ import {
   naturalProblem,
   nodeIdProblem,
 } from "../validation.js";
-import { introducedBy, upgradeNeeded } from "../versions.js";
+import { introducedBy, isEnabled, upgradeNeeded } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 import { newIndexConflict } from "./indices.js";
 
@@ -218,14 +218,12 @@ function restoreConflict(draft: Draft, index: IndexRecord): Rejection | undefine
  * of both indices. Such a node could use the wrong files for a request that names the index without
  * its UUID.
  */
-export function laterIndexOf(
-  { tombstones, nodes }: ClusterState,
-  uuid: string,
-): Tombstone | undefined {
+export function laterIndexOf(state: ClusterState, uuid: string): Tombstone | undefined {
+  const { tombstones } = state;
   const own = tombstones.get(uuid);
   if (own === undefined) return undefined;
   const isSharedLiveNode = (nodeId: string): boolean =>
-    Object.hasOwn(own.holders, nodeId) && (nodes.get(nodeId)?.status ?? "offline") !== "offline";
+    Object.hasOwn(own.holders, nodeId) && isRunning(state, nodeId);
   return [...tombstones.values()].find((other) => {
     if (other === own || other.indexName !== own.indexName) return false;
     if (other.deletedAtMs < own.deletedAtMs) return false;
@@ -236,8 +234,7 @@ export function laterIndexOf(
 /**
  * For a restored shard, cancels recoveries, and unassigns the copies on nodes that were lost after
  * the deletion, or that lack them. If all copies are lost, the one that is unassigned last stays
- * in-sync. So the order is: removed nodes, nodes that lack the copy, unregistered nodes, registered
- * nodes. Within each group, the primary comes last.
+ * in-sync.
  */
 function withLostCopiesUnassigned(
   draft: Draft,
@@ -254,16 +251,9 @@ function withLostCopiesUnassigned(
   }
   const isMissing = ({ nodeId }: ShardCopy): boolean =>
     missingOn(tombstone, nodeId).includes(before.number);
-  const isAway = ({ nodeId }: ShardCopy): boolean =>
-    (draft.node(nodeId)?.status ?? "offline") === "offline";
-  const lost = shard.copies.filter((copy) => isActive(copy) && (isAway(copy) || isMissing(copy)));
-  const groupOf = (copy: ShardCopy): number => {
-    if (isRemoved(draft.before, copy.nodeId)) return 0;
-    if (isMissing(copy)) return 1;
-    return draft.node(copy.nodeId) === undefined ? 2 : 3;
-  };
-  const rankOf = (copy: ShardCopy): number => 2 * groupOf(copy) + Number(copy.role === "primary");
-  lost.sort((a, b) => rankOf(a) - rankOf(b));
+  const lost = shard.copies
+    .filter((copy) => isActive(copy) && (!isRunning(draft.before, copy.nodeId) || isMissing(copy)))
+    .sort(lossOrder(draft.before, isMissing));
   for (const { slot } of lost) {
     // The copy is read again, because an earlier iteration may have promoted it.
     const copy = assertDefined(copyInSlot(shard, slot), "a lost copy keeps its slot");
@@ -272,4 +262,29 @@ function withLostCopiesUnassigned(
     shard = after;
   }
   return { shard, steps };
+}
+
+/**
+ * Sorts copies by the chance that they return, the lowest first: removed nodes, nodes that lack the
+ * copy, drained or replaced nodes, and then the others by the time at which they left. Before the
+ * feature `undeleteOrder`, the last two groups are unregistered nodes and registered nodes. Among
+ * equals, the primary comes last.
+ */
+function lossOrder(
+  state: ClusterState,
+  isMissing: (copy: ShardCopy) => boolean,
+): (a: ShardCopy, b: ShardCopy) => number {
+  const { nodes, absences } = state;
+  const isByTime = isEnabled(state, "undeleteOrder");
+  const groupOf = (copy: ShardCopy): number => {
+    const { nodeId } = copy;
+    if (isRemoved(state, nodeId)) return 0;
+    if (isMissing(copy)) return 1;
+    if (!isByTime) return nodes.has(nodeId) ? 3 : 2;
+    return isLeaving(state, nodeId) ? 2 : 3;
+  };
+  const timeOf = ({ nodeId }: ShardCopy): number =>
+    isByTime ? (absences.get(nodeId)?.sinceMs ?? 0) : 0;
+  const roleOf = ({ role }: ShardCopy): number => Number(role === "primary");
+  return (a, b) => groupOf(a) - groupOf(b) || timeOf(a) - timeOf(b) || roleOf(a) - roleOf(b);
 }

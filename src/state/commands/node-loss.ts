@@ -32,7 +32,8 @@ export function leave(draft: Draft, node: NodeRecord, departure: Departure): voi
     const first = status === "offline" ? draft.before.absences.get(nodeId) : undefined;
     const { sinceMs = draft.context.nowMs, hadCopies = held.length > 0 } = first ?? {};
     const { cause } = departure;
-    draft.setAbsence(nodeId, { nodeId, cause, sinceMs, hadCopies, bindAddr, grpcPort, attributes });
+    const absence = { nodeId, cause, sinceMs, hadCopies, bindAddr, grpcPort, attributes };
+    draft.setAbsence(nodeId, { ...absence, ...keptDangling(draft, node, cause) });
   }
   const loss = {
     reason: "node_left",
@@ -50,6 +51,16 @@ export function leave(draft: Draft, node: NodeRecord, departure: Departure): voi
       draft.setShard(indexName, after, { steps, cause: departure.history });
     } else if (shard !== before) draft.setShard(indexName, shard);
   }
+}
+
+/** A lost node keeps its own record, and a removed node is not expected back. */
+function keptDangling(
+  { before }: Draft,
+  { dangling }: NodeRecord,
+  cause: Absence["cause"],
+): Pick<Absence, "dangling"> {
+  const isKept = cause === "stopped" && dangling.length > 0 && isEnabled(before, "absentDangling");
+  return isKept ? { dangling } : {};
 }
 
 /** A primary gives up on a replica before the leader gives up on the node of that replica. */
@@ -89,15 +100,13 @@ export function forgetNode(draft: Draft, nodeId: string): void {
 /** A node that stopped before absences were recorded has no record yet. */
 export function markRemoved(draft: Draft, nodeId: string): void {
   if (isRemoved(draft.before, nodeId)) return;
-  const sinceMs = draft.context.nowMs;
-  const unknown = {
-    nodeId,
-    sinceMs,
-    hadCopies: false,
-    bindAddr: "",
-    grpcPort: 0,
-    attributes: noAttributes,
-  };
-  const absence = draft.before.absences.get(nodeId) ?? unknown;
-  draft.setAbsence(nodeId, { ...absence, cause: "removed" });
+  const {
+    sinceMs = draft.context.nowMs,
+    hadCopies = false,
+    bindAddr = "",
+    grpcPort = 0,
+    attributes = noAttributes,
+  } = draft.before.absences.get(nodeId) ?? {};
+  const cause = "removed";
+  draft.setAbsence(nodeId, { nodeId, cause, sinceMs, hadCopies, bindAddr, grpcPort, attributes });
 }

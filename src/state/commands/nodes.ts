@@ -229,7 +229,7 @@ function register(draft: Draft, command: NodeRegister): CommandResult {
     incarnation: (known?.incarnation ?? 0) + 1,
     processUuid: command.processUuid,
     joinedAtMs: known?.joinedAtMs ?? draft.context.nowMs,
-    dangling: known?.dangling ?? [],
+    dangling: known?.dangling ?? draft.before.absences.get(command.nodeId)?.dangling ?? [],
   });
   endAbsence(draft, command.nodeId);
   return done();

@@ -78,6 +78,7 @@ export function clientOf(leader: Leader, { beforeCall, isKilled }: ClientHooks =
 }
 
 export function serviceOf({ clock, plane, controller }: Leader): DirectCall {
+  let idsCount = 0;
   return createDirectService({
     controlPlane: plane,
     nodeReports: controller,
@@ -85,7 +86,10 @@ export function serviceOf({ clock, plane, controller }: Leader): DirectCall {
     clock,
     log: silentLogger,
     metrics: unreadMetrics,
-    newId: () => "unused",
+    newId: () => {
+      idsCount += 1;
+      return `admin${String(plane.proposed.length)}-${String(idsCount)}`;
+    },
     memberStatus: () => {
       throw new Error("the simulated masters have no member status");
     },

@@ -1,10 +1,12 @@
 /** A simulated cluster at the newest feature version, and the calls of its operator. */
 import type { FindingsReport } from "../../../src/api/findings/report.js";
 import type { Command } from "../../../src/state/commands.js";
-import type { NodeIntent } from "../../../src/state/model.js";
+import type { ClusterState, NodeIntent } from "../../../src/state/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
+import { runSimulatedAdmin } from "../cli/simulated-admin.js";
 import { inBackground, serviceOf } from "../cli/simulated-rollout.js";
 import { indexCreate } from "../state/commands.js";
+import { reportAsOpening } from "./opening-copies.js";
 import { SimulatedCluster } from "./simulated-cluster.js";
 import { monitorOf } from "./simulated-findings.js";
 import type { SimulatedMachine } from "./simulated-node.js";
@@ -21,13 +23,14 @@ export class OperatedCluster {
     nodesCount: number,
     machine: SimulatedMachine = {},
     seed = 1,
+    featureVersion: number = featureVersionMax,
   ): Promise<OperatedCluster> {
     const cluster = await SimulatedCluster.withNodes(seed, 0);
     const operated = new OperatedCluster(cluster);
     // Times in the state are whole numbers.
     cluster.clock.wallMs = () => 1_700_000_000_000 + Math.floor(cluster.clock.monotonicMs());
     cluster.plane.useClock(cluster.clock);
-    await operated.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    await operated.propose({ kind: "cluster.upgrade", featureVersion });
     for (let n = 1; n <= nodesCount; n += 1) {
       inBackground(cluster.addNode(`n${String(n)}`, machine).start());
     }
@@ -38,6 +41,39 @@ export class OperatedCluster {
   async addNode(nodeId: string, machine: SimulatedMachine = {}): Promise<void> {
     inBackground(this.cluster.addNode(nodeId, machine).start());
     await this.cluster.clock.pass(2_000);
+  }
+
+  get state(): ClusterState {
+    return this.cluster.plane.cluster.state;
+  }
+
+  /** The node reports its copies as initializing for `openingMs`. */
+  async startNode(nodeId: string, openingMs = 0): Promise<void> {
+    const { clock } = this.cluster;
+    const node = this.cluster.node(nodeId);
+    const openAtMs = clock.monotonicMs() + openingMs;
+    reportAsOpening(node, () => clock.monotonicMs() < openAtMs);
+    inBackground(node.start());
+    await clock.pass(5_000);
+  }
+
+  stopNode(nodeId: string): Promise<void> {
+    return this.finish(this.cluster.node(nodeId).stop());
+  }
+
+  async write(indexName: string, id: string, shard = 0): Promise<void> {
+    const isDone = await this.finish(this.cluster.write(indexName, shard, { id, body: id }));
+    if (!isDone) throw new Error(`${id} was not acknowledged`);
+  }
+
+  /** Also waits until the nodes have reported their shards. */
+  async restore(backup: ClusterState): Promise<void> {
+    await this.finish(this.cluster.restore(backup), 400_000);
+    await this.cluster.clock.pass(15_000);
+  }
+
+  admin(line: string): ReturnType<typeof runSimulatedAdmin> {
+    return this.finish(runSimulatedAdmin(this.cluster, line));
   }
 
   async propose(command: Command): Promise<void> {
@@ -78,13 +114,13 @@ export class OperatedCluster {
   }
 
   /** Lets time pass until `work` has ended. */
-  async finish<T>(work: Promise<T>): Promise<T> {
+  async finish<T>(work: Promise<T>, atMostMs = 60_000): Promise<T> {
     let hasEnded = false;
     const end = (): void => {
       hasEnded = true;
     };
     work.then(end, end);
-    if (!(await this.cluster.clock.passUntil(() => hasEnded, 60_000))) throw new Error("no end");
+    if (!(await this.cluster.clock.passUntil(() => hasEnded, atMostMs))) throw new Error("no end");
     return work;
   }
 }

@@ -1,16 +1,14 @@
 /** Indices that a restore leaves dangling accept no writes, and `status` suggests commands that work. */
 import { expect, it } from "vitest";
 
-import { runSimulatedAdmin } from "../../support/cli/simulated-admin.js";
+import { primaryOf } from "../../../src/state/model.js";
 import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
 
 /** Restores the state from before `change`. */
 async function undo(operated: OperatedCluster, change: () => Promise<void>): Promise<void> {
-  const { cluster } = operated;
-  const backup = cluster.plane.cluster.state;
+  const backup = operated.state;
   await change();
-  await operated.finish(cluster.restore(backup));
-  await cluster.clock.pass(15_000);
+  await operated.restore(backup);
 }
 
 async function recreateLogs(operated: OperatedCluster): Promise<void> {
@@ -37,7 +35,7 @@ it("rejects writes to a dangling index until it is adopted", async () => {
   expect(await isWrittenByName(operated)).toBe(false);
   const [adopt = ""] = await suggestedCommands(operated);
   const line = `${adopt.replace("--shards N", "--shards 1")} --replicas 0`;
-  expect(await operated.finish(runSimulatedAdmin(operated.cluster, line))).toMatchObject({
+  expect(await operated.admin(line)).toMatchObject({
     exit: 0,
   });
   await operated.cluster.untilComplete("logs");
@@ -65,7 +63,7 @@ it.each([
   const commands = (await suggestedCommands(operated)).filter((line) => line.startsWith("index"));
   expect(commands.map((line) => line.split(" ")[1])).toEqual(Array(discardsCount).fill("discard"));
   for (const line of commands) {
-    const result = await operated.finish(runSimulatedAdmin(operated.cluster, line));
+    const result = await operated.admin(line);
     expect(result).toMatchObject({ exit: 0 });
   }
   await operated.cluster.clock.pass(10_000);
@@ -79,4 +77,70 @@ it("does not suggest discarding the files of a Go data node", async () => {
     await operated.cluster.clock.pass(5000);
   });
   expect(await suggestedCommands(operated)).toEqual(["index adopt logs --shards N"]);
+});
+
+it("suggests only discarding the shards of a deleted index on a removed node", async () => {
+  const operated = await OperatedCluster.start(2);
+  await operated.createIndex("logs", 1, 1);
+  await operated.stopNode("n2");
+  await operated.admin("node remove n2");
+  await operated.propose({ kind: "index.delete", name: "logs" });
+  await operated.startNode("n2");
+  const commands = await suggestedCommands(operated);
+  expect(commands).toEqual(["index discard logs --accept-data-loss"]);
+  expect(await operated.admin(commands.join())).toMatchObject({ exit: 0 });
+});
+
+it("finds the newest primary in a second restore, from a newer backup", async () => {
+  const operated = await OperatedCluster.start(2);
+  const older = operated.state;
+  await operated.createIndex("logs", 1, 1);
+  const newer = operated.state;
+  const nodeId = primaryOf(operated.cluster.shard("logs"))?.nodeId ?? "";
+  await operated.stopNode(nodeId);
+  await operated.startNode(nodeId);
+  await operated.write("logs", "a");
+  await operated.restore(older);
+  await operated.restore(newer);
+  expect(await operated.cluster.untilComplete("logs")).toBe(true);
+  expect(operated.cluster.losses("logs")).toEqual([]);
+});
+
+it.each(["stops", "crashes"])("rejects an adoption if a node with a copy %s", async (how) => {
+  const operated = await OperatedCluster.start(2);
+  await undo(operated, () => operated.createIndex("logs", 1, 1));
+  if (how === "stops") await operated.stopNode("n1");
+  else operated.cluster.node("n1").crash();
+  await operated.cluster.clock.pass(5000);
+  const { exit, output } = await operated.admin("index adopt logs --shards 1");
+  expect(exit).toBe(1);
+  expect(output).toContain("also on node [n1]");
+});
+
+it.each([
+  { index: "is newer than the backup", isInBackup: false },
+  { index: "has moved there since the backup", isInBackup: true },
+])("does not call a node empty whose index $index", async ({ isInBackup }) => {
+  const operated = await OperatedCluster.start(isInBackup ? 1 : 0);
+  if (isInBackup) await operated.createIndex("logs", 1, 0);
+  await operated.addNode("late");
+  await undo(operated, async () => {
+    if (!isInBackup) return operated.createIndex("logs", 1, 0);
+    await operated.admin("node drain n1");
+    await operated.cluster.clock.pass(20_000);
+    operated.cluster.node("late").crash();
+  });
+  if (isInBackup) await operated.startNode("late");
+  await operated.admin("node drain late");
+  await operated.stopNode("late");
+  expect((await operated.admin("node intents")).output).toContain("dangling shard of logs");
+  expect((await operated.admin("node remove late")).output).toContain("keep its disk");
+});
+
+it("tells the operator to start the only node that has a dangling index", async () => {
+  const operated = await OperatedCluster.start(1);
+  await undo(operated, () => operated.createIndex("logs", 1, 0));
+  await operated.stopNode("n1");
+  const { output } = await operated.admin("index adopt logs --shards 1");
+  expect(output).toContain("start the node that has it");
 });

@@ -1,7 +1,6 @@
 /** A rollout in an idle cluster never says that it waits for recoveries. */
 import { expect, it } from "vitest";
 
-import { runSimulatedAdmin } from "../../support/cli/simulated-admin.js";
 import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
 
 const cases = [1, 2, 3].flatMap((nodesCount) =>
@@ -20,8 +19,7 @@ it.each(cases)(
     const operated = await OperatedCluster.start(nodesCount);
     await operated.requestIndex("logs", 2, replicasCount);
     await operated.cluster.clock.pass(10_000);
-    const run = runSimulatedAdmin(operated.cluster, `node rollout ${flags}`);
-    const { exit, output } = await operated.finish(run);
+    const { exit, output } = await operated.admin(`node rollout ${flags}`);
     expect(output).not.toContain("recover");
     if (flags.includes("--allow-downtime")) expect(exit).toBe(0);
   },

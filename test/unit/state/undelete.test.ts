@@ -69,8 +69,12 @@ describe("a deleted index", () => {
     [["n1"], ["0 replica UNASSIGNED n1 node_left", "1 primary STARTED n2"]],
     [["n2"], ["0 primary STARTED n1", "1 replica UNASSIGNED n2 node_left"]],
     [
-      ["n1", "n2"],
+      ["n2", "n1"],
       ["0 primary UNASSIGNED n1 node_left", "1 replica UNASSIGNED n2 node_left"],
+    ],
+    [
+      ["n1", "n2"],
+      ["0 replica UNASSIGNED n1 node_left", "1 primary UNASSIGNED n2 node_left"],
     ],
   ])("loses the copies on %j, which were lost after the deletion", (lost, copies) => {
     const cluster = withLogs();

@@ -7,6 +7,7 @@ export interface LastCopy {
   'shard_id'?: (number);
   'is_deleted'?: (boolean);
   'is_outdated'?: (boolean);
+  'is_dangling'?: (boolean);
 }
 
 export interface LastCopy__Output {
@@ -15,4 +16,5 @@ export interface LastCopy__Output {
   'shard_id': (number);
   'is_deleted': (boolean);
   'is_outdated': (boolean);
+  'is_dangling': (boolean);
 }

@@ -9,6 +9,7 @@ export interface ListDataNodesResponse {
   'cluster_version'?: (number | string | Long);
   'versions'?: ({[key: string]: number});
   'stopped_nodes'?: (_quidditch_master_DataNode)[];
+  'removed_node_ids'?: (string)[];
 }
 
 export interface ListDataNodesResponse__Output {
@@ -17,4 +18,5 @@ export interface ListDataNodesResponse__Output {
   'cluster_version': (number);
   'versions': ({[key: string]: number});
   'stopped_nodes': (_quidditch_master_DataNode__Output)[];
+  'removed_node_ids': (string)[];
 }

@@ -11,6 +11,7 @@ export interface SafeToRestartResponse {
   'already_down'?: (_quidditch_master_ShardAtRisk)[];
   'already_down_count'?: (number | string | Long);
   'cluster_version'?: (number | string | Long);
+  'opening_node_id'?: (string);
 }
 
 export interface SafeToRestartResponse__Output {
@@ -20,4 +21,5 @@ export interface SafeToRestartResponse__Output {
   'already_down': (_quidditch_master_ShardAtRisk__Output)[];
   'already_down_count': (number);
   'cluster_version': (number);
+  'opening_node_id': (string);
 }

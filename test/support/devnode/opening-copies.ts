@@ -1,0 +1,14 @@
+/** Imitates a data node that opens its copies slowly. The reference node opens them before it registers. */
+import type { DataNodeStats__Output } from "../../../src/net/protocol/gen/quidditch/data/DataNodeStats.js";
+import type { SimulatedNode } from "./simulated-node.js";
+
+export function reportAsOpening(node: SimulatedNode, isOpening: () => boolean): void {
+  const handle = node.handle.bind(node);
+  node.handle = async (method, request) => {
+    const response = await handle(method, request);
+    if (method !== "GetNodeStats" || !isOpening()) return response;
+    const { shards } = response as DataNodeStats__Output;
+    const state = "SHARD_STATE_INITIALIZING";
+    return { ...response, shards: shards.map((shard) => ({ ...shard, state })) };
+  };
+}

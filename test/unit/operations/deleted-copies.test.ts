@@ -1,0 +1,70 @@
+/** Deleted indices together with drains, restarts, lost files and reused names. */
+import { expect, it } from "vitest";
+
+import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
+
+const deletion = { kind: "index.delete", name: "logs" } as const;
+
+it("lists a deleted index as incomplete after a Go data node has lost its files", async () => {
+  const operated = await OperatedCluster.start(2, { isGo: true });
+  const { cluster } = operated;
+  await operated.requestIndex("logs", 2, 0);
+  await cluster.clock.pass(5000);
+  await operated.propose(deletion);
+  expect((await operated.admin("index deleted")).output).not.toContain("incomplete");
+  cluster.node("n1").crash();
+  cluster.files.get("n1")?.wipe();
+  await operated.startNode("n1");
+  await cluster.clock.pass(60_000);
+  expect((await operated.admin("index deleted")).output).toContain("incomplete");
+});
+
+it("warns of the last copy of a deleted index on a drained node that has stopped", async () => {
+  const operated = await OperatedCluster.start(1);
+  await operated.createIndex("logs", 1, 0);
+  await operated.addNode("n2");
+  await operated.propose(deletion);
+  await operated.admin("node drain n1");
+  await operated.stopNode("n1");
+  const { findings } = await operated.report();
+  expect(findings).toMatchObject([{ severity: "warning", commands: ["node undrain n1"] }]);
+  expect(findings[0]?.consequences.join()).toContain("last copies");
+});
+
+const losses = ["n1", "n2"].flatMap((gone) =>
+  [true, false].map((isDrained) => ({ gone, isDrained })),
+);
+
+it.each(losses)(
+  "restores from the restarting node, not from $gone (drained: $isDrained)",
+  async ({ gone, isDrained }) => {
+    const operated = await OperatedCluster.start(2);
+    const { cluster } = operated;
+    const kept = gone === "n1" ? "n2" : "n1";
+    await operated.createIndex("logs", 1, 1);
+    await operated.write("logs", "a");
+    await operated.propose(deletion);
+    if (isDrained) await operated.admin(`node drain ${gone}`);
+    cluster.node(gone).crash();
+    await cluster.clock.pass(60_000);
+    await operated.stopNode(kept);
+    await operated.admin("index undelete logs");
+    await operated.startNode(kept);
+    expect(cluster.takesWrites(cluster.shard("logs"))).toBe(true);
+    expect(cluster.losses("logs")).toEqual([]);
+  },
+);
+
+it("does not take the recovery of a deleted index for the opening of its namesake", async () => {
+  const operated = await OperatedCluster.start(2);
+  const { cluster } = operated;
+  await operated.createIndex("logs", 1, 0);
+  for (const node of cluster.nodes.values()) node.setFaults({ recoveryMs: 3_000_000 });
+  await cluster.setReplicas("logs", 1);
+  await cluster.clock.pass(1000);
+  await operated.propose(deletion);
+  for (const node of cluster.nodes.values()) node.setFaults({});
+  await operated.createIndex("logs", 1, 1);
+  await cluster.clock.pass(30_000);
+  expect((await operated.admin("node safe-to-restart")).output).not.toContain("NOT SAFE");
+});
