@@ -50,7 +50,7 @@ const bugs: readonly Bug[] = [
   {
     name: "dangling-primary-accepts-writes",
     file: "data-nodes/shard-reconciler.ts",
-    find: "cleanupOrder ??= standDownOrder(context, entry);",
+    find: "cleanupOrder ??= danglingBlockOrder(context, entry);",
     replace: "void entry;",
     foundBy: "name",
   },
@@ -64,7 +64,7 @@ const bugs: readonly Bug[] = [
   {
     name: "status-suggests-adopting-a-used-name",
     file: "api/findings/dangling-findings.ts",
-    find: "if (indices.has(name)) {",
+    find: "if (isNameInUse) {",
     replace: "if (false) {",
     foundBy: "advice",
   },
@@ -106,8 +106,8 @@ const bugs: readonly Bug[] = [
   {
     name: "drain-ignores-unassigned-copies",
     file: "placement/explain/last-copies.ts",
-    find: "new Set([...held, ...returning])",
-    replace: "held",
+    find: "...held, ...returning, ",
+    replace: "...held, ",
     foundBy: "empty",
   },
   {
@@ -115,6 +115,20 @@ const bugs: readonly Bug[] = [
     file: "api/findings/monitor.ts",
     find: "view.load(nodeId).held.size",
     replace: "view.load(nodeId).copies",
+    foundBy: "empty",
+  },
+  {
+    name: "drain-ignores-dangling-shards",
+    file: "placement/explain/last-copies.ts",
+    find: "const found = danglingCopies(view.state, nodeId);",
+    replace: "const found = [];",
+    foundBy: "empty",
+  },
+  {
+    name: "drain-trusts-an-old-missing-copy",
+    file: "placement/explain/last-copies.ts",
+    find: " || mayBeBack)",
+    replace: ")",
     foundBy: "empty",
   },
   {
@@ -172,5 +186,5 @@ export const systemMutants: readonly Mutant[] = bugs.map((bug) => ({
   ...bug,
   pitfall: 0,
   mode: "system",
-  seedsMax: 400,
+  seedsMax: 600,
 }));

@@ -22,7 +22,8 @@ export async function followAdvice(scene: Scene, { random }: Step, prefix = ""):
     ...report.pending.map((one) => one.cancel_command),
   ]
     // This mode has neither real members nor HTTP.
-    .filter((line) => line !== "" && !/^(member|api) /.test(line) && line.startsWith(prefix));
+    .filter((line) => line !== "" && !/^(member|api) /.test(line) && line.startsWith(prefix))
+    .filter((line) => !line.includes("NODE"));
   if (lines.length === 0 || !scene.isAt(state)) return;
   const line = withValues(pick(random, lines));
   const { isKnown: wasKnown } = scene.machines;
@@ -31,15 +32,18 @@ export async function followAdvice(scene: Scene, { random }: Step, prefix = ""):
     ({ exit, output } = await run(scene, `${line} ${lossFlag}`));
   }
   if (exit === 0) scene.coverage.count(`advice: ${line.split(" ", 2).join(" ")}`);
-  else if (
-    scene.isAt(state) &&
-    wasKnown &&
-    scene.machines.isKnown &&
-    !namesDownNode(scene, output) &&
-    !lacksShard(scene, output)
-  ) {
+  else if (scene.isAt(state) && !isJustified(scene, output, wasKnown)) {
     findings.add("advice", `${line} exits with ${String(exit)}: ${output}`);
   }
+}
+
+function isJustified(scene: Scene, output: string, wasKnown: boolean): boolean {
+  // After a recent fault, the findings may not know yet which nodes respond.
+  const isEarly =
+    /answer|respond|not reported/.test(output) && !(wasKnown && scene.machines.isKnown);
+  // A node that has failed to create a copy is not asked again for some seconds.
+  const isPaused = output.includes("allocation is retried later");
+  return isEarly || isPaused || namesDownNode(scene, output) || lacksShard(scene, output);
 }
 
 /** True if the rejection says to start a node that really is down. */
@@ -61,10 +65,7 @@ function lacksShard({ state }: Scene, output: string): boolean {
 
 function commandsOf({ commands, advice, consequences }: Finding): string[] {
   const quoted = [advice, ...consequences].join(" ").matchAll(/'quidditch-admin ([^']+)'/g);
-  const complete = [...quoted]
-    .map(([, line = ""]) => line)
-    .filter((line) => !line.includes("NODE"));
-  return [...commands, ...complete];
+  return [...commands, ...[...quoted].map(([, line = ""]) => line)];
 }
 
 function withValues(line: string): string {

@@ -10,14 +10,16 @@ import type { Acknowledged } from "../../support/devnode/simulated-cluster.js";
 import { pick } from "../seeded.js";
 import { type Action, type Scene, shardsOf, type Step } from "./scene.js";
 
-/** Acknowledged documents of existing and restorable indices. */
-export function protectedDocuments({ cluster, state, excused }: Scene): Acknowledged[] {
+/** Acknowledged documents of existing and restorable indices, and of the `others`. */
+export function protectedDocuments(scene: Scene, others: readonly string[] = []): Acknowledged[] {
+  const { cluster, state } = scene;
   const uuids = new Set([
     ...[...state.indices.values()].map(({ uuid }) => uuid),
     ...[...state.tombstones.values()].flatMap(({ kept }) => kept?.uuid ?? []),
+    ...others,
   ]);
   return [...cluster.acknowledged.values()].filter(
-    ({ indexUuid, shard }) => uuids.has(indexUuid) && !excused.has(`${indexUuid}/${String(shard)}`),
+    (one) => uuids.has(one.indexUuid) && !scene.isExcused(one),
   );
 }
 
@@ -26,7 +28,10 @@ export function checkEmpty(scene: Scene, nodeId: string): void {
   const { machines, findings } = scene;
   const own = machines.documentsOn(nodeId);
   const others = machines.ids.filter((id) => id !== nodeId).map((id) => machines.documentsOn(id));
-  const last = protectedDocuments(scene).find(
+  const adoptable = scene.dangling
+    .map(({ indexUuid }) => indexUuid)
+    .filter((uuid) => !scene.state.tombstones.has(uuid));
+  const last = protectedDocuments(scene, adoptable).find(
     ({ id }) => own.has(id) && !others.some((disk) => disk.has(id)),
   );
   findings.expect(last === undefined, "empty", () => `only ${nodeId} has ${JSON.stringify(last)}`);
@@ -96,8 +101,21 @@ async function loseAsPlanned(scene: Scene, { random, lastsMs }: Step): Promise<v
   findings.expect(plan.unusable_shards_count === lostCount, "plan", () => {
     return `${String(lostCount)} shards need ${nodeId}, not ${String(plan.unusable_shards_count)}`;
   });
-  scene.coverage.count("claim: plan");
   machines.crash(nodeId);
+  const counts = (): string => `${String(scene.stepsCount)} ${String(machines.faultsCount)}`;
+  const before = counts();
+  await scene.wait(2000);
+  if (counts() === before && scene.state.nodes.get(nodeId)?.status === "offline") {
+    const redCount = shardsOf(scene.state).filter(
+      ({ shard }) => !shard.copies.some(isActive),
+    ).length;
+    findings.expect(
+      plan.unusable_shards_count === redCount,
+      "plan",
+      () => `the loss of ${nodeId} has made ${String(redCount)} shards red`,
+    );
+    scene.coverage.count("claim: plan");
+  }
   await scene.wait(lastsMs);
   machines.start(nodeId);
 }

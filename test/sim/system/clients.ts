@@ -61,8 +61,8 @@ function actingTargets({ cluster }: Scene): Target[] {
 
 async function write(scene: Scene, target: Target, hasUuid: boolean): Promise<void> {
   const { node, indexName, shard } = target;
-  scene.documentsCount += 1;
-  const id = `d${String(scene.documentsCount)}`;
+  const id = `d${String(scene.writtenAtMs.size)}`;
+  scene.writtenAtMs.set(id, scene.nowMs);
   const request = {
     index_name: indexName,
     shard_id: shard,
@@ -88,8 +88,8 @@ async function write(scene: Scene, target: Target, hasUuid: boolean): Promise<vo
   scene.cluster.acknowledged.set(id, { indexUuid, shard, id, body: "x" });
   if (!isRouted) scene.coverage.count("write with old routing");
   if (scene.machines.isGo(node.nodeId)) scene.coverage.count("write to a Go node");
-  if (hasUuid || !scene.machines.isKnown || startMs < scene.namesChangedMs + renameMs) return;
-  scene.coverage.count("write without a UUID");
+  if (!scene.machines.isKnown || startMs < scene.namesChangedMs + renameMs) return;
+  if (!hasUuid) scene.coverage.count("write without a UUID");
   scene.findings.expect(
     scene.state.indices.get(indexName)?.uuid === indexUuid,
     "name",

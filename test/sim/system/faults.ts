@@ -1,4 +1,6 @@
 /** Faults of data nodes, of the network and of the masters. */
+import { danglingOn } from "../../../src/state/absence.js";
+import type { ClusterState } from "../../../src/state/model.js";
 import { pick } from "../seeded.js";
 import { gib } from "./machines.js";
 import { type Action, type Scene, shardsOf, type Step } from "./scene.js";
@@ -31,11 +33,13 @@ async function withFaults(scene: Scene, step: Step, faults: object): Promise<voi
 }
 
 /** Excuses the shards that the node has, because the leader learns of the loss only later. */
-function excuseCopiesOn({ state, excused }: Scene, nodeId: string): void {
+function excuseCopiesOn(scene: Scene, nodeId: string): void {
+  const { state } = scene;
+  for (const { indexUuid, shard } of danglingOn(state, nodeId)) scene.excuse(indexUuid, shard, 0);
   const kept = [...state.tombstones.values()].flatMap((one) => one.kept ?? []);
   for (const { uuid, shards } of [...state.indices.values(), ...kept]) {
     for (const { number, copies } of shards) {
-      if (copies.some((copy) => copy.nodeId === nodeId)) excused.add(`${uuid}/${String(number)}`);
+      if (copies.some((copy) => copy.nodeId === nodeId)) scene.excuse(uuid, number, 0);
     }
   }
 }
@@ -66,16 +70,16 @@ export async function changeLeader(scene: Scene, electionMs: number): Promise<vo
   scene.cluster.plane.lead(true);
 }
 
-export async function restoreBackup(scene: Scene): Promise<void> {
-  const { backup, cluster, machines, excused } = scene;
-  if (backup === undefined || !scene.hasLeader) return;
+export async function restoreBackup(scene: Scene, backup: ClusterState): Promise<void> {
+  const { cluster, machines } = scene;
+  if (!scene.hasLeader) return;
   scene.note(`restoring the backup of version ${String(backup.version)}`);
   machines.disturb();
   // A node that the restore cannot reach may have the only copy with the newest documents.
   const isPartial = machines.ids.some((nodeId) => machines.dead.has(nodeId));
   for (const { index, shard } of shardsOf(backup)) {
     const isDeleted = scene.state.indices.get(index.name)?.uuid !== index.uuid;
-    if (isDeleted || isPartial) excused.add(`${index.uuid}/${String(shard.number)}`);
+    if (isDeleted || isPartial) scene.excuse(index.uuid, shard.number);
   }
   await cluster.restore(backup);
   machines.disturb();
@@ -119,8 +123,11 @@ export const faultActions: Readonly<Record<string, Action>> = {
   },
   emptyMaster: (scene, { lastsMs }) => scene.masters.emptyOne(lastsMs),
   backUp: (scene) => {
-    if (scene.hasLeader) scene.backup = scene.state;
+    if (scene.hasLeader) scene.backups.push(scene.state);
     return scene.propose({ kind: "cluster.backedUp", version: scene.state.version });
   },
-  restoreBackup: (scene, { amount }) => (amount < 0.3 ? restoreBackup(scene) : undefined),
+  restoreBackup: (scene, { amount, random }) =>
+    amount < 0.3 && scene.backups.length > 0
+      ? restoreBackup(scene, pick(random, scene.backups))
+      : undefined,
 };

@@ -42,7 +42,7 @@ function shardProblems(scene: Scene, index: IndexRecord, shard: ShardRecord): st
       cluster
         .node(copy.nodeId)
         .heldShards()
-        .some((one) => one.allocationId === copy.allocationId),
+        .some((one) => one.allocationId === copy.allocationId && one.state === "STARTED"),
   );
   const isOnGo = shard.copies.some((copy) => isActive(copy) && machines.isGo(copy.nodeId));
   const conditions: readonly (readonly [boolean, string])[] = [

@@ -1,6 +1,6 @@
 /** The machines of the data nodes, and the truth about them that the cluster cannot know. */
-import type { DataNodeStats__Output } from "../../../src/net/protocol/gen/quidditch/data/DataNodeStats.js";
 import type { CrashKind } from "../../support/devnode/memory-files.js";
+import { reportAsOpening } from "../../support/devnode/opening-copies.js";
 import type { SimulatedNode } from "../../support/devnode/simulated-node.js";
 import type { World } from "./world.js";
 
@@ -33,6 +33,8 @@ export class Machines {
   /** IDs of the documents on the disk of each node that is down. */
   readonly #disks = new Map<string, ReadonlySet<string>>();
   #disturbedUntilMs = 0;
+  /** Rises with each fault. */
+  faultsCount = 0;
 
   constructor(scene: World) {
     this.#scene = scene;
@@ -46,7 +48,7 @@ export class Machines {
         recoveryMs: config.recoveryMs,
       };
       const labels = { zone: "abc".charAt(at % 3) };
-      this.#changeReports(
+      this.#changeResponses(
         cluster.addNode(nodeId, { labels, equipment, isGo, hidesDisk: !hasDisk }),
       );
     }
@@ -63,6 +65,7 @@ export class Machines {
   }
 
   disturb(lastsMs = 0): void {
+    this.faultsCount += 1;
     const { nowMs, config } = this.#scene;
     const untilMs = nowMs + lastsMs + (config.goNodesCount > 0 ? goDetectionMs : detectionMs);
     this.#disturbedUntilMs = Math.max(this.#disturbedUntilMs, untilMs);
@@ -207,19 +210,10 @@ export class Machines {
     }
   }
 
-  /** The reference node itself opens its copies before it registers. */
-  #changeReports(node: SimulatedNode): void {
-    const { nodeId } = node;
+  #changeResponses(node: SimulatedNode): void {
+    reportAsOpening(node, () => this.isOpening(node.nodeId));
     const handle = node.handle.bind(node);
-    node.handle = async (method, request) => {
-      if (this.deaf.has(nodeId)) await new Promise<never>(() => undefined);
-      const response = await handle(method, request);
-      if (method !== "GetNodeStats" || !this.isOpening(nodeId)) return response;
-      const stats = response as DataNodeStats__Output;
-      return {
-        ...stats,
-        shards: stats.shards.map((shard) => ({ ...shard, state: "SHARD_STATE_INITIALIZING" })),
-      };
-    };
+    node.handle = (method, request) =>
+      this.deaf.has(node.nodeId) ? new Promise<never>(() => undefined) : handle(method, request);
   }
 }

@@ -42,7 +42,7 @@ function rerouteCommand(scene: Scene, step: Step): object | undefined {
   const ref = { index_name: index.name, shard_id: shard.number };
   const [from, to] = [pick(step.random, shard.copies).nodeId || "n1", nodeOf(scene, step)];
   if (shard.everStarted && !shard.copies.some(isActive) && chance(step.random, 0.3)) {
-    scene.excused.add(`${index.uuid}/${String(shard.number)}`);
+    scene.excuse(index.uuid, shard.number);
     const kind = pick(step.random, ["allocate_stale_primary", "allocate_empty_primary"]);
     return { [kind]: { ...ref, node_id: to, accept_data_loss: true } };
   }
@@ -116,6 +116,7 @@ const adminRequests: Readonly<Record<AdminMethod, Request | string>> = {
   },
   DiscardIndex: (scene, step) => {
     const found = someDangling(scene, step);
+    if (found !== undefined) scene.excuseIndex(found.indexName);
     return found && { index_name: found.indexName, accept_data_loss: true };
   },
   ListDeletedIndices: "claims.ts",
@@ -224,10 +225,10 @@ const compositeActions: Readonly<Record<string, Action>> = {
   adoptAfterRestore: async (scene, step) => {
     const name = indexNames.find((one) => !scene.state.indices.has(one));
     if (name === undefined || !scene.hasLeader || step.amount > 0.5) return;
-    scene.backup = scene.state;
+    const backup = scene.state;
     await scene.createIndex(name, 1);
     await scene.wait(3000);
-    await restoreBackup(scene);
+    await restoreBackup(scene, backup);
     await scene.wait(8000);
     await operatorActions["AdoptIndex"]?.(scene, step);
   },

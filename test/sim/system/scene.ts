@@ -7,11 +7,17 @@ import { ShardAdvisor } from "../../../src/api/findings/shard-advice.js";
 import type { LocalApi } from "../../../src/api/grpc/local-api.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
 import { pause } from "../../../src/host/pause.js";
+import { danglingOn } from "../../../src/state/absence.js";
 import type { Command } from "../../../src/state/commands.js";
-import type { ClusterState, IndexRecord, ShardRecord } from "../../../src/state/model.js";
+import type {
+  ClusterState,
+  DanglingShard,
+  IndexRecord,
+  ShardRecord,
+} from "../../../src/state/model.js";
 import type { DirectCall, DirectCaller } from "../../support/api/direct-service.js";
 import { serviceOf } from "../../support/cli/simulated-admin.js";
-import type { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import type { Acknowledged, SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
 import { monitorOf } from "../../support/devnode/simulated-findings.js";
 import type { Fault } from "../plan.js";
 import { pick } from "../seeded.js";
@@ -20,6 +26,9 @@ import type { SystemConfig } from "./config.js";
 import { Delays } from "./delays.js";
 import { Machines } from "./machines.js";
 import { Masters } from "./masters.js";
+
+/** Longest time for which a primary that is cut off can still acknowledge writes. */
+const outdatedPrimaryMs = 200_000;
 
 export const indexNames = ["i1", "i2", "i3"] as const;
 
@@ -43,12 +52,14 @@ export class Scene {
   readonly machines: Machines;
   readonly masters: Masters = new Masters(this);
   readonly delays: Delays = new Delays(this);
-  /** Shards, as `uuid/number`, whose documents a fault or an operator has put at risk. */
-  readonly excused: Set<string> = new Set<string>();
+  /** By shard, as `uuid/number`: documents that are written until this time may be lost. */
+  readonly #excusedUntilMs = new Map<string, number>();
+  /** Start of the write of each document, by its ID. */
+  readonly writtenAtMs: Map<string, number> = new Map<string, number>();
+  stepsCount = 0;
   /** Time at which an index was last created or deleted. */
   namesChangedMs = 0;
-  documentsCount = 0;
-  backup: ClusterState | undefined;
+  readonly backups: ClusterState[] = [];
   readonly #service: DirectCall;
   #monitor: FindingsMonitor | undefined;
   #explainingMonitor: FindingsMonitor | undefined;
@@ -138,14 +149,30 @@ export class Scene {
     return this.call("CreateIndex", { index_name: name, settings, wait_for_active_shards: 0 });
   }
 
-  /** Excuses the documents of the index with this name, and of dangling indices with it. */
-  excuseIndex(indexName: string): void {
-    const dangling = this.state.nodes.sortedValues().flatMap((node) => node.dangling);
-    const uuids = dangling.filter((one) => one.indexName === indexName).map((one) => one.indexUuid);
-    for (const uuid of [...uuids, this.state.indices.get(indexName)?.uuid ?? ""]) {
-      for (let at = 0; at < shardsCountOf(indexName); at += 1)
-        this.excused.add(`${uuid}/${String(at)}`);
+  /** Excuses the documents of a shard, including those of the next `forMs`. */
+  excuse(indexUuid: string, shard: number, forMs: number = outdatedPrimaryMs): void {
+    const key = `${indexUuid}/${String(shard)}`;
+    this.#excusedUntilMs.set(key, Math.max(this.#excusedUntilMs.get(key) ?? 0, this.nowMs + forMs));
+  }
+
+  /** Excuses the existing and the dangling indices with this name or UUID. */
+  excuseIndex(nameOrUuid: string): void {
+    const existing = this.state.indices
+      .sortedValues()
+      .map(({ name, uuid }) => ({ indexName: name, indexUuid: uuid }));
+    for (const { indexName, indexUuid } of [...existing, ...this.dangling]) {
+      if (nameOrUuid !== indexName && nameOrUuid !== indexUuid) continue;
+      for (let at = 0; at < shardsCountOf(indexName); at += 1) this.excuse(indexUuid, at);
     }
+  }
+
+  isExcused({ indexUuid, shard, id }: Acknowledged): boolean {
+    const untilMs = this.#excusedUntilMs.get(`${indexUuid}/${String(shard)}`) ?? -1;
+    return (this.writtenAtMs.get(id) ?? 0) <= untilMs;
+  }
+
+  get dangling(): readonly DanglingShard[] {
+    return this.machines.ids.flatMap((nodeId) => danglingOn(this.state, nodeId));
   }
 
   someShard(random: Random): { index: IndexRecord; shard: ShardRecord } | undefined {

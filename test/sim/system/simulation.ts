@@ -13,7 +13,7 @@ import { claimActions, requiredOfClaims } from "./claims.js";
 import { requiredOfClients, writeUntil } from "./clients.js";
 import { drawSystem, type SystemConfig } from "./config.js";
 import { massLossDelayMs } from "./delays.js";
-import { drills, requiredOfDrills } from "./drills.js";
+import { drills, requiredOfDrills } from "./drills/table.js";
 import { faultActions } from "./faults.js";
 import { lostDocuments, openWork } from "./final-check.js";
 import { operatorActions, requiredOfOperator, rolloutOf } from "./operator.js";
@@ -64,6 +64,7 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   writeUntil(scene, streamOf(seed, "writes"), startMs + config.stormMs);
   for (const fault of plan.faults.filter(({ no }) => !dropped.has(no))) {
     if (await pass(scene, Math.max(0, startMs + fault.atMs - scene.nowMs))) break;
+    scene.stepsCount += 1;
     scene.run(fault.kind, () => actions[fault.kind]?.(scene, stepOf(fault)));
     if (fault.no % 3 === 0) scene.run("status", () => checkStatus(scene));
     for (const text of cluster.rivals()) findings.add("one primary", text);
@@ -168,6 +169,7 @@ async function finish(scene: Scene, seed: number): Promise<void> {
   scene.run(config.drill, async () => {
     const step = { no: 0, atMs: 0, kind: config.drill, who: seed, amount: 0, lastsMs: 5000 };
     await drills[config.drill]?.(scene, stepOf(step));
+    await followAdvice(scene, stepOf(step));
     isDone = true;
   });
   const hasEnded = await cluster.clock.passUntil(() => isDone || findings.isFailed(), drillMsMax);

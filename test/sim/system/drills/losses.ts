@@ -1,0 +1,126 @@
+/** Drills in which nodes or copies are lost. */
+import { checkLosses } from "../../../../src/placement/explain/loss-check.js";
+import { isActive, primaryOf } from "../../../../src/state/model.js";
+import { between, chance, pick } from "../../seeded.js";
+import { followAdvice } from "../advice.js";
+import { usableShards } from "../claims.js";
+import { writeEverywhere, writeUntil } from "../clients.js";
+import { changeLeader } from "../faults.js";
+import { freeNodeFor } from "../final-check.js";
+import { gib } from "../machines.js";
+import { type Scene, shardsOf, type Step } from "../scene.js";
+import { checkStatus } from "../status.js";
+import { runningNodes, untilIdle } from "./shared-steps.js";
+
+/** Fills each disk to just below the low watermark, and causes the loss that the warning names. */
+export async function loseAfterWarning(scene: Scene, { random }: Step): Promise<void> {
+  const { cluster, machines } = scene;
+  for (const { indexUuid } of scene.state.tombstones.sortedValues()) {
+    await scene.call("PurgeIndex", { index: indexUuid });
+  }
+  // The warning does not expect that moves of other copies make space.
+  const changes = [{ key: "cluster.routing.rebalance.enable", value: "none" }];
+  await scene.call("UpdateClusterSettings", { changes });
+  await scene.createIndex("d3", 1);
+  await scene.createIndex("old2", random.below(3));
+  await untilIdle(scene);
+  if (chance(random, 0.6)) await scene.call("DeleteIndex", { index_name: "old2" });
+  for (const nodeId of runningNodes(scene).filter(() => chance(random, 0.9))) {
+    const held = cluster.node(nodeId).heldShards();
+    const isDeleted = !scene.state.indices.has("old2");
+    const oldGib = isDeleted ? 30 : 1;
+    const usedGib = held.reduce((sum, one) => sum + (one.indexName === "old2" ? oldGib : 1), 0);
+    const ballastBytes = (84.5 - usedGib) * gib;
+    cluster.node(nodeId).setFaults({ ballastBytes, indexBytes: { old2: oldGib * gib } });
+  }
+  await scene.wait(30_000);
+  const leader = cluster.controller.leader();
+  const [view, stats] = [leader.view(), leader.leaderStats()];
+  if (view === undefined || stats === undefined) return;
+  const risk = checkLosses(view, stats, []).node;
+  const victim = risk?.name ?? pick(random, runningNodes(scene));
+  const keys = usableShards(scene, []).filter((key) => view.load(victim).held.has(key));
+  scene.note(`the loss warning: ${JSON.stringify(risk)}`);
+  machines.crash(victim);
+  await scene.wait(70_000);
+  await untilIdle(scene);
+  const incomplete = shardsOf(scene.state).filter(
+    ({ index, shard }) =>
+      keys.includes(`${index.name}/${String(shard.number)}`) && !shard.copies.every(isActive),
+  );
+  // These surely lack nothing but space. The others may also lack an allowed node.
+  const lacking = incomplete.filter(({ index, shard }) => freeNodeFor(scene, index, shard));
+  const warnedCount = risk?.unplacedCount ?? 0;
+  const isRight = lacking.length <= warnedCount && warnedCount <= incomplete.length;
+  scene.findings.expect(isRight, "warning", () => {
+    const truth = `${String(lacking.length)} to ${String(incomplete.length)} shards lack space`;
+    return `without ${victim}, ${truth}, not ${String(warnedCount)}`;
+  });
+  scene.coverage.count(`claim: ${risk === undefined ? "no " : ""}loss warning`);
+  for (const nodeId of runningNodes(scene)) cluster.node(nodeId).setFaults({});
+}
+
+/** Two nodes are lost together, or minutes apart, while their index may be deleted. */
+export async function loseTwoNodes(scene: Scene, { random }: Step): Promise<void> {
+  const { machines } = scene;
+  await scene.createIndex("d6", pick(random, [2, 3]));
+  await untilIdle(scene);
+  const [first, second] = runningNodes(scene);
+  if (first === undefined || second === undefined) return;
+  const uuid = scene.state.indices.get("d6")?.uuid ?? "";
+  const gapMs = pick(random, [0, 100_000, 100_000]);
+  if (chance(random, 0.7)) await scene.call("DeleteIndex", { index_name: "d6" });
+  writeUntil(scene, random, scene.nowMs + 20_000);
+  scene.run("loss", () => machines.cutOff([first], gapMs + 130_000));
+  await scene.wait(gapMs);
+  scene.run("loss", () => machines.cutOff([second], 130_000));
+  await scene.wait(25_000);
+  await scene.call("UndeleteIndex", { index: uuid });
+  await checkStatus(scene);
+  const { findings } = await scene.status();
+  const isDelayed = findings.some(({ kind }) => kind === "copying_delayed");
+  scene.findings.expect(
+    !isDelayed || gapMs === 0,
+    "delayed",
+    () => "two separate losses count as one",
+  );
+  await scene.wait(between(random, 0, 60_000));
+  await changeLeader(scene, 500);
+}
+
+/** A primary restarts during a recovery, and then misses that its replica replaces it and moves. */
+export async function outdateRestartedPrimary(scene: Scene, { random }: Step): Promise<void> {
+  const { cluster, machines } = scene;
+  await scene.createIndex("d1", 0, 3_600_000);
+  await untilIdle(scene);
+  const primaryNode = (): string => {
+    const shard = scene.state.indices.get("d1")?.shards[0];
+    return (shard && primaryOf(shard)?.nodeId) ?? "";
+  };
+  const old = primaryNode();
+  if (old === "") return;
+  for (const nodeId of runningNodes(scene)) cluster.node(nodeId).setFaults({ recoveryMs: 3000 });
+  await scene.propose({ kind: "index.settings", name: "d1", patch: { numberOfReplicas: 1 } });
+  await scene.wait(between(random, 0, 1000));
+  machines.crash(old);
+  machines.start(old);
+  await scene.wait(between(random, 500, 2000));
+  scene.run("cut", () => machines.cutOff([old], 60_000, true));
+  await scene.wait(25_000);
+  const drain = { kind: "NODE_INTENT_KIND_DRAIN", owner: "eve", expires_in_ms: 40_000 };
+  await scene.call("SetNodeIntent", { ...drain, node_id: primaryNode() });
+  await scene.wait(25_000);
+  writeEverywhere(scene);
+}
+
+/** No node can create a copy until the leader has given up. */
+export async function failEachCopy(scene: Scene, step: Step): Promise<void> {
+  const nodes = runningNodes(scene).map((nodeId) => scene.cluster.node(nodeId));
+  for (const node of nodes) node.setFaults({ failCreate: true });
+  await scene.createIndex("d1", 0);
+  const custom = { "index.allocation.max_retries": "1" };
+  await scene.propose({ kind: "index.settings", name: "d1", patch: { custom } });
+  await scene.wait(15_000);
+  for (const node of nodes) node.setFaults({});
+  await followAdvice(scene, step, "shard retry");
+}

@@ -1,0 +1,25 @@
+/**
+ * Drills: sequences that need exact timing or an idle cluster, and so hardly ever arise from random
+ * steps. One follows the faults of each run, on the cluster that those faults have left.
+ */
+import type { Action } from "../scene.js";
+import { failEachCopy, loseAfterWarning, loseTwoNodes, outdateRestartedPrimary } from "./losses.js";
+import { remountDisk, restartUnnoticed, rollOutIdleCluster } from "./restarts.js";
+import { restoreOlderIndex } from "./restores.js";
+
+export const drills: Readonly<Record<string, Action>> = {
+  loseAfterWarning,
+  rollOutIdleCluster,
+  restoreOlderIndex,
+  loseTwoNodes,
+  outdateRestartedPrimary,
+  restartUnnoticed,
+  remountDisk,
+  failEachCopy,
+};
+
+export const requiredOfDrills: readonly string[] = [
+  "claim: loss warning",
+  "claim: no loss warning",
+  "claim: rollout",
+];
