@@ -421,7 +421,7 @@ function lastCopyText({ index_name: name, index_uuid: uuid, ...copy }: LastCopy_
     );
   }
   if (copy.is_dangling) {
-    return `the node has a dangling shard of ${name}, with documents that may exist nowhere else. To use or discard it: quidditch-admin status`;
+    return `the node has a dangling shard of ${name}, with documents that may exist nowhere else. While the node runs, \`quidditch-admin status\` shows how to use or discard it. To give it up, stop the node, and run \`quidditch-admin node remove\``;
   }
   return copy.is_outdated
     ? `the node has an outdated copy of a shard that has no active copy: quidditch-admin shard explain ${name}`

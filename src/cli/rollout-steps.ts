@@ -167,11 +167,17 @@ export class RolloutSteps {
       return undefined;
     const { count } = await this.#cluster.missingCopies(record.newestIndexAtMs);
     if (count <= record.missingCopiesCount) return undefined;
-    const openingId = (await this.#cluster.advice([]))?.opening_node_id ?? "";
-    if (openingId !== "") return openingWait(openingId);
     const copies = counted(count - record.missingCopiesCount, "more copy is", "more copies are");
-    if (!this.#isRecovering) return worseHealthStep("copies", `${copies} unassigned`);
-    return { ...recoveryWait, text: `waiting for ${counted(count, "copy", "copies")} to recover` };
+    if (this.#isRecovering) {
+      return {
+        ...recoveryWait,
+        text: `waiting for ${counted(count, "copy", "copies")} to recover`,
+      };
+    }
+    const advice = await this.#cluster.advice([]);
+    const { opening_node_id: openingId = "", already_down_count: redCount = 0 } = advice ?? {};
+    if (openingId !== "" && redCount > record.redShardsCount) return openingWait(openingId);
+    return worseHealthStep("copies", `${copies} unassigned`);
   }
 
   /**

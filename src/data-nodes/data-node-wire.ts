@@ -146,6 +146,7 @@ function sendOrder(
         peers: order.peers.map(wirePeer),
         shard_version: order.shardVersion,
         write_block: order.writeBlocked,
+        ...(order.keepsRole && { keeps_role: true }),
       };
       return link.call("UpdateShard", request, limits);
     }

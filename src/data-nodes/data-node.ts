@@ -123,6 +123,8 @@ export interface UpdateOrder extends OrderBase {
   readonly peers: readonly Peer[];
   readonly writeBlocked: boolean;
   readonly shardVersion: number;
+  /** The copy stops acting as primary, but keeps reporting that role. */
+  readonly keepsRole?: true;
 }
 
 export interface DeleteOrder extends OrderBase {

@@ -36,7 +36,11 @@ export function leaderStatsOf(sources: LeaderStatsSources, nowMs: number): Leade
       const liveness = trackers.get(nodeId)?.liveness;
       return liveness !== undefined && (!liveness.reachable || liveness.answeredAtMs < sinceMs);
     },
-    awaitsReport: (nodeId) => trackers.get(nodeId)?.awaitsFirstReport === true,
+    awaitsReport: (nodeId) => {
+      const tracker = trackers.get(nodeId);
+      if (tracker === undefined || tracker.record.status === "offline") return false;
+      return tracker.held === undefined || tracker.awaitsFirstReport;
+    },
     isOpening: (nodeId, key) => {
       const uuid = sources.view.place(key)?.index.uuid ?? "";
       const entries = trackers.get(nodeId)?.held?.of(key) ?? [];
@@ -48,7 +52,7 @@ export function leaderStatsOf(sources: LeaderStatsSources, nowMs: number): Leade
       trackers
         .get(nodeId)
         ?.held?.of(shardKey(indexName, shard))
-        .some((entry) => fits(entry.indexUuid, indexUuid)) === false,
+        .some((entry) => fits(entry.indexUuid, indexUuid) && entry.failure === "") === false,
     isRefused: (nodeId, { indexName, shard }) => {
       const untilMs = trackers.get(nodeId)?.refusals.get(shardKey(indexName, shard));
       return untilMs !== undefined && untilMs > nowMs;

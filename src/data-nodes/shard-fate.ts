@@ -94,7 +94,7 @@ export function shardDispositionOf(context: NodeContext, entry: ReportedShard): 
 
 /**
  * While a shard has lost all its copies, a late copy is listed as dangling, because it may still
- * have the files of an earlier one.
+ * have the files of an earlier one. The periodic review deletes it once the shard has a copy again.
  */
 function lateFate(
   context: NodeContext,

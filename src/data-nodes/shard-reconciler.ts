@@ -339,14 +339,16 @@ function danglingBlockOrder(
   { node, state }: NodeContext,
   entry: ReportedShard,
 ): UpdateOrder | undefined {
-  const isActing = entry.isPrimary && entry.failure === "" && entry.writeBlocked === false;
-  if (!isActing || !hasCapability(node, "peer_recovery")) return undefined;
+  const isActing = entry.isPrimary && entry.failure === "" && entry.writeBlocked !== true;
+  if (!isActing || entry.allocationId === "" || !hasCapability(node, "peer_recovery"))
+    return undefined;
   const { indexName, indexUuid, shard, allocationId, primaryTerm } = entry;
   return {
     kind: "update",
     nodeId: node.nodeId,
     ...{ indexName, indexUuid, shard, allocationId, primaryTerm },
-    primary: true,
+    primary: false,
+    keepsRole: true,
     peers: [],
     writeBlocked: true,
     shardVersion: state.version,

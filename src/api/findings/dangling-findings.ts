@@ -77,8 +77,10 @@ function remedyFor(
   const removal = isOnGoNode
     ? `stop each Go data node that has it, and move the folder ${name} out of its data directory`
     : "discard it";
-  if (known.some((uuid) => state.tombstones.has(uuid))) {
-    return { advice: `The index ${name} was deleted, so discard its shards`, commands: discards };
+  const deleted = known.find((uuid) => state.tombstones.has(uuid));
+  if (deleted !== undefined) {
+    const advice = `The index ${name} with the UUID ${deleted} was deleted, or some of its copies are being discarded, so it cannot be adopted now`;
+    return { advice, commands: [discardCommand(isAmbiguous ? deleted : name)] };
   }
   if (isNameInUse) {
     const advice = `Another index or an alias is named ${name} now. To adopt the dangling index, first free the name. Otherwise, ${removal}`;

@@ -73,10 +73,10 @@ export function lastCopiesOn(
   return found.sort(compareLastCopies);
 }
 
-/** Omits the shards of deleted indices, which the operator has given up or which have other copies. */
+/** Omits the shards of a restorable index, whose record names its complete copies. */
 function danglingCopies(state: ClusterState, nodeId: string): LastCopy[] {
   return danglingOn(state, nodeId)
-    .filter(({ indexUuid }) => !state.tombstones.has(indexUuid))
+    .filter(({ indexUuid }) => state.tombstones.get(indexUuid)?.kept === undefined)
     .map((ref) => ({ ...ref, isDeleted: false, isOutdated: true, isDangling: true }));
 }
 

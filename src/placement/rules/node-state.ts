@@ -45,7 +45,7 @@ export function decideNodeIntent(question: NodeQuestion): Decision {
   for (const intent of view.intentsOf(node.nodeId)) {
     if (isEmptying(intent) || !isReturning(question)) return rejectedBy(intent);
   }
-  if (isReturning(question)) return yes;
+  if (isReturning(question) && !blocksReplacement(question)) return yes;
   const from = { nodeId: copy.nodeId, isAssigned: copy.state !== "UNASSIGNED" };
   const intent = replaceConflict(view, { from, to: node.nodeId }, (nodeId) => {
     const { held, returning } = view.load(nodeId);
@@ -92,6 +92,13 @@ export function replaceConflict(
   const replaced = view.intentsWithReplacement(to);
   if (replaced.some((intent) => intent.nodeId === from.nodeId)) return undefined;
   return replaced.findLast((intent) => hasCopies(intent.nodeId));
+}
+
+/** True if the node must take this shard from a node that it replaces. */
+function blocksReplacement({ view, node, key }: NodeQuestion): boolean {
+  return view
+    .intentsWithReplacement(node.nodeId)
+    .some(({ nodeId }) => view.load(nodeId).held.has(key));
 }
 
 function isReturning({ copy, node }: NodeQuestion): boolean {

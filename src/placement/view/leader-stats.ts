@@ -166,11 +166,11 @@ export interface LeaderStats {
   holds(nodeId: string, shard: ShardRef & { readonly allocationId: string }): boolean;
   /** Returns true while the node reports that it is opening its copy of the shard (`index/shard`). */
   readonly isOpening?: (nodeId: string, key: string) => boolean;
-  /** Returns true if the node is healthy, and its shards are not yet known or recorded. */
+  /** Returns true if the node is not offline, and its shards are not yet known or recorded. */
   readonly awaitsReport?: (nodeId: string) => boolean;
   /** Returns true if the node has not answered a probe since this time. */
   readonly isSilentSince?: (nodeId: string, sinceMs: number) => boolean;
-  /** Returns true if the node has reported its shards, and this one is not among them. */
+  /** Returns true if the node has reported its shards, and has no usable copy of this one. */
   readonly lacks?: (nodeId: string, shard: ShardRef) => boolean;
   /** Returns the size of the node's files of deleted indices, which a purge would free. */
   readonly deletedBytes?: (nodeId: string) => number;

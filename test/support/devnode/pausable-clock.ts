@@ -1,4 +1,4 @@
-/** The clock of a process that can be paused: its timers wait, while the time goes on. */
+/** The clock of a process that can be paused: its timers wait, while time passes. */
 import type { Clock, TimerHandle } from "../../../src/base/clock.js";
 
 export class PausableClock implements Clock {

@@ -144,3 +144,45 @@ it("tells the operator to start the only node that has a dangling index", async 
   const { output } = await operated.admin("index adopt logs --shards 1");
   expect(output).toContain("start the node that has it");
 });
+
+it.each([1, 2, 3])(
+  "fails a running write of a primary that becomes dangling (seed %i)",
+  async (seed) => {
+    const operated = await OperatedCluster.start(3, {}, seed);
+    const { cluster } = operated;
+    await operated.createIndex("logs", 1, 1);
+    for (const other of ["master", "n2", "n3"]) cluster.cut("n1", other);
+    await cluster.clock.pass(30_000);
+    expect(await operated.admin("node remove n1")).toMatchObject({ exit: 0 });
+    await cluster.untilComplete("logs");
+    cluster.cuts.delete("n1 master");
+    cluster.cuts.delete("master n1");
+    await cluster.clock.passUntil(() => operated.state.nodes.has("n1"), 60_000);
+    expect(cluster.node("n1").heldShards()).toMatchObject([{ actingTerm: 1 }]);
+    expect(await isWrittenByName(operated)).toBe(false);
+  },
+);
+
+it("does not call a node empty while the other dangling copy is being discarded", async () => {
+  const operated = await OperatedCluster.start(2);
+  await undo(operated, () => operated.createIndex("logs", 1, 1));
+  await operated.admin("node drain n1");
+  operated.cluster.cut("n2", "master");
+  await operated.call("DiscardIndex", {
+    index_name: "logs",
+    node_ids: ["n2"],
+    accept_data_loss: true,
+  });
+  await operated.cluster.clock.pass(30_000);
+  expect((await operated.admin("node intents")).output).toContain("dangling shard of logs");
+});
+
+it("does not call a node empty that sends heartbeats, but has never reported", async () => {
+  const operated = await OperatedCluster.start(1);
+  const node = operated.cluster.addNode("n2");
+  node.handle = () => new Promise(() => undefined);
+  await operated.startNode("n2");
+  await operated.admin("node drain n2");
+  await operated.cluster.clock.pass(30_000);
+  expect((await operated.admin("node intents")).output).toContain("waiting for the node to report");
+});

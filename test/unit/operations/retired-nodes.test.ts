@@ -174,3 +174,14 @@ it("does not call a node empty whose replaced copy is all that is left of a shar
   await operated.admin("node drain n2");
   expect((await operated.admin("node intents")).output).toContain("an outdated copy");
 });
+
+it("does not give a replacement a copy of a shard that it must take over", async () => {
+  const operated = await OperatedCluster.start(2);
+  await operated.createIndex("logs", 1, 1);
+  await operated.stopNode("n2");
+  await operated.addNode("n3");
+  await operated.admin("node replace n1 n2 --future");
+  await operated.startNode("n2");
+  await operated.cluster.clock.pass(300_000);
+  expect(shardsOn(operated, "n1")).toEqual([]);
+});

@@ -12,7 +12,9 @@ export interface UpdateShardRequest {
   'peers'?: (_quidditch_data_PeerCopy)[];
   'shard_version'?: (number | string | Long);
   'write_block'?: (boolean);
+  'keeps_role'?: (boolean);
   '_write_block'?: "write_block";
+  '_keeps_role'?: "keeps_role";
 }
 
 export interface UpdateShardRequest__Output {
@@ -23,5 +25,7 @@ export interface UpdateShardRequest__Output {
   'peers': (_quidditch_data_PeerCopy__Output)[];
   'shard_version': (number);
   'write_block'?: (boolean);
+  'keeps_role'?: (boolean);
   '_write_block'?: "write_block";
+  '_keeps_role'?: "keeps_role";
 }
