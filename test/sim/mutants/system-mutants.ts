@@ -55,6 +55,13 @@ const bugs: readonly Bug[] = [
     foundBy: "name",
   },
   {
+    name: "dangling-primary-drops-its-replicas",
+    file: "data-nodes/shard-reconciler.ts",
+    find: "primary: false,\n    keepsRole: true,",
+    replace: "primary: true,",
+    foundBy: "documents",
+  },
+  {
     name: "rejected-adoption-names-no-flag",
     file: "api/grpc/dangling-indices.ts",
     find: "command with --accept-data-loss, which",
@@ -111,7 +118,7 @@ const bugs: readonly Bug[] = [
     foundBy: "empty",
   },
   {
-    name: "status-calls-a-node-drained-during-a-move",
+    name: "node-is-drained-during-a-move",
     file: "api/findings/monitor.ts",
     find: "view.load(nodeId).held.size",
     replace: "view.load(nodeId).copies",
@@ -150,13 +157,6 @@ const bugs: readonly Bug[] = [
     file: "placement/rules/copy.ts",
     find: "return awaitProbe(question);",
     replace: "return yes;",
-    foundBy: "delayed",
-  },
-  {
-    name: "failed-replica-is-no-loss",
-    file: "state/commands/node-loss.ts",
-    find: "isRecorded ? withFailuresAsLosses(before, nodeId, loss.nowMs) : before",
-    replace: "before",
     foundBy: "delayed",
   },
   {

@@ -1,4 +1,5 @@
 /** Faults of data nodes, of the network and of the masters. */
+import { limits } from "../../../src/data-nodes/limits.js";
 import { danglingOn } from "../../../src/state/absence.js";
 import type { ClusterState } from "../../../src/state/model.js";
 import { pick } from "../seeded.js";
@@ -51,7 +52,7 @@ async function loseDisk(scene: Scene, step: Step): Promise<void> {
   await crash(scene, [nodeId], step);
 }
 
-/** What the node stores meanwhile is hidden when the real disk is mounted over it. */
+/** The later mount hides the documents that the node has stored meanwhile. */
 function startUnmounted(scene: Scene, step: Step): Promise<void> {
   const nodeId = someNode(scene, step);
   const excuse = (): void => {
@@ -75,13 +76,14 @@ export async function restoreBackup(scene: Scene, backup: ClusterState): Promise
   if (!scene.hasLeader) return;
   scene.note(`restoring the backup of version ${String(backup.version)}`);
   machines.disturb();
-  // A node that the restore cannot reach may have the only copy with the newest documents.
-  const isPartial = machines.ids.some((nodeId) => machines.dead.has(nodeId));
+  const { state, nowMs: startMs } = scene;
+  await cluster.restore(backup);
+  // A node that the restore has not reached may have the only copy with the newest documents.
+  const isPartial = scene.nowMs - startMs >= limits.restoreWaitMsMax;
   for (const { index, shard } of shardsOf(backup)) {
-    const isDeleted = scene.state.indices.get(index.name)?.uuid !== index.uuid;
+    const isDeleted = state.indices.get(index.name)?.uuid !== index.uuid;
     if (isDeleted || isPartial) scene.excuse(index.uuid, shard.number);
   }
-  await cluster.restore(backup);
   machines.disturb();
   scene.note("restored the backup");
   scene.coverage.count("backup restored");
@@ -98,7 +100,9 @@ export const faultActions: Readonly<Record<string, Action>> = {
   },
   cutNode: (scene, step) => scene.machines.cutOff([someNode(scene, step)], step.lastsMs),
   cutFromLeader: (scene, step) =>
-    scene.machines.cutOff([someNode(scene, step)], step.lastsMs, true),
+    scene.machines.cutOff([someNode(scene, step)], step.lastsMs, "the leader"),
+  cutFromPeers: (scene, step) =>
+    scene.machines.cutOff([someNode(scene, step)], step.lastsMs, "the data nodes"),
   deafen: (scene, step) => scene.machines.deafen(someNode(scene, step), step.lastsMs),
   restartAtOnce: (scene, step) => crash(scene, [someNode(scene, step)], { ...step, lastsMs: 0 }),
   startUnmounted: (scene, step) => (step.amount < 0.3 ? startUnmounted(scene, step) : undefined),

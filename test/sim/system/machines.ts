@@ -12,8 +12,7 @@ const goDetectionMs = 45_000;
 
 interface Cut {
   readonly nodeIds: readonly string[];
-  /** If true, the nodes still reach the other data nodes. */
-  readonly isFromLeaderOnly: boolean;
+  readonly from: "all" | "the leader" | "the data nodes";
 }
 
 export class Machines {
@@ -160,14 +159,13 @@ export class Machines {
     this.deaf.delete(nodeId);
   }
 
-  /** Cuts the nodes off from the leader and, by default, from all other nodes. */
   async cutOff(
     nodeIds: readonly string[],
     lastsMs: number,
-    isFromLeaderOnly = false,
+    from: Cut["from"] = "all",
   ): Promise<void> {
-    const cut = { nodeIds, isFromLeaderOnly };
-    this.#scene.note(`${nodeIds.join(", ")} cut off${isFromLeaderOnly ? " from the leader" : ""}`);
+    const cut = { nodeIds, from };
+    this.#scene.note(`${nodeIds.join(", ")} cut off from ${from}`);
     this.disturb(lastsMs);
     this.#cuts.add(cut);
     this.#applyCuts(nodeIds);
@@ -184,7 +182,9 @@ export class Machines {
   }
 
   #isCut(nodeId: string): boolean {
-    return [...this.#cuts].some(({ nodeIds }) => nodeIds.includes(nodeId));
+    return [...this.#cuts].some(
+      ({ nodeIds, from }) => from !== "the data nodes" && nodeIds.includes(nodeId),
+    );
   }
 
   #leave(nodeId: string, how: string): void {
@@ -202,10 +202,11 @@ export class Machines {
       else if (!this.#awaySinceMs.has(nodeId)) this.#awaySinceMs.set(nodeId, nowMs);
     }
     cluster.cuts.clear();
-    for (const { nodeIds, isFromLeaderOnly } of this.#cuts) {
-      const others = isFromLeaderOnly ? [] : this.ids.filter((id) => !nodeIds.includes(id));
+    for (const { nodeIds, from } of this.#cuts) {
+      const others = from === "the leader" ? [] : this.ids.filter((id) => !nodeIds.includes(id));
+      if (from !== "the data nodes") others.push("master");
       for (const nodeId of nodeIds) {
-        for (const other of ["master", ...others]) cluster.cut(nodeId, other);
+        for (const other of others) cluster.cut(nodeId, other);
       }
     }
   }

@@ -1,5 +1,5 @@
 /**
- * What a careless operator does. The tables are keyed by the methods of the API and by the kinds of
+ * The actions of a careless operator. The tables are keyed by the methods of the API and by the kinds of
  * commands, so a new one does not compile without an entry.
  */
 import type { wire } from "../../../src/net/protocol/load.js";

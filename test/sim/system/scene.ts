@@ -126,7 +126,7 @@ export class Scene {
     }
   }
 
-  /** What `status` shows now. Only if `isExplained` does it search for remedies, which is slow. */
+  /** Returns the report of `status`. The search for remedies is slow, so it needs `isExplained`. */
   async status(isExplained = false): Promise<FindingsReport> {
     const monitor = isExplained
       ? (this.#explainingMonitor ??= this.#newExplainingMonitor())

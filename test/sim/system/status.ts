@@ -83,7 +83,7 @@ function checkStoppedNodes(
   }
 }
 
-/** The leader warns of the empty disk, and the emptied master pages nobody. */
+/** The leader warns of the empty disk, and the emptied master raises no alert. */
 async function checkEmptiedMaster(scene: Scene, report: FindingsReport): Promise<void> {
   const { findings, masters } = scene;
   const isExplained =

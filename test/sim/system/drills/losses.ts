@@ -105,7 +105,7 @@ export async function outdateRestartedPrimary(scene: Scene, { random }: Step): P
   machines.crash(old);
   machines.start(old);
   await scene.wait(between(random, 500, 2000));
-  scene.run("cut", () => machines.cutOff([old], 60_000, true));
+  scene.run("cut", () => machines.cutOff([old], 60_000, "the leader"));
   await scene.wait(25_000);
   const drain = { kind: "NODE_INTENT_KIND_DRAIN", owner: "eve", expires_in_ms: 40_000 };
   await scene.call("SetNodeIntent", { ...drain, node_id: primaryNode() });
@@ -123,4 +123,23 @@ export async function failEachCopy(scene: Scene, step: Step): Promise<void> {
   await scene.wait(15_000);
   for (const node of nodes) node.setFaults({});
   await followAdvice(scene, step, "shard retry");
+}
+
+/** A removed node still acts as a primary when it reaches the leader again, but not its replicas. */
+export async function returnRemovedNode(scene: Scene, { random }: Step): Promise<void> {
+  const { machines } = scene;
+  await scene.createIndex("d3", 1);
+  await untilIdle(scene);
+  const nodeId = pick(random, runningNodes(scene));
+  scene.run("cut", () => machines.cutOff([nodeId], 50_000, "the data nodes"));
+  scene.run("cut", () => machines.cutOff([nodeId], 30_000, "the leader"));
+  await scene.wait(15_000);
+  await scene.call("RemoveNode", { node_id: nodeId });
+  await scene.wait(15_000);
+  // The writes must be running when the leader sends its first order.
+  for (let count = 0; count < 10_000 && !scene.state.nodes.has(nodeId); count += 1) {
+    await scene.wait(1);
+  }
+  writeEverywhere(scene);
+  await untilIdle(scene);
 }

@@ -9,7 +9,7 @@ import { checkHistory, stopSafeNodes, usableShards } from "../claims.js";
 import { writeEverywhere, writeUntil } from "../clients.js";
 import { type Scene, shardsOf, type Step } from "../scene.js";
 import { checkStatus } from "../status.js";
-import { checkDrainOfEach, runningNodes, untilIdle } from "./shared-steps.js";
+import { checkDrains, runningNodes, untilIdle } from "./shared-steps.js";
 
 /** In an idle cluster, a rollout ends, and makes no shard unusable that has a second copy. */
 export async function rollOutIdleCluster(scene: Scene, { random }: Step): Promise<void> {
@@ -110,6 +110,8 @@ export async function remountDisk(scene: Scene, { random }: Step): Promise<void>
   const changes = [{ key: "cluster.routing.allocation.enable", value: "none" }];
   await scene.call("SetExpiringSettings", { changes, expires_in_ms: 20_000 });
   await machines.startUnmounted(nodeId, 10_000, () => undefined);
+  machines.crash(nodeId);
+  machines.start(nodeId, 40_000);
   await scene.wait(5000);
-  await checkDrainOfEach(scene);
+  await checkDrains(scene, [nodeId]);
 }

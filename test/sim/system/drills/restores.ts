@@ -1,10 +1,11 @@
 /** A drill in which a backup is restored. */
+import { danglingOn } from "../../../../src/state/absence.js";
 import { chance } from "../../seeded.js";
 import { followAdvice } from "../advice.js";
 import { writeEverywhere } from "../clients.js";
 import { restoreBackup } from "../faults.js";
 import type { Scene, Step } from "../scene.js";
-import { checkDrainOfEach, untilIdle } from "./shared-steps.js";
+import { checkDrains, runningNodes, untilIdle } from "./shared-steps.js";
 
 /** The restored index has a newer namesake on the nodes, and another index is unknown. */
 export async function restoreOlderIndex(scene: Scene, step: Step): Promise<void> {
@@ -20,13 +21,16 @@ export async function restoreOlderIndex(scene: Scene, step: Step): Promise<void>
   const backup = scene.state;
   await scene.call("DeleteIndex", { index_name: "d2" });
   await scene.createIndex("d2", step.random.below(2));
-  await scene.createIndex("late1", 1);
+  await scene.createIndex("late1", step.random.below(2));
   await untilIdle(scene);
   writeEverywhere(scene);
   const newer = scene.state;
   await restoreBackup(scene, backup);
   await untilIdle(scene);
-  await checkDrainOfEach(scene);
+  await checkDrains(
+    scene,
+    runningNodes(scene).filter((id) => danglingOn(scene.state, id).length > 0),
+  );
   if (chance(step.random, 0.2)) return restoreBackup(scene, newer);
   writeEverywhere(scene);
   await block(null);

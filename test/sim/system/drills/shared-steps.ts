@@ -14,11 +14,13 @@ export async function untilIdle(scene: Scene): Promise<void> {
   }
 }
 
-/** Starts and cancels the drain of each node, without waiting for any move. */
-export async function checkDrainOfEach(scene: Scene): Promise<void> {
+/** Drains each node for some seconds. */
+export async function checkDrains(scene: Scene, nodeIds: readonly string[]): Promise<void> {
   const drain = { kind: "NODE_INTENT_KIND_DRAIN", owner: "eve" };
-  for (const nodeId of runningNodes(scene)) {
+  for (const nodeId of nodeIds) {
     await scene.call("SetNodeIntent", { ...drain, node_id: nodeId });
+    await checkStatus(scene);
+    await scene.wait(12_000);
     await checkStatus(scene);
     await scene.call("ClearNodeIntent", { ...drain, node_id: nodeId });
   }

@@ -3,7 +3,13 @@
  * steps. One follows the faults of each run, on the cluster that those faults have left.
  */
 import type { Action } from "../scene.js";
-import { failEachCopy, loseAfterWarning, loseTwoNodes, outdateRestartedPrimary } from "./losses.js";
+import {
+  failEachCopy,
+  loseAfterWarning,
+  loseTwoNodes,
+  outdateRestartedPrimary,
+  returnRemovedNode,
+} from "./losses.js";
 import { remountDisk, restartUnnoticed, rollOutIdleCluster } from "./restarts.js";
 import { restoreOlderIndex } from "./restores.js";
 
@@ -16,6 +22,7 @@ export const drills: Readonly<Record<string, Action>> = {
   restartUnnoticed,
   remountDisk,
   failEachCopy,
+  returnRemovedNode,
 };
 
 export const requiredOfDrills: readonly string[] = [
