@@ -9,6 +9,8 @@ import { protectedDocuments } from "./claims.js";
 import { rolloutOf } from "./operator.js";
 import { type Scene, shardsOf } from "./scene.js";
 
+const shardsPerNodeKey = "cluster.routing.allocation.total_shards_per_node";
+
 export function openWork(scene: Scene): string[] {
   const { state, machines } = scene;
   const rollout = rolloutOf(scene);
@@ -97,8 +99,14 @@ function isFree(
   const holders = shard.copies
     .filter((copy) => copy.state !== "UNASSIGNED")
     .map((copy) => copy.nodeId);
+  // A suggested command can set this limit for good.
+  const copiesCountMax = Number(state.settings[shardsPerNodeKey] ?? Infinity);
+  const copiesCount = shardsOf(state)
+    .flatMap((place) => place.shard.copies)
+    .filter((copy) => copy.state !== "UNASSIGNED" && copy.nodeId === nodeId).length;
   return (
     status === "healthy" &&
+    copiesCount < copiesCountMax &&
     ![...state.intents.values()].some((intent) => intent.nodeId === nodeId) &&
     !dangling.some(({ indexName }) => indexName === index.name) &&
     !holders.some((id) => id === nodeId || (config.hasZones && zoneOf(id) === zoneOf(nodeId)))
