@@ -331,9 +331,9 @@ function writeBlockOrder(
 }
 
 /**
- * Returns the order that makes a dangling primary reject writes. After a restore, it would otherwise
- * acknowledge documents that no index of the cluster has. It keeps its role and its term, by which a
- * later restore finds the newest copy.
+ * Returns the order that makes a dangling primary reject writes. After a restore, it would
+ * otherwise acknowledge documents that no index of the cluster has. It keeps its role and its term,
+ * by which a later restore finds the newest copy.
  */
 function danglingBlockOrder(
   { node, state }: NodeContext,

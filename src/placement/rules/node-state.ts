@@ -36,8 +36,8 @@ export function decideNodeStatus({ node, leaderStats }: NodeQuestion): Decision 
 
 /**
  * A node with an intent gets no new copies. With `restart` or `exclude`, or as a replacement, the
- * node gets back the copies that it had. The copies of a replaced node may only go to its replacement, which takes no
- * other copies until the replaced node is empty.
+ * node gets back the copies that it had. The copies of a replaced node may only go to its
+ * replacement, which takes no other copies until the replaced node is empty.
  */
 export function decideNodeIntent(question: NodeQuestion): Decision {
   const { view, node, copy } = question;

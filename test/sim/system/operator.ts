@@ -1,6 +1,6 @@
 /**
- * The actions of a careless operator. The tables are keyed by the methods of the API and by the kinds of
- * commands, so a new one does not compile without an entry.
+ * The actions of a careless operator. The tables are keyed by the methods of the API and by the
+ * kinds of commands, so a new one does not compile without an entry.
  */
 import type { wire } from "../../../src/net/protocol/load.js";
 import type { ListSettingsHistoryResponse__Output } from "../../../src/net/protocol/gen/quidditch/master/ListSettingsHistoryResponse.js";
