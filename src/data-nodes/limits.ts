@@ -256,7 +256,7 @@ export const limits = {
   addressCheckMs: 1_000,
   /** Maximum time for which a restored cluster waits for reports of data nodes. */
   restoreWaitMsMax: 300_000,
-  /** A restore raises primary terms by this much, because a missing node may know a higher term. */
+  /** Added to primary terms by a restore or adoption: a missing node may know a higher term. */
   restoredTermGapCount: 1_000_000,
   /**
    * If a data node has accepted a higher epoch than a restored cluster has, the cluster continues

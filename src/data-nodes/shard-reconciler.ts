@@ -325,7 +325,9 @@ function writeBlockOrder(
 ): UpdateOrder | undefined {
   const shard = index.shards[entry.shard];
   const copy = shard?.copies.find((one) => one.allocationId === entry.allocationId);
-  if (shard === undefined || copy === undefined || !isActive(copy)) return undefined;
+  // A node that was away at the deletion has not learned that its primary was lost.
+  if (shard === undefined || copy === undefined || !isActive(copy))
+    return danglingBlockOrder(context, entry);
   if (!entry.isPrimary || entry.failure !== "") return undefined;
   return updateIfNeeded(context, { index: { ...index, state: "closed" }, shard }, { copy, entry });
 }

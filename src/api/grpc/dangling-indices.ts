@@ -36,6 +36,7 @@ import { counted } from "../../base/counted.js";
 import { compareStrings } from "../../base/sorted.js";
 import { asNodeRecord } from "../../state/absence.js";
 import { limits } from "../../state/limits.js";
+import { limits as leaderLimits } from "../../data-nodes/limits.js";
 import type { LeaderQueries } from "../../data-nodes/controller.js";
 import type { DiscardIndexRequest__Output } from "../../net/protocol/gen/quidditch/master/DiscardIndexRequest.js";
 import type { DiscardIndexResponse } from "../../net/protocol/gen/quidditch/master/DiscardIndexResponse.js";
@@ -76,7 +77,9 @@ export async function adoptIndex(
     state: request.is_closed ? "closed" : "open",
     createdAtMs: requireCount(request.created_at_ms, "created_at_ms") || nowMsOf(deps),
     shards: found.shards.map(({ nodeId, allocationId, primaryTerm }) => {
-      return { nodeId, allocationId, primaryTerm };
+      // A newer copy that no node reports may have used the next terms. Go nodes have no terms.
+      const gapCount = primaryTerm === 0 ? 0 : leaderLimits.restoredTermGapCount;
+      return { nodeId, allocationId, primaryTerm: primaryTerm + gapCount };
     }),
   };
   if (request.dry_run) {

@@ -86,8 +86,8 @@ describe("AdoptIndex", () => {
     });
     const index = harness.controlPlane.state.indices.get("books");
     expect(index?.shards.map(({ inSync, primaryTerm }) => [inSync, primaryTerm])).toEqual([
-      [["new"], 2],
-      [["a"], 1],
+      [["new"], 1_000_002],
+      [["a"], 1_000_001],
     ]);
     expect(scene.copiesOf("books")).toEqual(["primary UNASSIGNED n2", "replica UNASSIGNED "]);
   });

@@ -1,6 +1,7 @@
 /** Deleted indices together with drains, restarts, lost files and reused names. */
 import { expect, it } from "vitest";
 
+import { primaryOf } from "../../../src/state/model.js";
 import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
 
 const deletion = { kind: "index.delete", name: "logs" } as const;
@@ -67,4 +68,45 @@ it("does not take the recovery of a deleted index for the opening of its namesak
   await operated.createIndex("logs", 1, 1);
   await cluster.clock.pass(30_000);
   expect((await operated.admin("node safe-to-restart")).output).not.toContain("NOT SAFE");
+});
+
+it.each([0, 1])(
+  "blocks a primary with %i replicas whose node was away at the deletion",
+  async (replicasCount) => {
+    const operated = await OperatedCluster.start(2);
+    const { cluster } = operated;
+    await operated.createIndex("logs", 1, replicasCount);
+    const node = cluster.node(primaryOf(cluster.shard("logs"))?.nodeId ?? "");
+    cluster.cut(node.nodeId, "master");
+    await cluster.clock.pass(30_000);
+    await operated.propose(deletion);
+    cluster.cuts.clear();
+    await cluster.clock.pass(15_000);
+    const request = { index_name: "logs", shard_id: 0, document_id: "a", body: Buffer.from("x") };
+    await expect(operated.finish(node.handle("PutDocument", request))).rejects.toThrow(
+      /not acknowledged/,
+    );
+    await operated.admin("index undelete logs");
+    await cluster.untilComplete("logs");
+    await operated.write("logs", "b");
+    expect(cluster.losses("logs")).toEqual([]);
+  },
+);
+
+it("adopts a stale copy of a purged index in a term that the index never used", async () => {
+  const operated = await OperatedCluster.start(2);
+  const { cluster } = operated;
+  await operated.createIndex("logs", 1, 1);
+  const nodeId = primaryOf(cluster.shard("logs"))?.nodeId ?? "";
+  cluster.node(nodeId).crash();
+  await cluster.clock.pass(30_000);
+  const usedTerm = cluster.shard("logs").primaryTerm;
+  await operated.call("RemoveNode", { node_id: nodeId });
+  await operated.propose(deletion);
+  await operated.call("PurgeIndex", { index: "logs" });
+  await operated.startNode(nodeId);
+  await cluster.clock.pass(15_000);
+  expect(await operated.admin("index adopt logs --shards 1")).toMatchObject({ exit: 0 });
+  await cluster.untilComplete("logs");
+  expect(cluster.shard("logs").primaryTerm).toBeGreaterThan(usedTerm);
 });

@@ -78,7 +78,12 @@ export async function loseTwoNodes(scene: Scene, { random }: Step): Promise<void
   await scene.call("UndeleteIndex", { index: uuid });
   await checkStatus(scene);
   const { findings } = await scene.status();
-  const isDelayed = findings.some(({ kind }) => kind === "copying_delayed");
+  const delayed = findings.find(({ kind }) => kind === "copying_delayed")?.subjects ?? [];
+  // The first node can form a mass loss with a node that was lost just before the drill.
+  const hasEarlierLoss = [...scene.state.absences.values()].some(
+    ({ nodeId }) => nodeId !== first && nodeId !== second,
+  );
+  const isDelayed = hasEarlierLoss ? delayed.includes(second) : delayed.length > 0;
   scene.findings.expect(
     !isDelayed || gapMs === 0,
     "delayed",
