@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { eventually, freePorts, TestCluster } from "../support/processes.js";
-import { differencesOf } from "./differences.js";
+import { differencesOf, isAddedMethod } from "./differences.js";
 import { withoutDates } from "./recording.js";
 import { send, type Request, type Response } from "./requests.js";
 
@@ -46,6 +46,7 @@ export async function differencesAt(
   const repetitions = request.method === "GET" ? repetitionsCount : 0;
   for (let repetition = 0; ; repetition += 1) {
     const ours = withoutDates(await send(url, request), Date.now());
+    if (isAddedMethod(request, real, ours)) return [];
     const rows = differencesOf(request.path, real, ours);
     const isFinal = rows.length === 0 || request.differs !== undefined;
     if (isFinal || repetition === repetitions) return rows;

@@ -4,7 +4,7 @@
  * requests wrote. IDs, sizes, counts, times and sentences are not compared.
  */
 import { isList, isObject, jsonOf, textOf, type Json, type JsonObject } from "./json.js";
-import type { Response } from "./requests.js";
+import type { Request, Response } from "./requests.js";
 
 /** Members whose content was written by requests. */
 const writtenNames = new Set([
@@ -28,6 +28,11 @@ const nodeMaps = new Set(["nodes", "adaptive_selection", "resource_usage_stats"]
 const nodeNames = new Set([
   ...["roles", "settings", "attributes", "version", "plugins", "modules", "path"],
 ]);
+
+/** True for `HEAD` on a path where OpenSearch has only `GET`. Release 0.2 served it. */
+export function isAddedMethod({ method }: Request, real: Response, ours: Response): boolean {
+  return method === "HEAD" && real.status === 405 && ours.status === 200;
+}
 
 export function differencesOf(path: string, real: Response, ours: Response): readonly string[] {
   const rows: string[] = [];

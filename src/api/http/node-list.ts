@@ -58,8 +58,15 @@ const rolesOf: Readonly<Record<NodeType, readonly string[]>> = {
 const listCache = new WeakMap<ClusterState["nodes"], { readonly of: string; nodes: ListedNodes }>();
 type ListedNodes = readonly ListedNode[];
 
-/** Sorted by ID. */
+/** Omits registered nodes that are offline, as OpenSearch does. Sorted by ID. */
 export function listedNodes(view: ReadView, deps: Deps): ListedNodes {
+  return knownNodes(view, deps).filter(
+    ({ record, isSelf, isLeader }) => record?.status !== "offline" || isSelf || isLeader,
+  );
+}
+
+/** Includes registered nodes that are offline. Sorted by ID. */
+export function knownNodes(view: ReadView, deps: Deps): ListedNodes {
   const masters = masterAddresses(deps);
   const mastersKey = JSON.stringify([view.leader.nodeId, deps.self.nodeId, ...masters]);
   const known = listCache.get(view.state.nodes);

@@ -50,6 +50,8 @@ const routeParameters: Readonly<Record<string, Parameter>> = {
   indices: text("Index names, as in the path"),
   index_metric: text("Parts of the index statistics"),
   no_delay: flag(ignored),
+  force: flag(ignored),
+  wait_if_ongoing: flag(ignored),
   awareness_attribute: text("With level=awareness_attributes, show only this attribute"),
   ignore_unavailable: flag("Skip missing indices instead of failing"),
   allow_no_indices: flag("Succeed if a pattern matches no index"),

@@ -23,11 +23,11 @@ import { filtered } from "./filter-path.js";
 import { withReadable } from "./human.js";
 import type { ConnectionCounts } from "./node-statistics.js";
 import type { LongResponses, ResponseText } from "./long-responses.js";
-import { openSearchPaths, pathPattern } from "./opensearch-paths.js";
 import { durationMsOf, flagOf, queryOf, type Query } from "./parameters.js";
 import { encoded, requestedFormat, responseFormat, type DataFormat } from "./response-format.js";
 import type { RequestBody, ResponseBody } from "./schema.js";
 import type { TextCache } from "./text-cache.js";
+import { warningHeaders } from "./warning-headers.js";
 
 export interface HttpDeps extends Omit<AllocationDeps, "findings">, WithFindings {
   readonly api: LocalApi;
@@ -43,10 +43,7 @@ export interface HttpDeps extends Omit<AllocationDeps, "findings">, WithFindings
 type Handler = (request: FastifyRequest, reply: FastifyReply) => unknown;
 
 export interface Route<Deps = HttpDeps> {
-  /**
-   * A `GET` route also serves `HEAD`, unless OpenSearch has the path and does not accept `HEAD`
-   * there.
-   */
+  /** A `GET` route also serves `HEAD`. */
   readonly methods: readonly HTTPMethods[];
   readonly paths: readonly string[];
   readonly permission: Permission;
@@ -92,8 +89,7 @@ export function addRoutes<Deps>(
     const handle = handler(deps);
     const config = { permission, takesBody: body !== undefined };
     for (const url of paths) {
-      const exposeHeadRoute = openSearchPaths.get(pathPattern(url))?.has("HEAD") ?? true;
-      app.route({ method: [...methods], url, config, exposeHeadRoute, handler: handle });
+      app.route({ method: [...methods], url, config, exposeHeadRoute: true, handler: handle });
     }
   }
 }
@@ -167,7 +163,7 @@ export function apiRoute({
       const { status = successStatus, warnings = [] } = response;
       const isReadable = route.hasFigures === true && flagOf(query, "human");
       const body = isReadable ? withReadable(response.body) : response.body;
-      if (warnings.length > 0) reply.header("warning", warnings.map(warningText));
+      if (warnings.length > 0) reply.header("warning", warningHeaders(warnings));
       const dataFormat = format ?? responseFormat(query["format"], request.headers);
       return deps.responses.send(reply.code(status), responseText(body, query, dataFormat));
     };
@@ -296,10 +292,4 @@ function responseText(body: unknown, query: Query, format: DataFormat): Response
   return body instanceof PlainText
     ? body
     : encoded(filtered(body, query), format, flagOf(query, "pretty"));
-}
-
-/** Encodes a warning as in RFC 7234. Characters that are not allowed in a header become `?`. */
-function warningText(text: string): string {
-  const plain = text.replace(/[^\x20-\x7e]/g, "?").replace(/["\\]/g, "\\$&");
-  return `299 quidditch-master "${plain}"`;
 }

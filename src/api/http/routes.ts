@@ -21,6 +21,7 @@ import { clusterStateRoutes } from "./routes/cluster-state.js";
 import { clusterStatsRoutes } from "./routes/cluster-stats.js";
 import { danglingRoutes } from "./routes/dangling.js";
 import { emptyRoutes } from "./routes/empty.js";
+import { flushRoutes } from "./routes/flush.js";
 import { indexSettingsRoutes } from "./routes/index-settings.js";
 import { indexStatsRoutes } from "./routes/index-stats.js";
 import { indexBlockRoutes } from "./routes/index-blocks.js";
@@ -92,7 +93,7 @@ export const routes: readonly ApiRoute[] = [
   ...[...votingExclusionRoutes, ...awarenessRoutes, ...danglingRoutes, ...taskRoutes],
   ...[...nodeRoutes, ...nodeStatsRoutes, ...nodeActionRoutes],
   ...[...resolveIndexRoutes, ...indexBlockRoutes, ...rolloverRoutes, ...shardStoreRoutes],
-  ...undeleteRoutes,
+  ...[...undeleteRoutes, ...flushRoutes],
   ...[...indexRoutes, ...indexSettingsRoutes, ...mappingRoutes, ...aliasRoutes],
   ...[...templateRoutes, ...indexStatsRoutes, ...recoveryRoutes, ...searchRoutes, ...emptyRoutes],
 ];

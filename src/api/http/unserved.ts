@@ -12,7 +12,7 @@ import { openSearchPaths, pathPattern } from "./opensearch-paths.js";
 interface KnownPath {
   /** Segments of the path, in which `:` stands for a parameter such as an index name. */
   readonly parts: readonly string[];
-  /** Methods that OpenSearch or a master accepts. `served` is the subset that a master accepts. */
+  /** Methods that errors list as allowed. `served` has those that a master accepts. */
   readonly methods: Set<string>;
   readonly served: Set<string>;
 }
@@ -40,7 +40,8 @@ export function respondToUnserved(app: FastifyInstance, coordinationUrl: string 
   app.addHook("onRoute", ({ url, method }) => {
     const { methods, served } = pathOf(pathPattern(url));
     for (const one of [method].flat()) {
-      methods.add(one);
+      // Errors and `Allow` list the methods of OpenSearch, which rarely has `HEAD`.
+      if (one !== "HEAD" || !openSearchPaths.has(pathPattern(url))) methods.add(one);
       served.add(one);
     }
   });
@@ -100,7 +101,9 @@ function responseTo(
   const [path = ""] = url.split("?", 1);
   const parts = partsOf(path);
   const found = path.includes("//") ? undefined : bestMatch(known, parts);
-  if (found?.methods.has(method) !== true) return noHandlerResponse(method, path, found);
+  if (found === undefined || !(found.methods.has(method) || found.served.has(method))) {
+    return noHandlerResponse(method, path, found);
+  }
   if (!found.served.has(method)) throw notServed(`${method} ${path}`, parts, coordinationUrl);
   const { index = "" } = params as Readonly<Record<string, string>>;
   const invalid =

@@ -158,6 +158,10 @@ const writes: readonly (readonly [route: string, path: string, body?: object])[]
     { index: "logs", shard: 1, primary: true },
   ],
   ["POST /_search", "/_search", { size: 0 }],
+  ...["_flush", "_flush/synced", "_refresh"].flatMap((word) => [
+    [`POST /${word}`, `/${word}`] as const,
+    [`POST /{index}/${word}`, `/logs/${word}`] as const,
+  ]),
   ["POST /_dangling/{index_uuid}", "/_dangling/lost?accept_data_loss=true"],
   ["DELETE /_dangling/{index_uuid}", "/_dangling/stray-uuid?accept_data_loss=true"],
   ["POST /_nodes/reload_secure_settings", "/_nodes/reload_secure_settings"],

@@ -19,7 +19,7 @@ import { contentError, flagField, integerField, textField } from "../content-fie
 import { shownDeciders, decisionWordOf } from "../deciders.js";
 import { RestError } from "../errors.js";
 import type { NodeFiguresById } from "../figures.js";
-import { attributesOf, listedNodes, soleNode, type ListedNode } from "../node-list.js";
+import { attributesOf, knownNodes, soleNode, type ListedNode } from "../node-list.js";
 import { flagOf } from "../parameters.js";
 import {
   readRoute,
@@ -86,7 +86,7 @@ async function explain(request: ReadRequest, deps: HttpDeps): Promise<RouteRespo
   const { query, context, view } = request;
   const requested = requestedCopy(request.body);
   if (requested !== undefined) requireShard(requested, view.state);
-  const listed = listedNodes(view, deps);
+  const listed = knownNodes(view, deps);
   const node = requested?.node === undefined ? undefined : soleNode(listed, requested.node).id;
   const message = requested && { index_name: requested.index, shard_id: requested.shard };
   const explained = await deps.api

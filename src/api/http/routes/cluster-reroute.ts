@@ -11,7 +11,7 @@ import { contentError, flagField, integerField, textField } from "../content-fie
 import { shownDeciders } from "../deciders.js";
 import { RestError, type ErrorCause } from "../errors.js";
 import { LazyJson } from "../lazy-json.js";
-import { listedNodes, soleNode, type ListedNode } from "../node-list.js";
+import { knownNodes, soleNode, type ListedNode } from "../node-list.js";
 import { flagOf } from "../parameters.js";
 import { changeRoute, type ApiRoute, type ChangeRequest, type HttpDeps } from "../route.js";
 import { count, flag, listOf, object, open, optionalBody, responseBody, text } from "../schema.js";
@@ -102,7 +102,7 @@ async function execute(
 ): Promise<readonly Result[]> {
   if (commands.length === 0) return [];
   const view = await read();
-  const nodes = listedNodes(view, deps);
+  const nodes = knownNodes(view, deps);
   const refusals = commands.map((command) => localRefusalOf(command, nodes, view.state));
   const refused = refusals.find((one) => one !== undefined && !(explains && one.isExplained));
   if (refused !== undefined) throw refused.error;
