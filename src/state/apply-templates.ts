@@ -5,15 +5,15 @@
  * field `order`. The request overrides all templates. Later changes of a template do not affect the
  * index.
  */
-import { parseCanonical, isJsonObject, type JsonObject } from "../base/canonical-json.js";
+import { isJsonObject, type JsonObject } from "../base/canonical-json.js";
 import { MasterError } from "../base/errors.js";
+import { parseJson } from "../base/exact-number.js";
 import { globOf } from "../base/glob.js";
 import { sortedBy } from "../base/sorted.js";
 import { fullName, type RequestedSettings } from "./requested-settings.js";
 import { indexSettingsOf } from "./setting-values.js";
 import { parseAliases } from "./requested-aliases.js";
 import { mappingOfTemplate, overlaid } from "./requested-mapping.js";
-import { limits } from "./limits.js";
 import { mappingText, type MappingTree, toMappingTree } from "./mapping.js";
 import type { ClusterState } from "./model.js";
 import { indexFields, indexSettings } from "./settings-table.js";
@@ -39,7 +39,7 @@ export interface TemplatePart {
   readonly aliases?: unknown;
 }
 
-const emptyTemplate: ResolvedTemplate = { settings: new Map(), mapping: {}, aliases: {} };
+export const emptyTemplate: ResolvedTemplate = { settings: new Map(), mapping: {}, aliases: {} };
 
 /**
  * Adds the settings, mappings and aliases of the templates that match the index name to a request.
@@ -103,20 +103,35 @@ export function partsOf(body: JsonObject, state: ClusterState): readonly Templat
  * @throws MasterError for an invalid part.
  */
 export function resolved(parts: readonly TemplatePart[]): ResolvedTemplate {
-  return parts.reduce<ResolvedTemplate>((below, part) => {
-    const settings = new Map(below.settings);
-    for (const [key, value] of indexSettingsOf(part.settings ?? {}, "settings")) {
-      if (value === null) settings.delete(key);
-      else settings.set(key, value);
-    }
-    const mapping = mappingOfTemplate(part.mappings ?? {});
-    const aliases = isJsonObject(part.aliases) ? part.aliases : {};
-    return {
-      settings,
-      mapping: overlaid(below.mapping, mapping),
-      aliases: { ...below.aliases, ...aliases },
-    };
-  }, emptyTemplate);
+  return parts.map(parsedPart).reduce(withPart, emptyTemplate);
+}
+
+export interface ParsedPart extends Omit<ResolvedTemplate, "settings"> {
+  /** Null removes the value of an earlier part. */
+  readonly settings: ReadonlyMap<string, string | null>;
+}
+
+/** @throws MasterError for an invalid part. */
+export function parsedPart(part: TemplatePart): ParsedPart {
+  return {
+    settings: indexSettingsOf(part.settings ?? {}, "settings"),
+    mapping: mappingOfTemplate(part.mappings ?? {}),
+    aliases: isJsonObject(part.aliases) ? part.aliases : {},
+  };
+}
+
+/** @throws MasterError if the mappings cannot be merged. */
+export function withPart(below: ResolvedTemplate, part: ParsedPart): ResolvedTemplate {
+  const settings = new Map(below.settings);
+  for (const [key, value] of part.settings) {
+    if (value === null) settings.delete(key);
+    else settings.set(key, value);
+  }
+  return {
+    settings,
+    mapping: isEmpty(below.mapping) ? part.mapping : overlaid(below.mapping, part.mapping),
+    aliases: { ...below.aliases, ...part.aliases },
+  };
 }
 
 export function bestTemplate(name: string, { templates }: ClusterState): Template | undefined {
@@ -137,7 +152,7 @@ function legacyTemplates(name: string, { templates }: ClusterState): readonly Te
 }
 
 export function bodyOf({ body }: Template): JsonObject {
-  return parseCanonical(body, limits.jsonDepthMax) ?? {};
+  return parseJson(body) as JsonObject;
 }
 
 function matchesName(template: Template, name: string): boolean {

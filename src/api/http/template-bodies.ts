@@ -17,7 +17,6 @@ import {
   anyObject,
   failureBecauseOf,
   type Fields,
-  flagField,
   illegalArgument,
   integerField,
   parseObject,
@@ -49,7 +48,6 @@ const indexTemplateFields: Fields = {
       return { timestamp_field: field };
     },
   },
-  allow_auto_create: flagField,
 };
 
 const partKeys = ["settings", "mappings", "aliases"] as const;

@@ -1,11 +1,11 @@
 /**
  * Checks a new template, alone and against the stored templates, with OpenSearch's errors. A "part"
- * is the settings, mappings and aliases of one template, and the function `resolved` merges a list
- * of parts into what a new index would get.
+ * is the settings, mappings and aliases of one template, and a composition is what a new index
+ * would get from several parts. The checks yield, so that other work can run.
  */
 import type { JsonObject } from "../../base/canonical-json.js";
 import { MasterError } from "../../base/errors.js";
-import { bodyOf, partsOf, resolved, type ResolvedTemplate } from "../../state/apply-templates.js";
+import type { ResolvedTemplate } from "../../state/apply-templates.js";
 import { templateNameProblem } from "../../state/commands/templates.js";
 import type { ClusterState } from "../../state/model.js";
 import { parseAliases } from "../../state/requested-aliases.js";
@@ -18,6 +18,7 @@ import { failureBecauseOf, rootReasonOf, illegalArgument } from "./object-parser
 import { doOverlap } from "./pattern-overlap.js";
 import { mappingOf } from "./requested-mappings.js";
 import { newSettings } from "./setting-checks.js";
+import { partOf, readOutlines, type Steps, TemplateComposer } from "./template-composer.js";
 
 const illegalArgumentType = "illegal_argument_exception";
 
@@ -28,31 +29,33 @@ export function requireTemplateName(name: string): void {
 }
 
 /** @throws MasterError or RestError */
-export function requireValidTemplate(template: Template, state: ClusterState): void {
+export function* requireValidTemplate(template: Template, state: ClusterState): Steps {
+  yield* readOutlines(state);
   const { kind, name } = template;
   const problem = patternProblem(template);
   if (problem !== undefined) throw invalidTemplate(name, problem);
-  const content = bodyOf(template);
-  const part = (kind === "legacy" ? content : content["template"]) as JsonObject | undefined;
-  requireAliasNames(template, part, state);
-  if (part?.["settings"] !== undefined) requireSettings(template, part["settings"]);
+  yield;
+  const part = partOf(template);
+  yield* requireAliasNames(template, part, state);
+  if (part["settings"] !== undefined) requireSettings(template, part["settings"]);
+  yield;
   if (kind === "index") {
-    requireUniquePriority(template, state);
+    yield* requireUniquePriority(template, state);
     requireComponents(template, state);
-    requireValidComposition(template, state);
+    yield* requireValidComposition(template, state);
     return;
   }
-  const { mappings } = (part ?? {}) as { readonly mappings?: JsonObject };
+  const { mappings } = part as { readonly mappings?: JsonObject };
   if (kind === "legacy") {
     // `mappingOf` throws for a mapping that is nested under the type name `_doc`. It is called
     // before `requireMapping`, which would wrap the error, because OpenSearch returns this error
     // unwrapped for legacy templates.
     if (mappings?.["_doc"] !== undefined) mappingOf(mappings);
     requireMapping(mappings ?? {});
-    rejectGlobalHidden(template, resolved([part ?? {}]));
+    rejectGlobalHidden(template, indexSettingsOf(part["settings"] ?? {}, "settings"));
   } else {
     if (mappings !== undefined) requireMapping(mappings);
-    requireValidDependents(template, state);
+    yield* requireValidDependents(template, state);
   }
 }
 
@@ -71,13 +74,10 @@ function patternProblem(template: Template): string | undefined {
   );
 }
 
-function requireAliasNames(
-  template: Template,
-  part: JsonObject | undefined,
-  state: ClusterState,
-): void {
+function* requireAliasNames(template: Template, part: JsonObject, state: ClusterState): Steps {
   const { indexPatterns } = outlineOf(template);
-  for (const alias of Object.keys(part?.["aliases"] ?? {})) {
+  for (const alias of Object.keys(part["aliases"] ?? {})) {
+    yield;
     requireAliasName(alias, state);
     if (!indexPatterns.includes(alias)) continue;
     const patterns = indexPatterns.join(", ");
@@ -97,10 +97,10 @@ function requireSettings({ kind, name }: Template, settings: unknown): void {
   }
 }
 
-function requireUniquePriority(template: Template, state: ClusterState): void {
+function* requireUniquePriority(template: Template, state: ClusterState): Steps {
   const { name } = template;
   const { indexPatterns, priority } = outlineOf(template);
-  const conflicting = overlappingTemplates("index", indexPatterns, state).filter(
+  const conflicting = (yield* overlappingTemplates("index", indexPatterns, state)).filter(
     (other) => other.name !== name && outlineOf(other).priority === priority,
   );
   if (conflicting.length === 0) return;
@@ -125,32 +125,45 @@ function requireComponents(template: Template, { templates }: ClusterState): voi
   throw invalidTemplate(template.name, text);
 }
 
-function requireValidComposition(template: Template, state: ClusterState): void {
+function* requireValidComposition(template: Template, state: ClusterState): Steps {
   const { name } = template;
-  const body = bodyOf(template);
   const what = `composable template [${name}] template after composition is invalid`;
-  const composed = withErrorContext(illegalArgumentType, what, () =>
-    composition(name, body, state),
+  const composed = yield* inErrorContext(
+    what,
+    composition(template, state, new TemplateComposer()),
   );
-  rejectGlobalHidden(template, composed);
+  yield;
+  rejectGlobalHidden(template, composed.settings);
   const named = { fields: {}, named: Object.fromEntries(composed.settings) };
   try {
     newIndexSettings(named, state);
   } catch (thrown) {
     throw invalidTemplate(name, `Validation Failed: 1: ${rootReasonOf(thrown)};`);
   }
-  withErrorContext(illegalArgumentType, what, () => {
-    const { aliases } = parseAliases(composed.aliases);
-    requireNewAliases({ aliases, mapping: () => composed.mapping }, state);
-  });
+  yield* inErrorContext(what, requireComposedAliases(composed, state));
 }
 
-function composition(name: string, body: JsonObject, state: ClusterState): ResolvedTemplate {
-  return withErrorContext(illegalArgumentType, `invalid composite mappings for [${name}]`, () => {
-    const { mappings } = (body["template"] ?? {}) as { readonly mappings?: unknown };
+function* requireComposedAliases(composed: ResolvedTemplate, state: ClusterState): Steps {
+  for (const [name, definition] of Object.entries(composed.aliases)) {
+    yield;
+    const { aliases } = parseAliases(Object.fromEntries([[name, definition]]));
+    requireNewAliases({ aliases, mapping: () => composed.mapping }, state);
+  }
+}
+
+function composition(
+  template: Template,
+  state: ClusterState,
+  composer: TemplateComposer,
+): Steps<ResolvedTemplate> {
+  function* steps(): Steps<ResolvedTemplate> {
+    const { mappings } = partOf(template);
+    yield;
     if (mappings !== undefined) requireMapping(mappings);
-    return resolved(partsOf(body, state));
-  });
+    yield;
+    return yield* composer.compose(template, state);
+  }
+  return inErrorContext(`invalid composite mappings for [${template.name}]`, steps());
 }
 
 function requireMapping(mappings: unknown): void {
@@ -164,8 +177,12 @@ function requireMapping(mappings: unknown): void {
 }
 
 /** Rejects `index.hidden` in a template for `*`, because it would hide every new index. */
-function rejectGlobalHidden(template: Template, { settings }: ResolvedTemplate): void {
-  if (!outlineOf(template).indexPatterns.includes("*") || !settings.has("index.hidden")) return;
+function rejectGlobalHidden(
+  template: Template,
+  settings: ReadonlyMap<string, string | null>,
+): void {
+  const isSet = typeof settings.get("index.hidden") === "string";
+  if (!isSet || !outlineOf(template).indexPatterns.includes("*")) return;
   const text = "global templates may not specify the setting index.hidden";
   throw invalidTemplate(template.name, text);
 }
@@ -174,26 +191,38 @@ function rejectGlobalHidden(template: Template, { settings }: ResolvedTemplate):
  * Checks that the index templates that use this component template stay valid with its new version.
  * Skips index templates that are already invalid, which earlier releases may have accepted.
  */
-function requireValidDependents(component: Template, state: ClusterState): void {
+function* requireValidDependents(component: Template, state: ClusterState): Steps {
   const { name } = component;
   const templates = state.templates.set(templateKey("component", name), component);
+  const composer = new TemplateComposer();
   for (const dependent of state.templates.sortedValues()) {
-    if (!outlineOf(dependent).composedOf.includes(name) || !isValidNow(dependent, state)) continue;
+    yield;
+    if (!outlineOf(dependent).composedOf.includes(name)) continue;
     const what =
       `updating component template [${name}] results in invalid composable template ` +
       `[${dependent.name}] after templates are merged`;
-    withErrorContext(illegalArgumentType, what, () =>
-      composition(dependent.name, bodyOf(dependent), { ...state, templates }),
-    );
+    try {
+      yield* inErrorContext(what, composition(dependent, { ...state, templates }, composer));
+    } catch (thrown) {
+      if (yield* succeeds(composition(dependent, state, composer))) throw thrown;
+    }
   }
 }
 
-function isValidNow(template: Template, state: ClusterState): boolean {
+function* succeeds(check: Steps<unknown>): Steps<boolean> {
   try {
-    composition(template.name, bodyOf(template), state);
+    yield* check;
     return true;
   } catch {
     return false;
+  }
+}
+
+function* inErrorContext<T>(messageStart: string, check: Steps<T>): Steps<T> {
+  try {
+    return yield* check;
+  } catch (thrown) {
+    throw failureBecauseOf(illegalArgumentType, messageStart, thrown);
   }
 }
 
@@ -205,18 +234,25 @@ function withErrorContext<T>(type: string, messageStart: string, check: () => T)
   }
 }
 
-export function overlappingTemplates(
+export function* overlappingTemplates(
   kind: "index" | "legacy",
   patterns: readonly string[],
   { templates }: ClusterState,
-): readonly Template[] {
-  return templates
-    .sortedValues()
-    .filter(
-      (template) =>
-        template.kind === kind &&
-        outlineOf(template).indexPatterns.some((one) =>
-          patterns.some((other) => doOverlap(one, other)),
-        ),
-    );
+): Steps<readonly Template[]> {
+  const found: Template[] = [];
+  for (const template of templates.sortedValues()) {
+    if (template.kind !== kind) continue;
+    if (yield* doAnyOverlap(outlineOf(template).indexPatterns, patterns)) found.push(template);
+  }
+  return found;
+}
+
+function* doAnyOverlap(patterns: readonly string[], others: readonly string[]): Steps<boolean> {
+  for (const one of patterns) {
+    for (const other of others) {
+      if (doOverlap(one, other)) return true;
+      yield;
+    }
+  }
+  return false;
 }

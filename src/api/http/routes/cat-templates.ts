@@ -2,7 +2,7 @@
 import { ExactNumber, parseJson } from "../../../base/exact-number.js";
 import { globOf } from "../../../base/glob.js";
 import { outlineOf, type Template } from "../../../state/template.js";
-import { listed, tableRoute, type Row } from "../cat-table.js";
+import { tableRoute, type Row } from "../cat-table.js";
 import type { ApiRoute } from "../route.js";
 
 export const catTemplates: ApiRoute = tableRoute({
@@ -22,7 +22,10 @@ export const catTemplates: ApiRoute = tableRoute({
     const templates = (["legacy", "index"] as const).flatMap((kind) =>
       all.filter((one) => one.kind === kind && isSelected(one.name)),
     );
-    return listed(templates.map(templateRow));
+    return function* (): Generator<Row, undefined> {
+      for (const template of templates) yield templateRow(template);
+      return undefined;
+    };
   },
 });
 

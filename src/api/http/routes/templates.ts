@@ -3,9 +3,6 @@ import { MasterError } from "../../../base/errors.js";
 import { globOf } from "../../../base/glob.js";
 import {
   bestTemplate,
-  bodyOf,
-  partsOf,
-  resolved,
   type ResolvedTemplate,
   withIndexName,
 } from "../../../state/apply-templates.js";
@@ -20,6 +17,7 @@ import {
 } from "../../../state/template.js";
 import { writeOptions } from "../../grpc/indices.js";
 import { RestError } from "../errors.js";
+import { LazyJson, type Member } from "../lazy-json.js";
 import { illegalArgument } from "../object-parser.js";
 import { flagOf } from "../parameters.js";
 import {
@@ -60,6 +58,7 @@ import {
   requireTemplateName,
   requireValidTemplate,
 } from "../template-checks.js";
+import { readOutlines, type Steps, TemplateComposer } from "../template-composer.js";
 
 const template = { "template?": object(indexParts), "version?": count, "_meta?": open };
 const indexTemplate = object({
@@ -158,13 +157,15 @@ export const templateRoutes: readonly ApiRoute[] = [
     ...simulation,
     paths: ["/_index_template/_simulate", "/_index_template/_simulate/:name"],
     summary: "Show the settings, mappings and aliases that a template gives to an index",
-    respond: simulateTemplate,
+    respond: async (change) =>
+      change.slicer.runAll(simulateTemplate(change, (await change.read()).state)),
   }),
   changeRoute({
     ...simulation,
     paths: ["/_index_template/_simulate_index/:name"],
     summary: "Show the settings, mappings and aliases that a new index with this name would get",
-    respond: simulateIndex,
+    respond: async (change) =>
+      change.slicer.runAll(simulateIndex(change, (await change.read()).state)),
   }),
 ];
 
@@ -173,21 +174,24 @@ async function putTemplate(
   change: ChangeRequest,
   deps: HttpDeps,
 ): Promise<unknown> {
-  const { query, context } = change;
+  const { query, context, slicer } = change;
   const name = change.part("name");
+  if (slicer.due()) await slicer.pause();
   const body = templateBodyOf(kind, change.body, query["order"]);
   requireTemplateName(name);
   const { state } = await change.read();
+  if (slicer.due()) await slicer.pause();
   const template = { kind, name, body: templateText(body) };
   const mustBeNew = flagOf(query, "create");
   if (mustBeNew) requireNew(template, state);
-  requireValidTemplate(template, state);
+  await slicer.runAll(requireValidTemplate(template, state));
   if (kind === "index") {
-    const { settings } = resolved(partsOf(body, state));
+    const { settings } = await slicer.runAll(new TemplateComposer().compose(template, state));
     const named = { fields: {}, named: Object.fromEntries(settings) };
     const { settings: indexSettings } = newIndexSettings(named, state);
     change.warn(replicaWarnings(state, { name, settings: indexSettings }));
   }
+  if (slicer.due()) await slicer.pause();
   await deps.writer.write(
     { kind: "template.set", template: kind, name, body: template.body, mustBeNew },
     writeOptions(context),
@@ -210,6 +214,7 @@ async function removeTemplates(
   const expression = change.part("name");
   const names = selectedTemplates(kind, expression, state).map(({ name }) => name);
   if (names.length > 0) {
+    await change.slicer.runAll(readOutlines(state));
     const command = { kind: "template.delete", template: kind, names } as const;
     await deps.writer.write(command, writeOptions(change.context));
   } else if (expression !== "*") {
@@ -238,38 +243,54 @@ function templateList(
     const text = `${kind} template matching [${expression}] not found`;
     throw new RestError(404, "resource_not_found_exception", text);
   }
-  const list = found.map((one) => ({
+  const items = membersOf(found, (one) => ({
     name: one.name,
     [`${kind}_template`]: shownTemplate(one, query),
   }));
   const status = found.length === 0 && expression !== "" ? 404 : 200;
-  return { body: { [`${kind}_templates`]: list }, status };
+  return { body: new LazyJson("{}", [[`${kind}_templates`, new LazyJson("[]", items)]]), status };
 }
 
-function legacyTemplatesOf({ view: { state }, part, query }: ReadRequest): RouteResponse {
+async function legacyTemplatesOf(request: ReadRequest): Promise<RouteResponse> {
+  const { view, part, query, slicer } = request;
   const names = part("name");
-  const found = names.split(",").flatMap((name) => selectedTemplates("legacy", name, state));
-  const bodies = found.map((one) => [one.name, shownTemplate(one, query)] as const);
-  const status = found.length === 0 && names !== "" ? 404 : 200;
-  return { body: Object.fromEntries(bodies), status };
+  const found = new Set<Template>();
+  for (const name of new Set(names.split(","))) {
+    for (const one of selectedTemplates("legacy", name, view.state)) found.add(one);
+    if (slicer.due()) await slicer.pause();
+  }
+  const members = membersOf(found, (one) => shownTemplate(one, query));
+  return {
+    body: new LazyJson("{}", members),
+    status: found.size === 0 && names !== "" ? 404 : 200,
+  };
 }
 
-async function simulateTemplate(change: ChangeRequest): Promise<unknown> {
-  const { state } = await change.read();
+function* membersOf(
+  templates: Iterable<Template>,
+  toBody: (template: Template) => object,
+): Generator<Member, undefined> {
+  for (const one of templates) yield [one.name, toBody(one)];
+  return undefined;
+}
+
+function* simulateTemplate(change: ChangeRequest, state: ClusterState): Steps<unknown> {
+  yield* readOutlines(state);
   const name = change.part("name");
   const template =
     change.body === undefined
       ? storedTemplate(name, state)
-      : requestedTemplate(name, change, state);
-  const composed = resolved(partsOf(bodyOf(template), state));
-  return simulationBody(composed, othersOverlapping(template, state));
+      : yield* requestedTemplate(name, change, state);
+  const composed = yield* new TemplateComposer().compose(template, state);
+  return simulationBody(composed, yield* othersOverlapping(template, state));
 }
 
 /** A template in the body counts as if it were stored. */
-async function simulateIndex(change: ChangeRequest): Promise<unknown> {
-  const { state } = await change.read();
+function* simulateIndex(change: ChangeRequest, state: ClusterState): Steps<unknown> {
+  yield* readOutlines(state);
   const name = change.part("name");
-  const requested = change.body === undefined ? undefined : requestedTemplate("", change, state);
+  const requested =
+    change.body === undefined ? undefined : yield* requestedTemplate("", change, state);
   const simulatedState =
     requested === undefined
       ? state
@@ -279,19 +300,21 @@ async function simulateIndex(change: ChangeRequest): Promise<unknown> {
         };
   const best = bestTemplate(name, simulatedState);
   if (best === undefined) return {};
-  const composed = withIndexName(resolved(partsOf(bodyOf(best), simulatedState)), name);
-  return simulationBody(composed, othersOverlapping(best, state));
+  const composed = withIndexName(yield* new TemplateComposer().compose(best, simulatedState), name);
+  return simulationBody(composed, yield* othersOverlapping(best, state));
 }
 
-function requestedTemplate(
+function* requestedTemplate(
   name: string,
   { body, query }: ChangeRequest,
   state: ClusterState,
-): Template {
-  const text = templateText(templateBodyOf("index", body));
+): Steps<Template> {
+  const parsed = templateBodyOf("index", body);
+  yield;
+  const text = templateText(parsed);
   const template = { kind: "index", name: name || unusedName(state), body: text } as const;
   if (flagOf(query, "create")) requireNew(template, state);
-  requireValidTemplate(template, state);
+  yield* requireValidTemplate(template, state);
   return template;
 }
 
@@ -312,13 +335,13 @@ function storedTemplate(name: string, { templates }: ClusterState): Template {
   throw new MasterError("invalid_argument", text, { template: name });
 }
 
-function othersOverlapping(template: Template, state: ClusterState): readonly Template[] {
+function* othersOverlapping(template: Template, state: ClusterState): Steps<readonly Template[]> {
   const { indexPatterns } = outlineOf(template);
   return [
-    ...overlappingTemplates("index", indexPatterns, state).filter(
+    ...(yield* overlappingTemplates("index", indexPatterns, state)).filter(
       ({ name }) => name !== template.name,
     ),
-    ...overlappingTemplates("legacy", indexPatterns, state),
+    ...(yield* overlappingTemplates("legacy", indexPatterns, state)),
   ];
 }
 

@@ -1,0 +1,93 @@
+/** Requests that clients and scripts of OpenSearch send, at sizes that real clusters have. */
+import { afterEach, beforeEach, expect, it } from "vitest";
+
+import { routes } from "../../../../src/api/http/routes.js";
+import { warningHeaders } from "../../../../src/api/http/warning-headers.js";
+import { HttpWrites } from "../../../support/api/http-writes.js";
+import { indexCreate } from "../../../support/state/commands.js";
+
+let http: HttpWrites;
+
+beforeEach(async () => {
+  http = new HttpWrites();
+  await http.start();
+});
+
+afterEach(async () => {
+  http.clock.ticks = false;
+  await http.stop();
+});
+
+it("a change of many indices gets a few warnings, and the number of the others", async () => {
+  for (let at = 0; at < 120; at += 1) http.controlPlane.accept(indexCreate(`logs-${String(at)}`));
+  const { status, headers } = await http.ask("PUT /logs-*/_settings", { number_of_replicas: 5 });
+  expect(status).toBe(200);
+  expect(headers.get("warning")).toMatch(/can never be allocated.*and \d+ more warnings"$/);
+});
+
+it.each([
+  ["many short ones", Array.from({ length: 5_000 }, (_, at) => String(at))],
+  ["long ones with quotes", ['"'.repeat(9_000), "\\".repeat(9_000)]],
+])("warnings fit in 2 KiB: %s", (_, warnings) => {
+  const lines = warningHeaders(warnings).map((value) => `warning: ${value}\r\n`);
+  expect(Buffer.byteLength(lines.join(""))).toBeLessThanOrEqual(2_048);
+  expect(lines.length).toBeGreaterThan(1);
+  expect(lines.length).toBeLessThan(70);
+});
+
+it("HEAD gets the status of GET on every path", async () => {
+  http.controlPlane.accept(indexCreate("x"));
+  const paths = routes.filter(({ methods }) => methods.includes("GET")).flatMap((one) => one.paths);
+  for (const pattern of paths.filter((one) => !/hot_?threads$/.test(one))) {
+    const path = pattern.replace(/:\w+/g, "x");
+    const { status } = await http.send(`GET ${path}`);
+    expect([path, (await http.send(`HEAD ${path}`)).status]).toEqual([path, status]);
+  }
+}, 60_000);
+
+it.each([
+  ...["/_cat/nodes", "/_cat/nodeattrs", "/_cat/allocation", "/_cat/thread_pool", "/_nodes"],
+  ...["/_nodes/stats", "/_cluster/state/nodes"],
+])("%s omits a node that is offline", async (path) => {
+  const { state } = http.controlPlane;
+  const node = state.nodes.get("n2");
+  if (node === undefined) throw new Error("n2 is not registered");
+  expect((await http.send(`GET ${path}`)).text).toMatch(/\bn2\b/);
+  const nodes = state.nodes.set("n2", { ...node, status: "offline" });
+  http.controlPlane.state = { ...state, nodes };
+  const { text } = await http.send(`GET ${path}`);
+  expect(text).toMatch(/\bn1\b/);
+  expect(text).not.toMatch(/\bn2\b/);
+});
+
+const names = Array.from({ length: 300 }, (_, at) => `t${String(at)}`);
+
+it.each([
+  ["PUT /_component_template/t0", { template: { settings: { codec: "zstd" } } }],
+  ["PUT /_index_template/all", { index_patterns: ["all"], composed_of: names }],
+  ["POST /_index_template/_simulate/t0", undefined],
+  ["POST /_index_template/_simulate_index/t0", undefined],
+  ["DELETE /_template/t0", undefined],
+  ["GET /_index_template", undefined],
+  ["GET /_component_template", undefined],
+  ["GET /_template", undefined],
+])("%s pauses for other work if there are many templates", async (request, body) => {
+  for (const name of names) {
+    const index_patterns = [name];
+    const bodies = [
+      ["component", { template: {} }],
+      ["index", { composed_of: ["t0"], index_patterns }],
+      ["legacy", { index_patterns, order: 0 }],
+    ] as const;
+    for (const [template, content] of bodies) {
+      const stored = { template, name, body: JSON.stringify(content), mustBeNew: false };
+      http.controlPlane.accept({ kind: "template.set", ...stored });
+    }
+  }
+  // Each reading of this clock takes 1 ms, so its time counts the points at which work can pause.
+  const startMs = http.clock.monotonicMs();
+  http.clock.ticks = true;
+  const { status } = await http.ask(request, body);
+  expect(status).toBe(200);
+  expect(http.clock.monotonicMs() - startMs).toBeGreaterThanOrEqual(names.length);
+});
