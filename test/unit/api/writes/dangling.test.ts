@@ -20,7 +20,7 @@ it.each(["lost-uuid", "lost"])(
     const index = server.controlPlane.state.indices.get("lost");
     expect(index?.uuid).toBe("lost-uuid");
     expect(index?.shards.map(({ inSync, primaryTerm }) => [inSync, primaryTerm])).toEqual([
-      [["a"], 3],
+      [["a"], 1_000_003],
     ]);
   },
 );
