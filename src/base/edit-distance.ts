@@ -3,9 +3,16 @@ import { assertDefined } from "./assert.js";
 
 /**
  * Counts the edits that turn `a` into `b`: each adds, removes or replaces a letter, or swaps two
- * adjacent letters.
+ * adjacent letters. Returns Infinity as soon as it is clear that more than `countMax` are needed.
  */
-export function editDistance(a: string, b: string): number {
+export function editDistance(a: string, b: string, countMax: number = Infinity): number {
+  if (Math.abs(a.length - b.length) > countMax) return Infinity;
+  let start = 0;
+  while (start < a.length && a.charCodeAt(start) === b.charCodeAt(start)) start += 1;
+  return distanceOfEnds(a.slice(start), b.slice(start), countMax);
+}
+
+function distanceOfEnds(a: string, b: string, countMax: number): number {
   let rowBeforeLast: number[] = [];
   let last = Array.from({ length: b.length + 1 }, (_, at) => at);
   for (let i = 1; i <= a.length; i += 1) {
@@ -20,10 +27,12 @@ export function editDistance(a: string, b: string): number {
       );
       row.push(isSwapped ? Math.min(least, (rowBeforeLast[j - 2] ?? 0) + 1) : least);
     }
+    if (row.every((count) => count > countMax)) return Infinity;
     rowBeforeLast = last;
     last = row;
   }
-  return last[b.length] ?? 0;
+  const distance = last[b.length] ?? 0;
+  return distance > countMax ? Infinity : distance;
 }
 
 export interface NearestWord {
@@ -33,12 +42,20 @@ export interface NearestWord {
 
 /**
  * Returns the candidate that is most similar to `word` (the first in a tie), and requires at least
- * one candidate.
+ * one candidate. The distance is Infinity if all candidates need more than `countMax` edits.
  */
-export function nearestWord(word: string, candidates: Iterable<string>): NearestWord {
+export function nearestWord(
+  word: string,
+  candidates: Iterable<string>,
+  countMax: number = Infinity,
+): NearestWord {
   let nearest: NearestWord | undefined;
   for (const candidate of candidates) {
-    const distance = editDistance(word, candidate);
+    const distance = editDistance(
+      word,
+      candidate,
+      Math.min(countMax, nearest?.distance ?? countMax),
+    );
     if (nearest === undefined || distance < nearest.distance) {
       nearest = { word: candidate, distance };
     }

@@ -8,8 +8,7 @@
  * contain a node attribute. Some index settings are stored in fields of `IndexSettings`, and all
  * others by name in its map `custom`.
  */
-import { assertDefined } from "../base/assert.js";
-import { nearestWord, type NearestWord } from "../base/edit-distance.js";
+import { counted } from "../base/counted.js";
 import { MasterError } from "../base/errors.js";
 import {
   clusterSettingProblem,
@@ -20,22 +19,21 @@ import {
 import type { IndexSettingsPatch } from "./commands/indices.js";
 import { patchRecord } from "./draft.js";
 import { defaultReplicas, type ReplicasBasis } from "./index-outlook.js";
+import { limits } from "./limits.js";
 import type { ClusterState, IndexRecord, IndexSettings } from "./model.js";
 import { knownSetting } from "./opensearch/known-settings.js";
 import { plainAmount } from "./setting-values.js";
 import {
-  clusterSettings,
-  indexFields,
-  indexSettings,
-  ownedNamespaces,
-  requestSettings,
-  settingFamilies,
-  type OwnedSetting,
-} from "./settings-table.js";
+  familyProblem,
+  isInOwnedNamespace,
+  isOfFamily,
+  nameProblem,
+  rows,
+  type SettingScope,
+} from "./setting-names.js";
+import { indexFields, indexSettings, type OwnedSetting } from "./settings-table.js";
 import { isTransientMark } from "./transient-settings.js";
 import { upgradeNeeded, type Feature } from "./versions.js";
-
-export type SettingScope = "cluster" | "index";
 
 type Changes = Readonly<Record<string, string | null>>;
 type Stored = Readonly<Record<string, string>>;
@@ -49,13 +47,6 @@ interface CheckedSetting {
   readonly hasEffect: boolean;
 }
 
-const typoLettersMax = 2;
-
-const rows: Readonly<Record<SettingScope, ReadonlyMap<string, OwnedSetting>>> = {
-  cluster: byKey([...Object.values(clusterSettings), ...Object.values(requestSettings)]),
-  index: byKey([...Object.values(indexFields), ...Object.values(indexSettings)]),
-};
-
 /** The feature that must be enabled before a setting has an effect, by name of the setting. */
 const featuresOfSettings: ReadonlyMap<string, Feature> = new Map([
   [indexSettings.deleteBlock.key, "undelete"],
@@ -65,10 +56,6 @@ const indexSettingsAppliedWithoutRow: ReadonlySet<string> = new Set(
   words(`index.hidden index.mapping.depth.limit index.mapping.field_name_length.limit
     index.mapping.nested_fields.limit index.mapping.total_fields.limit`),
 );
-
-function byKey(settings: readonly OwnedSetting[]): ReadonlyMap<string, OwnedSetting> {
-  return new Map(settings.map((setting) => [setting.key, setting]));
-}
 
 export function settingRows(scope: SettingScope): readonly OwnedSetting[] {
   return [...rows[scope].values()].sort((a, b) => (a.key < b.key ? -1 : 1));
@@ -84,10 +71,9 @@ export function checkSetting(
   const row = rows[scope].get(key);
   if (row !== undefined) return checkValue(row, value);
   if (isOfFamily(scope, key)) {
-    const nearest = nearestWord(key, rows[scope].keys());
-    if (nearest.distance <= typoLettersMax) return noSuchSetting(key, nearest.word);
     const problemOf = scope === "cluster" ? clusterSettingProblem : indexSettingProblem;
-    const problem = value === null ? undefined : problemOf(key, value);
+    const problem =
+      familyProblem(scope, key, value) ?? (value === null ? undefined : problemOf(key, value));
     return problem ?? { key, value, row: undefined, hasEffect: true };
   }
   const hasEffect = scope === "index" && indexSettingsAppliedWithoutRow.has(name);
@@ -124,53 +110,6 @@ function checkValue(row: OwnedSetting, given: string | null): CheckedSetting | s
   return { key, value, row, hasEffect: row.isStoredOnly !== true };
 }
 
-function nameProblem(scope: SettingScope, key: string): string | undefined {
-  const other = scope === "cluster" ? "index" : "cluster";
-  if (rows[other].has(key) || isOfFamily(other, key)) {
-    return scope === "cluster"
-      ? `[${key}] is a setting of an index: \`quidditch-admin index settings INDEX ${key}=VALUE\``
-      : `[${key}] is a setting of the cluster: \`quidditch-admin settings set ${key}=VALUE\``;
-  }
-  const nearest = nearestName(scope === "index" ? [key, `index.${key}`] : [key]);
-  const isTypo = nearest.distance <= typoLettersMax;
-  return isTypo || isInOwnedNamespace(key) ? noSuchSetting(key, nearest.word) : undefined;
-}
-
-function noSuchSetting(key: string, nearest: string): string {
-  return `there is no setting [${key}]; the nearest known name is [${nearest}]`;
-}
-
-function nearestName(spellings: readonly string[]): NearestWord {
-  const found = spellings.map((key) => nearestWord(key, namesLike(key)));
-  found.sort((a, b) => a.distance - b.distance);
-  return assertDefined(found[0], "a name has a spelling");
-}
-
-/**
- * Yields all known names. Names that contain a node attribute, such as `zone` in
- * `cluster.routing.allocation.exclude.zone`, use the attribute from `key`.
- */
-function* namesLike(key: string): Generator<string, undefined> {
-  for (const scope of ["cluster", "index"] as const) {
-    yield* rows[scope].keys();
-    for (const { prefix, suffix } of settingFamilies[scope]) {
-      const attribute = key.split(".")[prefix.split(".").length - 1];
-      yield `${prefix}${attribute ?? "<label>"}${suffix}`;
-    }
-  }
-  return undefined;
-}
-
-function isInOwnedNamespace(key: string): boolean {
-  return ownedNamespaces.some((namespace) => key.startsWith(namespace));
-}
-
-function isOfFamily(scope: SettingScope, key: string): boolean {
-  return settingFamilies[scope].some(
-    ({ prefix, suffix }) => key.startsWith(prefix) && key.endsWith(suffix),
-  );
-}
-
 interface NamedSetting extends CheckedSetting {
   /** Name as in the request, whereas `key` is the normalized name. */
   readonly name: string;
@@ -182,8 +121,28 @@ interface Target {
   readonly featureVersion: number;
 }
 
+/**
+ * Rejects too many or too long names. Call it before the other checks, which are much slower.
+ *
+ * @throws MasterError `invalid_argument`
+ */
+export function requireSettingsSize(names: readonly string[]): void {
+  const { settingsCountMax: countMax, settingKeyLengthMax: lengthMax } = limits;
+  if (names.length > countMax) {
+    const text = `the request has ${counted(names.length, "setting")}; use at most ${String(countMax)}`;
+    throw new MasterError("invalid_argument", text, { limit: countMax });
+  }
+  const long = names.find((name) => name.length > lengthMax);
+  if (long === undefined) return;
+  const text =
+    `the name of setting [${long.slice(0, 100)}...] has ${String(long.length)} characters; ` +
+    `use at most ${String(lengthMax)}`;
+  throw new MasterError("invalid_argument", text, { limit: lengthMax });
+}
+
 function checkAll(changes: Changes, target: Target): readonly NamedSetting[] {
   const checked = new Map<string, NamedSetting>();
+  requireSettingsSize(Object.keys(changes));
   for (const [name, value] of Object.entries(changes)) {
     const one = checkChange(name, value, target);
     if (checked.has(one.key)) throw settingError(`setting [${one.key}] is named twice`, name);

@@ -5,13 +5,16 @@
  */
 import { nearestWord } from "../../base/edit-distance.js";
 import { globOf } from "../../base/glob.js";
-import { isAcceptedSetting } from "../../state/requested-settings.js";
+import { isAcceptedSetting, requireSettingsSize } from "../../state/requested-settings.js";
 import { knownSetting, knownSettingsOf } from "../../state/opensearch/known-settings.js";
 import { valueProblem, type ValueProblem } from "../../state/opensearch/setting-kinds.js";
 import type { FlatSettings } from "../../state/setting-values.js";
 import { RestError } from "./errors.js";
 
 type Scope = "cluster" | "index";
+
+/** Limits the time for the suggestions, which compare a name with all known ones. */
+const listedProblemsMax = 10;
 
 /**
  * Checks and returns the settings of a new index or a template.
@@ -49,6 +52,7 @@ export function checkChangedSettings(
   given: FlatSettings,
   isStored: (name: string) => boolean,
 ): void {
+  requireSettingsSize([...given.keys()]);
   const toCheck = [...given].filter(
     ([name]) =>
       !name.includes("*") &&
@@ -68,9 +72,13 @@ function requireValidSettings(
   given: FlatSettings,
   otherProblem: (name: string) => ValueProblem | undefined,
 ): void {
-  const problems = [...given]
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .flatMap(([name, value]) => otherProblem(name) ?? indexSettingProblem(name, value) ?? []);
+  requireSettingsSize([...given.keys()]);
+  const problems: ValueProblem[] = [];
+  for (const [name, value] of [...given].sort(([a], [b]) => (a < b ? -1 : 1))) {
+    const problem = otherProblem(name) ?? indexSettingProblem(name, value);
+    if (problem !== undefined) problems.push(problem);
+    if (problems.length === listedProblemsMax) break;
+  }
   const [first, ...others] = problems;
   if (first !== undefined) throw invalid(first, others);
 }
@@ -87,7 +95,7 @@ function indexSettingProblem(name: string, value: string | null): ValueProblem |
 const suggestionDistanceMax = 3;
 
 function adviceFor(name: string): string {
-  const nearest = nearestWord(name, knownSettingsOf("index").byKey.keys());
+  const nearest = nearestWord(name, knownSettingsOf("index").byKey.keys(), suggestionDistanceMax);
   return nearest.distance <= suggestionDistanceMax
     ? `did you mean [${nearest.word}]?`
     : "please check that any required plugins are installed, " +
@@ -123,6 +131,7 @@ interface SettingsTarget {
  * @throws RestError for the first setting that cannot change
  */
 export function changeableSettings(given: FlatSettings, destination: SettingsTarget): FlatSettings {
+  requireSettingsSize([...given.keys()]);
   const changes = new Map<string, string | null>();
   for (const [name, value] of given) {
     if (value === null && name.endsWith("*")) {

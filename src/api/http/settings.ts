@@ -5,7 +5,8 @@
 import { delayedTimeoutDefaultMs, delayedTimeoutKey } from "../../state/allocation-settings.js";
 import type { IndexRecord } from "../../state/model.js";
 import { knownSettingsOf } from "../../state/opensearch/known-settings.js";
-import { settingRows, type SettingScope } from "../../state/requested-settings.js";
+import { settingRows } from "../../state/requested-settings.js";
+import type { SettingScope } from "../../state/setting-names.js";
 import { listOrText } from "../../state/setting-values.js";
 import { indexFields } from "../../state/settings-table.js";
 import { providedNameKey } from "../grpc/indices.js";

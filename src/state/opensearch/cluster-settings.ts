@@ -87,7 +87,7 @@ export const dynamicClusterSettings = `
   cluster.routing.allocation.balance.prefer_primary bool false
   cluster.routing.allocation.balance.shard float:0.. 0.45
   cluster.routing.allocation.balance.threshold float:0.. 1.0
-  cluster.routing.allocation.balanced_shards_allocator.allocator_timeout time:20s.. -1
+  cluster.routing.allocation.balanced_shards_allocator.allocator_timeout wait:20s.. -1
   cluster.routing.allocation.cluster_concurrent_rebalance int:-1.. 2
   cluster.routing.allocation.cluster_concurrent_recoveries int:-1.. -1
   cluster.routing.allocation.disk.include_relocations bool true
@@ -116,8 +116,8 @@ export const dynamicClusterSettings = `
   cluster.routing.allocation.same_shard.host bool false
   cluster.routing.allocation.shard_movement_strategy word:MOVEMENT no_preference
   cluster.routing.allocation.shard_state.reroute.priority word:urgent|high|normal NORMAL
-  cluster.routing.allocation.shards_batch_gateway_allocator.primary_allocator_timeout time:20s.. -1
-  cluster.routing.allocation.shards_batch_gateway_allocator.replica_allocator_timeout time:20s.. -1
+  cluster.routing.allocation.shards_batch_gateway_allocator.primary_allocator_timeout wait:20s.. -1
+  cluster.routing.allocation.shards_batch_gateway_allocator.replica_allocator_timeout wait:20s.. -1
   cluster.routing.allocation.total_shards_limit int:-1.. -1
   cluster.routing.allocation.total_shards_per_node int:-1.. -1
   cluster.routing.ignore_weighted_routing bool false

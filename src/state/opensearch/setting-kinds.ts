@@ -45,6 +45,7 @@ const checks: Readonly<Record<string, Check>> = {
   ratio: (given) =>
     isBoolean(given.text) ? undefined : decimalProblem({ ...given, range: "0..1" }),
   time: timeProblem,
+  wait: (given) => (given.text === "-1" ? undefined : timeProblem(given)),
   bytes: bytesProblem,
   memory: (given) =>
     /^\d+(\.\d+)?%$/.test(given.text) && Number.parseFloat(given.text) <= 100
@@ -86,12 +87,14 @@ export function valueProblem(key: string, kind: string, text: string): ValueProb
 function addressProblem(key: string, text: string): ValueProblem | undefined {
   const isAddress = (one: string): boolean =>
     one.includes("*") ||
-    /^(\d{1,3}\.){3}\d{1,3}(\/\d+)?$/.test(one) ||
-    /^[\da-f:.]*:[\da-f:./]*$/i.test(one);
+    (/^(\d{1,3}\.){3}\d{1,3}$/.test(one) && one.split(".").every((part) => Number(part) < 256)) ||
+    (one.includes(":") && /^[\da-f:.]*$/i.test(one));
   const invalid = listOf(text).find((one) => !isAddress(one));
   return invalid === undefined
     ? undefined
-    : { reason: `invalid IP address [${invalid}] for [${key}]` };
+    : {
+        reason: `invalid IP address [${invalid}] for [${key}]; use an address, or a wildcard as in [10.0.1.*]`,
+      };
 }
 
 function isBoolean(text: string): boolean {
@@ -206,7 +209,7 @@ function bytesProblem(given: SettingValue): ValueProblem | undefined {
       cause: { type: "parse_exception", reason },
     };
   }
-  if (unit !== "" && !/^[-+]?\d{1,18}$/.test(amount)) {
+  if (unit !== "" && !(/^[-+]?\d{1,19}$/.test(amount) && BigInt(amount) < 2n ** 63n)) {
     const reason = `Failed to parse bytes value [${text}] for setting [${key}]; use an integer`;
     const { cause } = notANumber({ ...given, text: amount });
     return {

@@ -12,8 +12,8 @@ import {
   checkSetting,
   checkWhatIfSettings,
   settingRows,
-  type SettingScope,
 } from "../../../src/state/requested-settings.js";
+import type { SettingScope } from "../../../src/state/setting-names.js";
 import {
   allocationSettings,
   indexAllocationSettings,

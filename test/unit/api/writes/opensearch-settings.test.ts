@@ -1,0 +1,90 @@
+/** Each dynamic setting of OpenSearch is accepted, and has an effect or a warning. */
+import { afterEach, beforeEach, expect, it } from "vitest";
+
+import { knownSettingsOf } from "../../../../src/state/opensearch/known-settings.js";
+import { checkSetting } from "../../../../src/state/requested-settings.js";
+import { isOfFamily } from "../../../../src/state/setting-names.js";
+import { HttpWrites } from "../../../support/api/http-writes.js";
+
+let http: HttpWrites;
+
+beforeEach(async () => {
+  http = new HttpWrites();
+  await http.start();
+  await http.ask("PUT /logs?wait_for_active_shards=0");
+});
+
+afterEach(() => http.stop());
+
+const scopes = ["cluster", "index"] as const;
+
+function change(scope: (typeof scopes)[number], settings: object): ReturnType<HttpWrites["ask"]> {
+  return scope === "cluster"
+    ? http.ask("PUT /_cluster/settings", { persistent: settings })
+    : http.ask("PUT /logs/_settings", settings);
+}
+
+it.each(scopes)("sets and resets each dynamic %s setting", async (scope) => {
+  const problems: string[] = [];
+  const all = [...knownSettingsOf(scope).byKey.values()];
+  for (const { key: pattern, kind, fallback } of all.filter((one) => one.changes === "dynamic")) {
+    const key = pattern.replace("force.*", "force.zone.values").replace("*", "zone");
+    const value = fallback === "" || fallback === "[]" ? exampleOf(kind) : fallback;
+    const set = await change(scope, { [key]: value });
+    const checked = checkSetting(scope, key, value);
+    const hasEffect = typeof checked !== "string" && checked.hasEffect;
+    const reset = await change(scope, { [key]: null });
+    if (set.status !== 200 || reset.status !== 200)
+      problems.push(JSON.stringify([key, value, set.json, reset.json]));
+    else if (!hasEffect && set.headers.get("warning")?.includes(key) !== true)
+      problems.push(`${key} has no effect and no warning`);
+  }
+  expect(problems).toEqual([]);
+});
+
+function exampleOf(kind: string): string {
+  const [type = "", range = ""] = kind.split(":");
+  if (["word", "exact", "list"].includes(type) && range !== "") return range.split("|")[0] ?? "";
+  return { time: "1m", bool: "true", bytes: "1mb" }[type] ?? "2";
+}
+
+it.each(["balanse", "awareness.balanse", "awareness.zone", "disk.nothing", "includes"])(
+  "never suggests a filter for %s",
+  (end) => {
+    for (const scope of scopes) {
+      const problem = checkSetting(scope, `${scope}.routing.allocation.${end}`, "1") as string;
+      const [, nearest = ""] = /nearest known name is \[(.*)\]/.exec(problem) ?? [];
+      expect(problem).toContain("there is no setting");
+      expect(isOfFamily(scope, nearest) && !nearest.endsWith("_tier_preference")).toBe(false);
+    }
+  },
+);
+
+it.each(["127.0.0.0/8", "10.0.0.1,10.1.0.0/16", "fe80::/10", "300.0.0.1"])(
+  "rejects %s as an address filter, like OpenSearch",
+  async (value) => {
+    for (const scope of scopes) {
+      const { status, json } = await change(scope, {
+        [`${scope}.routing.allocation.exclude._ip`]: value,
+      });
+      expect(status).toBe(400);
+      expect(JSON.stringify(json)).toContain("invalid IP address");
+    }
+  },
+);
+
+it.each(["_ip", "_host", "_host_ip", "_publish_ip"])(
+  "rejects a range for %s in each API",
+  (name) => {
+    const key = `cluster.routing.allocation.require.${name}`;
+    expect(checkSetting("cluster", key, "10.0.0.0/8")).toContain("matches no node");
+  },
+);
+
+it.each(scopes)("checks the number and length of %s names before their spelling", async (scope) => {
+  const many = Array.from({ length: 5000 }, (_, at) => [`${scope}.routing.x${String(at)}`, "1"]);
+  const tooMany = await change(scope, Object.fromEntries(many) as object);
+  expect(JSON.stringify(tooMany.json)).toContain("has 5000 settings; use at most 1000");
+  const tooLong = await change(scope, { [`${scope}.routing.${"x".repeat(9000)}`]: "1" });
+  expect(JSON.stringify(tooLong.json)).toContain("characters; use at most 255");
+});
