@@ -5,6 +5,8 @@
  * value overrides, or is empty if there is none. Older releases treat a mark as an unknown setting:
  * they store and ignore it.
  */
+import { isExclusionKey } from "./voting-exclusions.js";
+
 type Settings = Readonly<Record<string, string>>;
 type Changes = Readonly<Record<string, string | null>>;
 
@@ -22,8 +24,8 @@ const layersCache = new WeakMap<Settings, SettingLayers>();
 export function settingLayers(settings: Settings): SettingLayers {
   const known = layersCache.get(settings);
   if (known !== undefined) return known;
-  const marks = Object.keys(settings).filter((key) => key.startsWith(markPrefix));
-  const layers = marks.length === 0 ? { persistent: settings, transient: {} } : split(settings);
+  const hasHidden = Object.keys(settings).some(isHiddenEntry);
+  const layers = hasHidden ? split(settings) : { persistent: settings, transient: {} };
   layersCache.set(settings, layers);
   return layers;
 }
@@ -33,12 +35,17 @@ function split(settings: Settings): SettingLayers {
   const transient: [string, string][] = [];
   for (const [key, value] of Object.entries(settings)) {
     const markValue = settings[`${markPrefix}${key}`];
-    if (isMark(key)) continue;
+    if (isHiddenEntry(key)) continue;
     if (markValue === undefined) persistent.push([key, value]);
     else transient.push([key, value]);
     if (markValue?.startsWith(valuePrefix) === true) persistent.push([key, markValue.slice(1)]);
   }
   return { persistent: Object.fromEntries(persistent), transient: Object.fromEntries(transient) };
+}
+
+/** True for the entries of the record that clients do not see as settings. */
+export function isHiddenEntry(key: string): boolean {
+  return isMark(key) || isExclusionKey(key);
 }
 
 function isMark(key: string): boolean {

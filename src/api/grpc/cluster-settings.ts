@@ -24,13 +24,14 @@ import type { AllocationDeps } from "./allocation-deps.js";
 import type { CallContext } from "./call.js";
 import { checkClusterSettings } from "../../state/requested-settings.js";
 import {
-  isTransientMark,
+  isHiddenEntry,
   overridingTransient,
   settingsInEffect,
 } from "../../state/transient-settings.js";
 import type { Author } from "../../state/settings-history.js";
 import { recordPrefix } from "../../state/rollout-record.js";
 import { isEnabled, upgradeNeeded } from "../../state/versions.js";
+import { isExclusionKey } from "../../state/voting-exclusions.js";
 import { excludedNodeWarnings, writeOptions } from "./indices.js";
 import { requireText, toPrecondition } from "./convert.js";
 
@@ -87,6 +88,10 @@ export async function revertSettings(
       "rollout: `quidditch-admin node rollout --cancel`";
     throw new MasterError("invalid_argument", text, { version: request.version });
   }
+  if (keys.some(isExclusionKey)) {
+    const text = `version ${String(request.version)} is a voting exclusion, and cannot be reverted`;
+    throw new MasterError("invalid_argument", text, { version: request.version });
+  }
   const { version } = await deps.writer.write(command, writeOptions(context));
   return respond({ before, version, keys, warnings: [] }, context, deps);
 }
@@ -103,7 +108,7 @@ export async function listSettingsHistory(
   const changes = state.settingsHistory.records.flatMap((record) => {
     const { version, atMs, cause, owner, origin } = record;
     const shown = record.changes.filter(
-      ({ key }) => isRequested(key) && !isTransientMark(key) && !isOfRollout(key),
+      ({ key }) => isRequested(key) && !isHiddenEntry(key) && !isOfRollout(key),
     );
     return shown.map(({ key, from, to, expiresAtMs }) => ({
       ...{ version, at_ms: atMs, cause, owner, origin, key },
@@ -136,7 +141,7 @@ function respond(
   { origin }: CallContext,
   deps: AllocationDeps,
 ): UpdateClusterSettingsResponse {
-  const keys = sortedStrings(write.keys).filter((key) => !isTransientMark(key));
+  const keys = sortedStrings(write.keys).filter((key) => !isHiddenEntry(key));
   const fields = { event: "cluster-settings-changed", keys: keys.join(" "), origin };
   deps.log.info(fields, "cluster settings were changed");
   const { state } = deps.controlPlane.local();

@@ -1,5 +1,6 @@
 /** The HTTP server over a fake control plane, for requests that change something. */
 import type { Admission } from "../../../src/api/admission.js";
+import type { ServerDeps } from "../../../src/api/deps.js";
 import { createHttpServer, type HttpServer } from "../../../src/api/http/server.js";
 import { defaultHttpAccess, type HttpAccessOptions } from "../../../src/api/http/access.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
@@ -24,8 +25,12 @@ export class HttpWrites {
   port = 0;
 
   /** `admission` absent = everybody is an administrator. */
-  constructor(openness: HttpAccessOptions = defaultHttpAccess, admission?: Admission) {
-    const deps = { ...this.deps, admission: admission ?? this.deps.admission };
+  constructor(
+    openness: HttpAccessOptions = defaultHttpAccess,
+    admission?: Admission,
+    overrides: Pick<ServerDeps, "memberAdmin"> = {},
+  ) {
+    const deps = { ...this.deps, ...overrides, admission: admission ?? this.deps.admission };
     this.#server = createHttpServer({ host: "127.0.0.1", port: 0, openness }, deps);
   }
 

@@ -17,6 +17,7 @@ import { count, flag, listOf, mapOf, object, open, orNull, responseBody, text } 
 import { openSearchSettingsOf, shownSettings } from "../settings.js";
 import { shownMapping } from "../shown-mappings.js";
 import { routingNodes, routingTable } from "../shard-routing.js";
+import { shownExclusions } from "./voting-exclusions.js";
 
 type StateMetric =
   | "version"
@@ -303,7 +304,7 @@ function metadataBody(
         term: raftStatus?.().term ?? 0,
         last_committed_config: voters,
         last_accepted_config: voters,
-        voting_config_exclusions: [],
+        voting_config_exclusions: shownExclusions(state),
       },
     ],
     ["templates", isFiltered ? {} : templatesOf(state, "legacy")],

@@ -1,15 +1,31 @@
 /**
  * `/_cluster/voting_config_exclusions`: clients call it before they stop masters. Unlike in
  * OpenSearch, the masters keep their votes, because a stopped member does no harm while a majority
- * of the voters runs. The route checks that a majority will remain, and transfers the leadership if
- * the leader is to stop. To reduce the number of voters, remove members.
+ * of the voters runs. The route checks that a majority will remain without all excluded masters,
+ * and transfers the leadership if the leader is to stop. To reduce the number of voters, remove
+ * members.
  */
 import { counted } from "../../../base/counted.js";
 import { MasterError } from "../../../base/errors.js";
 import type { MemberAdmin, MemberView } from "../../../cluster/member.js";
+import type { ClusterState } from "../../../state/model.js";
+import {
+  exclusionKey,
+  type ExclusionKind,
+  votingExclusions,
+} from "../../../state/voting-exclusions.js";
+import type { CallContext } from "../../grpc/call.js";
+import { writeOptions } from "../../grpc/indices.js";
 import { exclusionContactAgeMaxMs } from "../../limits.js";
 import { flagOf } from "../parameters.js";
-import { changeRoute, noBody, type ApiRoute, type ChangeRequest, type HttpDeps } from "../route.js";
+import {
+  apiRoute,
+  changeRoute,
+  noBody,
+  type ApiRoute,
+  type ChangeRequest,
+  type HttpDeps,
+} from "../route.js";
 import { emptyResponse } from "../schema.js";
 
 export const votingExclusionRoutes: readonly ApiRoute[] = [
@@ -22,47 +38,95 @@ export const votingExclusionRoutes: readonly ApiRoute[] = [
     response: emptyResponse,
     respond: exclude,
   }),
-  changeRoute({
+  apiRoute({
     methods: ["DELETE"],
     paths: ["/_cluster/voting_config_exclusions"],
     permission: "operate",
-    summary: "Clearing voting exclusions has no effect, because they are not stored",
+    summary: "Clear the voting exclusions",
     parameters: ["wait_for_removal"],
     response: emptyResponse,
-    respond: ({ query }) => {
-      flagOf(query, "wait_for_removal");
-      return Promise.resolve(noBody);
-    },
+    respond:
+      (deps) =>
+      async ({ query, context }) => {
+        flagOf(query, "wait_for_removal");
+        await store(await excludedNames(context, deps), null, context, deps);
+        return { body: noBody };
+      },
   }),
 ];
+
+/** Returns the list `voting_config_exclusions` of `/_cluster/state`. */
+export function shownExclusions({ settings }: ClusterState): object[] {
+  return votingExclusions(settings).map(({ name, kind }) => ({
+    node_id: kind === "name" ? "_absent_" : name,
+    node_name: kind === "id" ? "_absent_" : name,
+  }));
+}
 
 async function exclude(request: ChangeRequest, deps: HttpDeps): Promise<unknown> {
   const { query, context, part } = request;
   const names = namesInSoleList([part("node_name"), query["node_names"], query["node_ids"]]);
   const { memberAdmin } = deps;
   // If the masters do not use Raft, there is no majority to protect.
-  if (memberAdmin === undefined) return noBody;
-  const { members } = await memberAdmin.members(context);
-  const isNamed = ({ nodeId, memberId }: MemberView): boolean =>
-    names.includes(nodeId) || names.includes(String(memberId));
-  const leaving = members.filter(isNamed);
+  const { members } = (await memberAdmin?.members(context)) ?? { members: [] };
+  const leaving = members.filter((member) => isNamed(member, names));
   // Unknown names are an error only in the path (`node_name`). The query parameters may name
   // masters that join later.
-  if (leaving.length === 0 && part("node_name") !== "") throw unmatched(names, members);
-  if (leaving.length === 0) return noBody;
-  const voters = members.filter(({ suffrage }) => suffrage === "voter");
-  const staying = voters.filter((one) => !leaving.includes(one) && isReachable(one));
-  const neededCount = Math.floor(voters.length / 2) + 1;
-  if (staying.length < neededCount) {
-    const text =
-      `without [${names.join(", ")}], ${String(staying.length)} of ${counted(voters.length, "voter")} ` +
-      `would remain, but ${String(neededCount)} are required; remove the members one by one ` +
-      "instead: `quidditch-admin member remove NAME`";
-    throw new MasterError("wrong_state", text);
+  const isPath = part("node_name") !== "";
+  if (leaving.length === 0 && isPath && memberAdmin !== undefined) throw unmatched(names, members);
+  const earlier = await excludedNames(context, deps);
+  const isNew = (name: string): boolean => !earlier.includes(name);
+  const absent = names.filter((name) => !isPath && !leaving.some((one) => isNamed(one, [name])));
+  const kind = query["node_ids"] === undefined ? "name" : "id";
+  const added = leaving.map(({ nodeId }) => nodeId).filter(isNew);
+  if (leaving.length > 0) stayingVoters(members, [...earlier, ...added]);
+  await store(absent.filter(isNew), kind, context, deps);
+  if (memberAdmin === undefined || leaving.length === 0) return noBody;
+  await store(added, "member", context, deps);
+  try {
+    // Of two concurrent calls, at least one reads the exclusions of both here.
+    const staying = stayingVoters(members, await excludedNames(context, deps));
+    if (leaving.some(({ isLeader }) => isLeader))
+      await transferLeadership(staying, memberAdmin, context);
+  } catch (thrown) {
+    await store(added, null, context, deps);
+    throw thrown;
   }
-  if (leaving.some(({ isLeader }) => isLeader))
-    await transferLeadership(staying, memberAdmin, context);
   return noBody;
+}
+
+function isNamed({ nodeId, memberId }: MemberView, names: readonly string[]): boolean {
+  return names.includes(nodeId) || names.includes(String(memberId));
+}
+
+async function excludedNames(context: CallContext, { reader }: HttpDeps): Promise<string[]> {
+  const { state } = await reader.read("linearizable", context);
+  return votingExclusions(state.settings).map(({ name }) => name);
+}
+
+async function store(
+  names: readonly string[],
+  kind: ExclusionKind | null,
+  context: CallContext,
+  { writer }: HttpDeps,
+): Promise<void> {
+  if (names.length === 0) return;
+  const changes = Object.fromEntries(names.map((name) => [exclusionKey(name), kind]));
+  await writer.write({ kind: "cluster.settings", changes }, writeOptions(context));
+}
+
+/** @throws MasterError if they are no majority. */
+function stayingVoters(members: readonly MemberView[], names: readonly string[]): MemberView[] {
+  const voters = members.filter(({ suffrage }) => suffrage === "voter");
+  const staying = voters.filter((one) => !isNamed(one, names) && isReachable(one));
+  const neededCount = Math.floor(voters.length / 2) + 1;
+  if (staying.length >= neededCount) return staying;
+  const text =
+    `without [${names.join(", ")}], ${String(staying.length)} of ${counted(voters.length, "voter")} ` +
+    `would remain, but ${String(neededCount)} are required; clear earlier exclusions with DELETE ` +
+    "/_cluster/voting_config_exclusions, or remove the members one by one: " +
+    "`quidditch-admin member remove NAME`";
+  throw new MasterError("wrong_state", text);
 }
 
 async function transferLeadership(

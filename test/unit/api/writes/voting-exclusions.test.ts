@@ -1,0 +1,75 @@
+/** After status 200, it is safe to stop all excluded masters together. */
+import { afterEach, beforeEach, expect, it } from "vitest";
+
+import { FakeMemberAdmin } from "../../../support/api/fake-member-admin.js";
+import { HttpWrites } from "../../../support/api/http-writes.js";
+
+const path = "/_cluster/voting_config_exclusions";
+let http: HttpWrites;
+let memberAdmin: FakeMemberAdmin;
+
+beforeEach(async () => {
+  memberAdmin = new FakeMemberAdmin();
+  const members = memberAdmin.view.members.map((one) => ({ ...one, lastContactMs: 40 }));
+  memberAdmin.view = { ...memberAdmin.view, members };
+  http = new HttpWrites(undefined, undefined, { memberAdmin });
+  await http.start();
+});
+
+afterEach(() => http.stop());
+
+async function statusOf(request: string): Promise<number> {
+  return (await http.ask(request)).status;
+}
+
+async function listed(): Promise<unknown> {
+  const { json } = await http.ask("GET /_cluster/state/metadata");
+  type Body = { metadata: { cluster_coordination: { voting_config_exclusions: unknown } } };
+  return (json as Body).metadata.cluster_coordination.voting_config_exclusions;
+}
+
+it.each(["?node_names=m2", "?node_ids=102", "/m2", "?node_names=m1"])(
+  "rejects %s after m3 was excluded, until the exclusions are cleared",
+  async (second) => {
+    expect(await statusOf(`POST ${path}?node_names=m3`)).toBe(200);
+    expect(await statusOf(`POST ${path}?node_ids=103`)).toBe(200);
+    expect(await statusOf(`POST ${path}${second}`)).toBe(400);
+    expect(await listed()).toEqual([{ node_id: "m3", node_name: "m3" }]);
+    expect(memberAdmin.operations).toEqual([]);
+    expect(await statusOf(`DELETE ${path}`)).toBe(200);
+    expect(await listed()).toEqual([]);
+    expect(await statusOf(`POST ${path}${second}`)).toBe(200);
+  },
+);
+
+it("accepts at most one of two concurrent exclusions, and lists only that one", async () => {
+  const statuses = await Promise.all(
+    ["m2", "m3"].map((name) => statusOf(`POST ${path}?node_names=${name}`)),
+  );
+  const acceptedCount = statuses.filter((status) => status === 200).length;
+  expect(acceptedCount).toBeLessThan(2);
+  expect(await listed()).toHaveLength(acceptedCount);
+});
+
+it("lists masters that have not joined, like OpenSearch", async () => {
+  await http.ask(`POST ${path}?node_names=a`);
+  await http.ask(`POST ${path}?node_ids=b`);
+  expect(await listed()).toEqual([
+    { node_id: "_absent_", node_name: "a" },
+    { node_id: "b", node_name: "_absent_" },
+  ]);
+});
+
+it("keeps exclusions apart from the settings", async () => {
+  await http.ask(`POST ${path}?node_names=m3`);
+  expect((await http.ask("GET /_cluster/settings")).json).toEqual({
+    persistent: {},
+    transient: {},
+  });
+  await http.ask("PUT /_cluster/settings", { persistent: { "*": null } });
+  expect(await listed()).toHaveLength(1);
+});
+
+it("rejects a timeout for clearing, like OpenSearch", async () => {
+  expect(await statusOf(`DELETE ${path}?timeout=5s`)).toBe(400);
+});
