@@ -290,6 +290,9 @@ export const metricShardsMax = 2_000;
 /** Versions beyond this number share one series of the metric `quidditch_node_version_count`. */
 export const metricVersionsMax = 20;
 
+/** Interval at which a waiting health request reads the plans of the leader. */
+export const upcomingMovesPollMs = 100;
+
 export const barredNodesShownCount = 10;
 /** A master's certificate that expires within this time must be renewed before masters restart. */
 export const certificateLeftMsMin: number = 86_400_000;

@@ -20,6 +20,7 @@ import {
 import type { Change, StateDelta } from "../state/changes.js";
 import { isEnabled } from "../state/versions.js";
 import { limits } from "./limits.js";
+import { type MovesOutlook, noMoves, UnplannedChanges } from "./moves-outlook.js";
 import type { Session } from "./session.js";
 import type { Placement } from "../placement/view/loads.js";
 import type { Command } from "../state/commands.js";
@@ -42,7 +43,9 @@ export class Allocator {
   readonly #planner: PlannerPort;
   readonly #feeder: PlanFeeder;
   readonly moves: DesiredMoves = new DesiredMoves();
+  readonly #unplanned = new UnplannedChanges();
   #proposing = false;
+  #proposedBatches: readonly PlannedBatch[] = [];
   #isDue = true;
   #changedAtMs = -Infinity;
   #rebalancePausedUntilMs = -Infinity;
@@ -77,6 +80,21 @@ export class Allocator {
     return isQuiet && !view.pending.hasReady && this.moves.isDone && !this.#proposing;
   }
 
+  get outlook(): MovesOutlook {
+    const { readiness, view } = this.#session;
+    if (!readiness.hasReady && !readiness.awaitsReports) return noMoves;
+    // Without a running recovery, a waiting move waits for a node or for an operator.
+    const isProgressing = view.initializing > 0 || this.#proposing || this.#isDue;
+    const proposed = this.#proposedBatches
+      .flatMap(({ assignments }) => assignments)
+      .filter(({ action }) => action === "relocate")
+      .map(({ indexName }) => indexName);
+    return {
+      unplannedVersion: this.#unplanned.oldestVersion,
+      indexNames: new Set([...proposed, ...(isProgressing ? this.moves.upcomingIndexNames() : [])]),
+    };
+  }
+
   noteDelta(delta: StateDelta, nowMs: number): void {
     this.#feeder.noteDelta(delta, nowMs);
     this.#isDue = true;
@@ -84,6 +102,8 @@ export class Allocator {
     const { topologyNo } = this.#session.view;
     const isUrgent = topologyNo !== this.#topologyNo;
     this.#topologyNo = topologyNo;
+    if (isUrgent || delta.changes.some(changesIndexSettings))
+      this.#unplanned.noteChange(delta.after.version);
     if (delta.changes.some(isCreation))
       this.#rebalancePausedUntilMs = nowMs + limits.creationRestMs;
     else if (delta.changes.some(({ kind }) => kind === "index"))
@@ -123,6 +143,7 @@ export class Allocator {
     this.#isDue = decisions.more;
     if (decisions.batches.length + decisions.noPlace.length > 0) this.#propose(decisions);
     else if (decisions.more) this.#session.wake();
+    else this.#unplanned.noteMovesStarted();
   }
 
   close(): void {
@@ -178,6 +199,7 @@ export class Allocator {
     if (nowMs < this.#plannedAtMs + gapMs) return;
     this.#planRequest = undefined;
     this.#plannedAtMs = nowMs;
+    this.#unplanned.notePlanStarted();
     this.#stuckPlansCount = this.moves.isStuck ? this.#stuckPlansCount + 1 : 0;
     this.#feeder.sendFigures(nowMs);
     const { topologyNo, indicesNo } = this.#session.view;
@@ -202,7 +224,10 @@ export class Allocator {
     if (signal.aborted) return;
     const { planNo, isFinal, moves, imbalanceBefore, imbalanceAfter } = result;
     const plan = `p${String(epoch)}-${String(planNo)}`;
-    if (isFinal) this.#runningPlan = undefined;
+    if (isFinal) {
+      this.#runningPlan = undefined;
+      this.#unplanned.notePlanFinished();
+    }
     if (moves.length > 0) {
       const figures = { plan, isFinal, count: moves.length, imbalanceBefore, imbalanceAfter };
       log.info({ event: "placement-planned", ...figures }, "planned a better placement");
@@ -217,7 +242,7 @@ export class Allocator {
     if (nowMs < this.#recheckAtMs) return;
     this.#recheckAtMs = nowMs + limits.recheckMs;
     this.#session.view.pending.releaseOldest();
-    this.#isDue ||= !this.moves.isDone;
+    this.#isDue ||= !this.moves.isDone || this.#unplanned.awaitsMoves;
   }
 
   /**
@@ -236,8 +261,10 @@ export class Allocator {
 
   #propose(decisions: Pick<Plan, "batches" | "noPlace">): void {
     this.#proposing = true;
+    this.#proposedBatches = decisions.batches;
     const settle = (): void => {
       this.#proposing = false;
+      this.#proposedBatches = [];
       this.#session.wake();
     };
     const proposals = decisions.batches.map((batch) => this.#proposeBatch(batch));
@@ -295,6 +322,11 @@ export class Allocator {
 
 function isCreation(change: StateDelta["changes"][number]): boolean {
   return change.kind === "index" && change.before === undefined;
+}
+
+function changesIndexSettings(change: Change): boolean {
+  if (change.kind !== "index" || change.before === undefined) return false;
+  return change.after !== undefined && change.after.settings !== change.before.settings;
 }
 
 function affectsCopies({ kind }: StateDelta["changes"][number]): boolean {

@@ -19,6 +19,7 @@ import type { NodeAnswer } from "./data-node.js";
 import type { ControllerDeps, ControllerOptions } from "./session.js";
 import { LeaderSession, type SessionStats } from "./leader-session.js";
 import { limits } from "./limits.js";
+import type { MovesOutlook } from "./moves-outlook.js";
 import { addressOf, tlsNameOf } from "../state/node-attributes.js";
 import { InitialScan, MissedChanges } from "./initial-scan.js";
 
@@ -42,6 +43,7 @@ export interface LeaderQueries {
   view(): ClusterView | undefined;
   /** Moves of copies that the planner has chosen, and that have not started yet. */
   moves(): UpcomingMoves | undefined;
+  movesOutlook(): MovesOutlook | undefined;
   /** Liveness, disk usage and load of a node, or undefined if it is not a registered data node. */
   nodeFigures(nodeId: string): NodeFigures | undefined;
   /** Bytes that a recovery has copied so far, or undefined if the node has not reported any. */
@@ -96,6 +98,7 @@ export function createController(options: ControllerOptions, deps: ControllerDep
       leaderStats: () => current()?.leaderStats(),
       view: () => current()?.view,
       moves: () => current()?.moves,
+      movesOutlook: () => current()?.movesOutlook,
       nodeFigures: (nodeId) => current()?.nodeFigures(nodeId),
       recoveredBytes: (nodeId, copy) => current()?.recoveredBytes(nodeId, copy),
       reportedCopies: (nodeId, key) => current()?.reportedCopies(nodeId, key),

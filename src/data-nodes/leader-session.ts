@@ -26,6 +26,7 @@ import type { ControllerDeps, ControllerOptions, Session } from "./session.js";
 import { ExtraProbes } from "./extra-probes.js";
 import { ChangedStats, leaderStatsOf, ShardSizes } from "./leader-stats.js";
 import { LeadershipFence, Proposer } from "./leadership.js";
+import type { MovesOutlook } from "./moves-outlook.js";
 import { limits } from "./limits.js";
 import { observe, silenceLimits } from "./liveness.js";
 import { countVersions, NodeChecks, NodeStatusProposer } from "./node-checks.js";
@@ -144,6 +145,10 @@ export class LeaderSession {
 
   get moves(): DesiredMoves {
     return this.#allocator.moves;
+  }
+
+  get movesOutlook(): MovesOutlook {
+    return this.#allocator.outlook;
   }
 
   leaderStats(): LeaderStats {

@@ -3,6 +3,7 @@
  * ListRecoveries, ListIndices and ListMoves. The first three run on the leader, and use its `view`
  * (lookup tables over the cluster state) and the figures that data nodes report to it.
  */
+import { noMoves } from "../../data-nodes/moves-outlook.js";
 import { type ClusterView, shardKey } from "../../placement/view/cluster-view.js";
 import type { NodeFigures, ShardFigures } from "../../placement/view/leader-stats.js";
 import { causesOfHighWorkload } from "../../placement/rules/workload.js";
@@ -259,6 +260,15 @@ export function listRecoveries(
   { leaderQueries }: Pick<AllocationDeps, "leaderQueries">,
 ): ListRecoveriesResponse {
   const countMax = pageSizeOf(request.page_size, recoveriesListedCount);
+  const totals = { recoveries_count: view.recoveries, cluster_version: view.state.version };
+  if (request.only_upcoming) {
+    const { unplannedVersion, indexNames } = leaderQueries.movesOutlook() ?? noMoves;
+    const upcoming = {
+      ...(unplannedVersion !== undefined && { unplanned_version: unplannedVersion }),
+      index_names: [...indexNames].slice(0, indexNamesPerRequestMax),
+    };
+    return { ...totals, recoveries: [], upcoming };
+  }
   const recoveries: Recovery[] = [];
   for (const { nodeId } of view.dataNodes) {
     const { incoming } = view.load(nodeId);
@@ -282,11 +292,7 @@ export function listRecoveries(
       });
     }
   }
-  return {
-    recoveries: recoveries.slice(0, countMax),
-    recoveries_count: view.recoveries,
-    cluster_version: view.state.version,
-  };
+  return { ...totals, recoveries: recoveries.slice(0, countMax), upcoming: null };
 }
 
 interface Incoming {

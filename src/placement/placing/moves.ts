@@ -96,6 +96,17 @@ export class DesiredMoves {
     return undefined;
   }
 
+  /** Names of the indices with a relocation that has not started. */
+  upcomingIndexNames(): ReadonlySet<string> {
+    const names = new Set<string>();
+    for (const { isOf, waiting, at } of this.#queues) {
+      for (const move of [...waiting, ...this.#moves.slice(at)]) {
+        if (move.kind === "relocate" && isOf(move)) names.add(move.indexName);
+      }
+    }
+    return names;
+  }
+
   adopt(result: PlanResult, planId: string, basis: PlanBasis): void {
     this.#planId = planId;
     this.#moves = result.moves;

@@ -12,12 +12,14 @@ import {
   type NodeReportedCopy,
 } from "../../../src/placement/view/leader-stats.js";
 import type { LeaderQueries } from "../../../src/data-nodes/controller.js";
+import { type MovesOutlook, noMoves } from "../../../src/data-nodes/moves-outlook.js";
 import type { FakeControlPlane } from "./fake-control-plane.js";
 
 /** See the file comment. */
 export class FakeLeaderQueries implements LeaderQueries {
   /** What the leader's memory holds besides the state. */
   facts: Partial<LeaderStats> = {};
+  outlook: MovesOutlook = noMoves;
   readonly figures: Map<string, NodeFigures> = new Map<string, NodeFigures>();
   /** Bytes of copies on their way, by node and shard: `n1 logs/0`. */
   readonly recovered: Map<string, number> = new Map<string, number>();
@@ -45,6 +47,10 @@ export class FakeLeaderQueries implements LeaderQueries {
 
   moves(): UpcomingMoves {
     return { upcoming: () => undefined };
+  }
+
+  movesOutlook(): MovesOutlook {
+    return this.outlook;
   }
 
   leaderStats(): LeaderStats | undefined {

@@ -22,7 +22,7 @@ import {
   type IndexRecord,
   type ShardRecord,
 } from "../../../state/model.js";
-import { awaitState, type AwaitLimits, type Judge } from "../../await-state.js";
+import { awaitState, type Awaited, type Judge } from "../../await-state.js";
 import {
   callBudgetDefaultMs,
   healthWaitDefaultMs,
@@ -48,6 +48,7 @@ import {
   type RouteResponse,
 } from "../route.js";
 import { all, count, figure, flag, healthStatus, mapOf, object, open, text } from "../schema.js";
+import { awaitUpcomingMoves, coversUpcomingMoves } from "../upcoming-moves.js";
 
 const waitParameters = [
   "wait_for_status",
@@ -137,15 +138,26 @@ async function respondHealth(
   let timedOut = false;
   const select = { expression: part("index") || "_all", query };
   let scope = await slicer.runAll(scopeOf(view.state, select));
+  const deadlineMs = startedMs + waitMs;
+  const { version } = view.state;
   while (!timedOut) {
     const isMet = conditionsTest(conditions, scope);
-    if (isMet(view.state)) break;
+    if (isMet(view.state)) {
+      if (!coversUpcomingMoves(query, deps)) break;
+      const wait = { version, indexNames: scope?.names, deadlineMs };
+      timedOut = !(await asWaiter(waiters, () => awaitUpcomingMoves(wait, request, deps)));
+      const limits = { deadlineMs: clock.monotonicMs() + readMs, signal };
+      view = await reader.read("linearizable", limits);
+      scope = await slicer.runAll(scopeOf(view.state, select));
+      if (conditionsTest(conditions, scope)(view.state)) break;
+      continue;
+    }
     const isOutdated = outdatedTest(select.expression, view.state);
     const judge: Judge<true> = (state, delta) =>
       (scope !== undefined && isOutdated(state, delta)) || isMet(state) || undefined;
-    const deadlineMs = startedMs + waitMs;
     const isLate = deadlineMs <= clock.monotonicMs();
-    timedOut = isLate || !(await waitUntil(judge, { deadlineMs, signal }, deps, waiters));
+    const wait = (): Promise<Awaited<true>> => awaitState(judge, { deadlineMs, signal }, deps);
+    timedOut = isLate || (await asWaiter(waiters, wait)).kind !== "met";
     view = await reader.read("local", { deadlineMs, signal });
     scope = await slicer.runAll(scopeOf(view.state, select));
   }
@@ -164,19 +176,13 @@ async function respondHealth(
   return { status: timedOut ? 408 : 200, body: new LazyJson("{}", members) };
 }
 
-async function waitUntil(
-  judge: Judge<true>,
-  limits: AwaitLimits,
-  deps: HttpDeps,
-  waiters: WaiterCount,
-): Promise<boolean> {
+async function asWaiter<T>(waiters: WaiterCount, wait: () => Promise<T>): Promise<T> {
   if (waiters.count >= healthWaitersMax) {
     throw new MasterError("overloaded", "too many health requests are waiting; try again");
   }
   waiters.count += 1;
   try {
-    const end = await awaitState(judge, limits, deps);
-    return end.kind === "met";
+    return await wait();
   } finally {
     waiters.count -= 1;
   }
@@ -209,8 +215,7 @@ function conditionsOf(query: Query): Conditions {
   if (active === "all") {
     ofTotals.push((totals) => totals.initializingShards + totals.unassignedShards === 0);
   }
-  // `wait_for_events` is only validated, because there is no task queue and the state includes all
-  // committed changes.
+  // All priorities mean the same, because there is no task queue.
   choiceOf(query, "wait_for_events", ["immediate", "urgent", "high", "normal", "low", "languid"]);
   const activeShardsMin = active === "all" ? 0 : activeShardsOf(active);
   const ofNodes = nodesCondition(query["wait_for_nodes"] ?? "");

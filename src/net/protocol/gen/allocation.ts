@@ -141,6 +141,7 @@ import type { UndeleteIndexResponse as _quidditch_master_UndeleteIndexResponse, 
 import type { UnregisterNodeRequest as _quidditch_master_UnregisterNodeRequest, UnregisterNodeRequest__Output as _quidditch_master_UnregisterNodeRequest__Output } from './quidditch/master/UnregisterNodeRequest.js';
 import type { UnregisterNodeResponse as _quidditch_master_UnregisterNodeResponse, UnregisterNodeResponse__Output as _quidditch_master_UnregisterNodeResponse__Output } from './quidditch/master/UnregisterNodeResponse.js';
 import type { UnservedCopy as _quidditch_master_UnservedCopy, UnservedCopy__Output as _quidditch_master_UnservedCopy__Output } from './quidditch/master/UnservedCopy.js';
+import type { UpcomingMoves as _quidditch_master_UpcomingMoves, UpcomingMoves__Output as _quidditch_master_UpcomingMoves__Output } from './quidditch/master/UpcomingMoves.js';
 import type { UpdateClusterSettingsRequest as _quidditch_master_UpdateClusterSettingsRequest, UpdateClusterSettingsRequest__Output as _quidditch_master_UpdateClusterSettingsRequest__Output } from './quidditch/master/UpdateClusterSettingsRequest.js';
 import type { UpdateClusterSettingsResponse as _quidditch_master_UpdateClusterSettingsResponse, UpdateClusterSettingsResponse__Output as _quidditch_master_UpdateClusterSettingsResponse__Output } from './quidditch/master/UpdateClusterSettingsResponse.js';
 import type { UpdateIndexSettingsRequest as _quidditch_master_UpdateIndexSettingsRequest, UpdateIndexSettingsRequest__Output as _quidditch_master_UpdateIndexSettingsRequest__Output } from './quidditch/master/UpdateIndexSettingsRequest.js';
@@ -307,6 +308,7 @@ export interface ProtoGrpcType {
       UnregisterNodeRequest: MessageTypeDefinition<_quidditch_master_UnregisterNodeRequest, _quidditch_master_UnregisterNodeRequest__Output>
       UnregisterNodeResponse: MessageTypeDefinition<_quidditch_master_UnregisterNodeResponse, _quidditch_master_UnregisterNodeResponse__Output>
       UnservedCopy: MessageTypeDefinition<_quidditch_master_UnservedCopy, _quidditch_master_UnservedCopy__Output>
+      UpcomingMoves: MessageTypeDefinition<_quidditch_master_UpcomingMoves, _quidditch_master_UpcomingMoves__Output>
       UpdateClusterSettingsRequest: MessageTypeDefinition<_quidditch_master_UpdateClusterSettingsRequest, _quidditch_master_UpdateClusterSettingsRequest__Output>
       UpdateClusterSettingsResponse: MessageTypeDefinition<_quidditch_master_UpdateClusterSettingsResponse, _quidditch_master_UpdateClusterSettingsResponse__Output>
       UpdateIndexSettingsRequest: MessageTypeDefinition<_quidditch_master_UpdateIndexSettingsRequest, _quidditch_master_UpdateIndexSettingsRequest__Output>

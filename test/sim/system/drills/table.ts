@@ -12,6 +12,7 @@ import {
 } from "./losses.js";
 import { remountDisk, restartUnnoticed, rollOutIdleCluster } from "./restarts.js";
 import { restoreOlderIndex } from "./restores.js";
+import { waitForMoves } from "./waits.js";
 
 export const drills: Readonly<Record<string, Action>> = {
   loseAfterWarning,
@@ -23,10 +24,12 @@ export const drills: Readonly<Record<string, Action>> = {
   remountDisk,
   failEachCopy,
   returnRemovedNode,
+  waitForMoves,
 };
 
 export const requiredOfDrills: readonly string[] = [
   "claim: loss warning",
   "claim: no loss warning",
   "claim: rollout",
+  "claim: moves have ended",
 ];

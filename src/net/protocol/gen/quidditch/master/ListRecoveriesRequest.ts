@@ -3,8 +3,10 @@
 
 export interface ListRecoveriesRequest {
   'page_size'?: (number);
+  'only_upcoming'?: (boolean);
 }
 
 export interface ListRecoveriesRequest__Output {
   'page_size': (number);
+  'only_upcoming': (boolean);
 }

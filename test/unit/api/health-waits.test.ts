@@ -1,0 +1,36 @@
+/** A health request waits for the moves that the leader has not started yet. */
+import { afterEach, beforeEach, expect, it } from "vitest";
+
+import { HttpWrites } from "../../support/api/http-writes.js";
+
+let http: HttpWrites;
+
+beforeEach(async () => {
+  http = new HttpWrites();
+  await http.start();
+  for (const name of ["logs", "books"]) await http.ask(`PUT /${name}?wait_for_active_shards=0`);
+});
+
+afterEach(() => http.stop());
+
+const moves = "wait_for_no_relocating_shards=true";
+const events = "wait_for_events=languid";
+
+it.each([
+  { request: `?${moves}`, unplanned: 0, moving: [], status: 408 },
+  { request: `?${events}`, unplanned: 0, moving: [], status: 408 },
+  { request: `?${moves}`, unplanned: 1, moving: [], status: 200 },
+  { request: `?${moves}`, unplanned: 1, moving: ["logs"], status: 408 },
+  { request: `/logs?${moves}`, unplanned: 1, moving: ["logs"], status: 408 },
+  { request: `/books?${moves}`, unplanned: 1, moving: ["logs"], status: 200 },
+  { request: `?${events}`, unplanned: 1, moving: ["logs"], status: 200 },
+  { request: `?${moves}&local=true`, unplanned: 0, moving: [], status: 200 },
+  { request: "?level=cluster", unplanned: 0, moving: ["logs"], status: 200 },
+])(
+  "returns $status for $request if the unplanned change is $unplanned ahead and $moving must move",
+  async ({ request, unplanned, moving, status }) => {
+    const unplannedVersion = http.controlPlane.state.version + unplanned;
+    http.deps.leaderQueries.outlook = { unplannedVersion, indexNames: new Set(moving) };
+    expect((await http.ask(`GET /_cluster/health${request}&timeout=0s`)).status).toBe(status);
+  },
+);
