@@ -18,6 +18,8 @@ export type ErrorCode =
   | "leader_lost"
   | "version_conflict"
   | "wrong_state"
+  | "cluster_blocked"
+  | "creation_blocked"
   | "deadline"
   | "cancelled"
   | "overloaded"
@@ -91,6 +93,8 @@ export const errorTable: Readonly<Record<ErrorCode, ErrorMapping>> = {
   leader_lost: row(grpcStatus.unavailable, 503, "cluster_manager_not_discovered_exception", false),
   version_conflict: row(grpcStatus.aborted, 409, "version_conflict_engine_exception", false),
   wrong_state: row(grpcStatus.aborted, 400, "illegal_state_exception", false),
+  cluster_blocked: row(grpcStatus.aborted, 403, "cluster_block_exception", false),
+  creation_blocked: row(grpcStatus.aborted, 403, "index_create_block_exception", false),
   deadline: row(grpcStatus.deadlineExceeded, 503, "process_cluster_event_timeout_exception", false),
   cancelled: row(grpcStatus.cancelled, 499, "task_cancelled_exception", false),
   falling_behind: row(grpcStatus.unavailable, 503, "cluster_manager_throttling_exception", true),

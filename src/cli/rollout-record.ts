@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 
 import { FatalError, refusedExit } from "../base/errors.js";
 import type { SettingChange } from "../net/protocol/gen/quidditch/master/SettingChange.js";
-import { limits } from "../state/limits.js";
+import { shortValueLimits } from "../state/limits.js";
 import { parseRollout, recordPrefix, type RolloutRecord } from "../state/rollout-record.js";
 
 /** Returns a hash of the process ID, with only 48 bits to keep the record short. */
@@ -21,7 +21,7 @@ export function recordChanges(
 ): SettingChange[] {
   const changes = new Map<string, SettingChange>([...stored.keys()].map((key) => [key, { key }]));
   const text = record ? JSON.stringify({ ...record, processes: [...record.processes] }) : "";
-  const partLength = limits.settingValueLengthMax;
+  const partLength = shortValueLimits.settingValueLengthMax;
   for (let part = 0; part * partLength < text.length; part += 1) {
     const key = `${recordPrefix}${String(part)}`;
     changes.set(key, { key, value: text.slice(part * partLength, (part + 1) * partLength) });

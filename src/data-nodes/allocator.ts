@@ -81,8 +81,13 @@ export class Allocator {
   }
 
   get outlook(): MovesOutlook {
-    const { readiness, view } = this.#session;
-    if (!readiness.hasReady && !readiness.awaitsReports) return noMoves;
+    const { readiness, trackers, view } = this.#session;
+    // A new leader plans again when each node has sent its first report.
+    const awaitsNode = [...trackers.values()].some(
+      ({ ready, record }) => !ready && record.status === "healthy",
+    );
+    if (awaitsNode) return { ...noMoves, unplannedVersion: 0 };
+    if (!readiness.hasReady) return noMoves;
     // Without a running recovery, a waiting move waits for a node or for an operator.
     const isProgressing = view.initializing > 0 || this.#proposing || this.#isDue;
     const proposed = this.#proposedBatches
@@ -113,11 +118,17 @@ export class Allocator {
 
   /**
    * Requests an allocator run and a plan after a change that is not in the cluster state:
-   * statistics have changed, a node has become ready, or a node may get a shard again.
+   * statistics have changed, or a node may get a shard again.
    */
   noteChange(nowMs: number): void {
     this.#isDue = true;
     this.#requestPlan(true, nowMs);
+  }
+
+  /** Like {@link noteChange}. The node may take copies that an earlier change must move. */
+  noteReadyNode(nowMs: number): void {
+    this.#unplanned.noteChange(0);
+    this.noteChange(nowMs);
   }
 
   run(nowMs: number): void {

@@ -20,6 +20,7 @@ import type { TimerHandle } from "../base/clock.js";
 import type { Subscription, WatchSink } from "../cluster/control-plane.js";
 import type { StateDelta } from "../state/changes.js";
 import { hasCapability, primaryOf } from "../state/model.js";
+import { isReadOnly } from "../state/protections.js";
 import { NodeAgenda, type NodeTracker, Readiness } from "./node-tracker.js";
 import { Allocator, NewIndexPlacer } from "./allocator.js";
 import type { ControllerDeps, ControllerOptions, Session } from "./session.js";
@@ -411,7 +412,7 @@ export class LeaderSession {
       if (tracker.liveness.isPortClosed) this.#statusProposer.check(tracker, nowMs);
       if (!readiness.note(tracker)) continue;
       view.touchAllUnassigned();
-      this.#allocator.noteChange(nowMs);
+      this.#allocator.noteReadyNode(nowMs);
     }
     agenda.changed.clear();
   }
@@ -443,6 +444,9 @@ export class LeaderSession {
       this.#roster.note(change, delta.after.version);
       this.#checks.noteChange(change);
       this.#session.workloads.noteChange(change);
+    }
+    if (isReadOnly(delta.before) !== isReadOnly(delta.after)) {
+      for (const tracker of this.#session.trackers.values()) tracker.markAll();
     }
     this.#allocator.noteDelta(delta, nowMs);
     if (delta.changes.every(({ kind }) => kind === "index"))

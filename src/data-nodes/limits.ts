@@ -124,6 +124,9 @@ export const limits = {
    * between two changes for one index. A block can follow a removal without this pause.
    */
   floodProposalsCountMax: 32,
+  /** Pairs of an index and a node that replica-expander.ts checks in one tick. */
+  expansionChecksCountMax: 2_000,
+  expansionProposalsCountMax: 32,
   floodRepeatMs: 30_000,
   intentProposalsCountMax: 32,
   /** Maximum wait for a node's first report before the start of an intent is recorded. */

@@ -18,6 +18,7 @@ import {
   type ShardCopy,
   type ShardRecord,
 } from "../state/model.js";
+import { isReadOnly } from "../state/protections.js";
 import { addressOf } from "../state/node-attributes.js";
 import type { ShardFailedItem, ShardStartedItem } from "../state/commands/shard-reports.js";
 import type {
@@ -276,7 +277,7 @@ function updateIfNeeded(
   // An update would let the primary accept writes, so it must wait until the start of the primary
   // is committed and its in-sync replicas are known.
   if (primary && copy.state === "INITIALIZING") return undefined;
-  const writeBlocked = isWriteBlocked(index);
+  const writeBlocked = isWriteBlocked(index) || isReadOnly(context.state);
   const isBlockCurrent = !primary || (entry.writeBlocked ?? writeBlocked) === writeBlocked;
   const isCurrent =
     isBlockCurrent &&

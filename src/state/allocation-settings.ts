@@ -12,6 +12,7 @@ import {
   filterPrefixes,
   forcePrefix,
   indexSettings as ofIndex,
+  protectiveSettings,
   requestSettings,
   type AllocationEnable,
   type ClusterSettings,
@@ -188,7 +189,9 @@ export function clusterDefaults(settings: Settings): SettingDefault[] {
 export function isClusterSetting(key: string): boolean {
   return (
     clusterForms.has(key) ||
-    Object.values(requestSettings).some((setting) => setting.key === key) ||
+    [...Object.values(requestSettings), ...Object.values(protectiveSettings)].some(
+      (setting) => setting.key === key,
+    ) ||
     forcedAttribute(key) !== undefined ||
     filterKey(filterPrefixes.cluster, key) !== undefined
   );

@@ -56,6 +56,11 @@ export const boolean: Codec<boolean> = {
   decode: (json) => (typeof json === "boolean" ? json : undefined),
 };
 
+export const trueCodec: Codec<true> = {
+  encode: (value) => value,
+  decode: (json) => (json === true ? true : undefined),
+};
+
 export function oneOf<T extends string>(...values: readonly T[]): Codec<T> {
   return {
     encode: (value) => value,

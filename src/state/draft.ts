@@ -80,7 +80,7 @@ type Meta = Pick<
   ClusterState,
   "clusterUuid" | "clusterName" | "featureVersion" | "home" | "backendMove"
 >;
-type Metadata = Pick<IndexRecord, "settings" | "state" | "mappings" | "aliases" | "aliasOptions">;
+type Metadata = Omit<IndexRecord, "name" | "uuid" | "version" | "createdAtMs" | "shards">;
 
 /** Collects the changes of one command, and cannot be reused for another. */
 export class Draft {

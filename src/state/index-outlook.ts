@@ -278,6 +278,16 @@ function eligibleNodes(
   return { nodes, why: first === undefined ? "" : ` (${first}${more})` };
 }
 
+/** Counts those of the nodes that can take a replica of the index. */
+export function copyTakersCount(
+  nodes: readonly NodeRecord[],
+  state: ClusterState,
+  ofIndex: IndexSettings,
+): number {
+  const dataNodes = nodes.filter(({ nodeType }) => nodeType === "data");
+  return eligibleNodes(dataNodes, state, ofIndex).nodes.length;
+}
+
 function cannotCopy({ nodeId }: NodeRecord): string {
   return `node [${nodeId}] cannot copy a shard from another node`;
 }

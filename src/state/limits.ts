@@ -2,6 +2,7 @@
  * Limits of the cluster state. Most of them decide whether the state machine rejects a command, so
  * a changed value needs a feature version (versions.ts).
  */
+import { isEnabled } from "./versions.js";
 
 export const limits = {
   /** In UTF-8. Data nodes use index names as directory names. */
@@ -12,7 +13,7 @@ export const limits = {
   /** Includes unassigned copies. */
   shardCopiesCountMax: 2_000_000,
   aliasesPerIndexCountMax: 256,
-  aliasFilterLengthMax: 16_384,
+  aliasFilterLengthMax: 262_144,
   aliasRoutingLengthMax: 1_024,
   /**
    * Total length of all aliases of an index, limited because each response about the index contains
@@ -20,6 +21,8 @@ export const limits = {
    */
   aliasesLengthMax: 262_144,
   aliasActionsCountMax: 1_000,
+  /** For each index. */
+  rolloverRecordsCountMax: 256,
   mappingDepthMax: 20,
   /** Fields of one mapping, including nested ones. */
   mappingFieldsCountMax: 10_000,
@@ -33,7 +36,10 @@ export const limits = {
   /** For each index, and for the cluster. */
   settingsCountMax: 1_000,
   settingKeyLengthMax: 255,
-  settingValueLengthMax: 8_192,
+  settingValueLengthMax: 524_288,
+  /** Characters in the values of all settings of an index, or of the cluster. */
+  settingsLengthMax: 8_192_000,
+  tierRuleLengthMax: 8_192,
   /** 30 days. */
   settingExpiryMsMax: 2_592_000_000,
   /**
@@ -100,3 +106,15 @@ export const limits = {
   absencesCountMax: 2_000,
   purgesCountMax: 200,
 } as const;
+
+/** Lower limits that apply before the feature `longValues`. */
+export const shortValueLimits = {
+  settingValueLengthMax: 8_192,
+  aliasFilterLengthMax: 16_384,
+} as const;
+
+export function valueLimits(
+  featureVersion: number,
+): Readonly<Record<keyof typeof shortValueLimits, number>> {
+  return isEnabled({ featureVersion }, "longValues") ? limits : shortValueLimits;
+}

@@ -18,10 +18,12 @@ import {
 } from "./allocation-settings.js";
 import type { IndexSettingsPatch } from "./commands/indices.js";
 import { patchRecord } from "./draft.js";
-import { defaultReplicas, type ReplicasBasis } from "./index-outlook.js";
+import { copyTakersCount, defaultReplicas, type ReplicasBasis } from "./index-outlook.js";
 import { limits } from "./limits.js";
 import type { ClusterState, IndexRecord, IndexSettings } from "./model.js";
 import { knownSetting } from "./opensearch/known-settings.js";
+import { isProtectiveKey } from "./protections.js";
+import { replicaRangeOf, replicasFor, startsExpanding } from "./replica-expansion.js";
 import { plainAmount } from "./setting-values.js";
 import {
   familyProblem,
@@ -33,7 +35,7 @@ import {
 } from "./setting-names.js";
 import { indexFields, indexSettings, type OwnedSetting } from "./settings-table.js";
 import { isTransientMark } from "./transient-settings.js";
-import { upgradeNeeded, type Feature } from "./versions.js";
+import { isEnabled, upgradeNeeded, type Feature } from "./versions.js";
 
 type Changes = Readonly<Record<string, string | null>>;
 type Stored = Readonly<Record<string, string>>;
@@ -173,7 +175,17 @@ function checkChange(name: string, value: string | null, target: Target): NamedS
     const why = upgradeNeeded({ featureVersion }, feature, `setting [${key}]`);
     if (why !== undefined) throw new MasterError(why.code, why.message, why.details);
   }
-  return { name, ...checked };
+  return { name, ...checked, ...withoutEffectYet(row, target) };
+}
+
+function withoutEffectYet(
+  row: OwnedSetting | undefined,
+  target: Target,
+): Pick<CheckedSetting, "hasEffect" | "row"> | undefined {
+  if (row === undefined || isEnabled(target, "protections")) return undefined;
+  if (!isProtectiveKey(row.key) && row !== indexSettings.autoExpandReplicas) return undefined;
+  const warning = "has no effect until you set it again after `quidditch-admin upgrade finish`";
+  return { hasEffect: false, row: { ...row, warning } };
 }
 
 function settingError(text: string, setting: string): MasterError {
@@ -291,7 +303,16 @@ export function newIndexSettings(
   const custom = Object.entries(patch.custom ?? {}).flatMap(([key, value]) =>
     value === null ? [] : [[key, value] as const],
   );
-  return { settings: { ...settings, ...flat, custom: Object.fromEntries(custom) }, warnings };
+  const merged = { ...settings, ...flat, custom: Object.fromEntries(custom) };
+  return { settings: withExpandedReplicas(merged, state), warnings };
+}
+
+function withExpandedReplicas(settings: IndexSettings, state: ClusterState): IndexSettings {
+  const range = replicaRangeOf(settings);
+  if (range === undefined || !startsExpanding(state, settings)) return settings;
+  const running = [...state.nodes.values()].filter(({ status }) => status !== "offline");
+  const nodesCount = copyTakersCount(running, state, settings);
+  return { ...settings, numberOfReplicas: replicasFor(range, nodesCount) };
 }
 
 /**

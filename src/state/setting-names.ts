@@ -11,6 +11,7 @@ import {
   indexFields,
   indexSettings,
   ownedNamespaces,
+  protectiveSettings,
   requestSettings,
   settingFamilies,
   type OwnedSetting,
@@ -21,7 +22,11 @@ export type SettingScope = "cluster" | "index";
 const typoLettersMax = 2;
 
 export const rows: Readonly<Record<SettingScope, ReadonlyMap<string, OwnedSetting>>> = {
-  cluster: byKey([...Object.values(clusterSettings), ...Object.values(requestSettings)]),
+  cluster: byKey([
+    ...Object.values(clusterSettings),
+    ...Object.values(requestSettings),
+    ...Object.values(protectiveSettings),
+  ]),
   index: byKey([...Object.values(indexFields), ...Object.values(indexSettings)]),
 };
 

@@ -114,6 +114,22 @@ export const listForm: SettingForm<readonly string[]> = {
   parse: listOf,
 };
 
+/** `max` is Infinity for `all`. */
+export interface ReplicaRange {
+  readonly min: number;
+  readonly max: number;
+}
+
+export const replicaRangeForm: SettingForm<ReplicaRange | false> = {
+  allowed: "[false], or a range as [0-1] or [0-all]",
+  parse: (text) => {
+    if (text === "false") return false;
+    const [, from, to] = /^(\d{1,10})-(\d{1,10}|all)$/.exec(text) ?? [];
+    const [min, max] = [Number(from), to === "all" ? Infinity : Number(to)];
+    return min <= max ? { min, max } : undefined;
+  },
+};
+
 export const watermarkForm: SettingForm<Watermark> = {
   allowed: "used space as [85%] or [0.85], or free space as [10gb]",
   parse: (text) => {

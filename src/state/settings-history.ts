@@ -54,6 +54,8 @@ export interface SettingsHistory {
    */
   readonly records: readonly SettingsRecord[];
   readonly expiries: Readonly<Record<string, Expiry>>;
+  /** Sorted names of the protective settings that have an effect (protections.ts). */
+  readonly enforced?: readonly string[];
 }
 
 export const noSettingsHistory: SettingsHistory = { records: [], expiries: {} };
@@ -79,6 +81,7 @@ export const settingsHistoryCodec: TextCodec<SettingsHistory> = withText(
       }),
     ),
     expiries: record(expiryCodec),
+    enforced: optional(list(string)),
   }),
 );
 

@@ -9,11 +9,13 @@ import {
   delayForm,
   integerForm,
   listForm,
+  replicaRangeForm,
   switchForm,
   textForm,
   timeForm,
   watermarkForm,
   wordForm,
+  type ReplicaRange,
   type SettingForm,
   type Watermark,
 } from "./setting-values.js";
@@ -225,6 +227,42 @@ export const requestSettings: SettingsTable<{
 };
 
 /**
+ * Cluster settings that protect the cluster. Older releases stored them without an effect, so a
+ * value counts only if it was set with the feature `protections` (protections.ts).
+ */
+export const protectiveSettings: SettingsTable<{
+  readonly readOnly: boolean;
+  readonly readOnlyAllowDelete: boolean;
+  readonly createIndexBlock: boolean;
+  readonly shardsPerNodeMax: number;
+}> = {
+  readOnly: row(
+    "cluster.blocks.read_only",
+    switchForm,
+    false,
+    "if true, clients cannot change documents, indices, templates and other settings",
+  ),
+  readOnlyAllowDelete: row(
+    "cluster.blocks.read_only_allow_delete",
+    switchForm,
+    false,
+    "like `read_only`, but clients can delete indices",
+  ),
+  createIndexBlock: row(
+    "cluster.blocks.create_index",
+    switchForm,
+    false,
+    "if true, clients cannot create indices",
+  ),
+  shardsPerNodeMax: row(
+    "cluster.max_shards_per_node",
+    countForm(1, int32Max),
+    -1,
+    "maximum number of copies of open indices, divided by the number of running data nodes",
+  ),
+};
+
+/**
  * Index settings that are stored by name in `IndexSettings.custom`, except for `delayedTimeout`,
  * which has its own field.
  */
@@ -243,7 +281,14 @@ export const indexSettings: SettingsTable<{
   readonly totalPrimariesPerNode: number;
   readonly existingShardsAllocator: string;
   readonly delayedTimeout: number;
+  readonly autoExpandReplicas: ReplicaRange | false;
 }> = {
+  autoExpandReplicas: row(
+    "index.auto_expand_replicas",
+    replicaRangeForm,
+    false,
+    "range in which `number_of_replicas` follows the number of allowed nodes",
+  ),
   allocationEnable: row<AllocationEnable>(
     `${indexAllocation}.enable`,
     allocationEnableForm,

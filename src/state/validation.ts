@@ -174,6 +174,19 @@ function valueProblem(
   return isWellFormed(value) ? undefined : invalid(label, "must not contain half a surrogate pair");
 }
 
+/** Checks the total length of the values. Before the feature `longValues`, it cannot be exceeded. */
+export function settingsLengthProblem(
+  settings: Readonly<Record<string, string>>,
+): Rejection | undefined {
+  const limit = limits.settingsLengthMax;
+  const length = Object.values(settings).reduce((sum, value) => sum + value.length, 0);
+  if (length <= limit) return undefined;
+  const text =
+    `the settings would have ${counted(length, "character")}, more than ${String(limit)}; ` +
+    "remove some by setting them to null";
+  return rejection("limit_exceeded", text, { limit });
+}
+
 export function settingsProblem(
   settings: Readonly<Record<string, string | null>>,
   problemOf: (key: string, value: string) => string | undefined,

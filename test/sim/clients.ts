@@ -227,7 +227,10 @@ function clusterCommand(key: number, value: string, long: string): Command {
       // With the default of a day, no data node would ever delete an index.
       const keep = { "cluster.indices.keep_deleted_for": key % 2 === 0 ? "0" : "1s" };
       const expiry = key % 5 === 0 ? { expiresInMs: 2_000 } : {};
-      return { kind: "cluster.settings", changes: { "cluster.sim": long, ...keep }, ...expiry };
+      // Never reached, but members must agree on the record that enforces it.
+      const limit = key % 4 === 0 ? { "cluster.max_shards_per_node": "100000" } : {};
+      const changes = { "cluster.sim": long, ...keep, ...limit };
+      return { kind: "cluster.settings", changes, ...expiry };
     }
     case 1: {
       const digits = Buffer.from(value, "utf8").toString("hex").padEnd(64, "0");

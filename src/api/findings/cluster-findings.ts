@@ -13,6 +13,7 @@ import { nodeFindings } from "./node-findings.js";
 import { hasHappened, lossFindings } from "./loss-risks.js";
 import { masterFindings } from "./master-findings.js";
 import { nodeAccessFindings } from "./node-access.js";
+import { protectionFindings } from "./protection-findings.js";
 import { counted } from "./words.js";
 import { durationText } from "../../base/text.js";
 import { timeText } from "./time-text.js";
@@ -31,6 +32,7 @@ export function clusterFindings(facts: ClusterFacts): Finding[] {
     ...copyFindings(facts),
     ...intentFindings(facts),
     ...indexFindings(facts),
+    ...protectionFindings(state),
     ...lossFindings(facts.losses, (loss) => hasHappened(loss, state)),
     ...backupFindings(facts),
   ].sort((a, b) => ranks[a.severity] - ranks[b.severity]);

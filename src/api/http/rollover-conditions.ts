@@ -13,8 +13,9 @@ export interface IndexAmounts {
 }
 
 interface Condition {
-  /** Name of the condition in the response, such as `[max_age: 7d]`. */
-  readonly text: string;
+  readonly name: string;
+  /** As responses show it, such as `7d`. */
+  readonly value: string;
   readonly isMet: (amounts: IndexAmounts) => boolean;
 }
 
@@ -59,7 +60,7 @@ const conditionFields: Readonly<Record<string, Field>> = {
     kinds: ["text"],
     parse: (given): Condition => {
       const ms = durationMsOf({ max_age: String(given) }, "max_age") ?? 0;
-      return { text: `[max_age: ${durationText(ms)}]`, isMet: ({ ageMs }) => ageMs >= ms };
+      return { name: "max_age", value: durationText(ms), isMet: ({ ageMs }) => ageMs >= ms };
     },
   },
   max_docs: {
@@ -67,7 +68,8 @@ const conditionFields: Readonly<Record<string, Field>> = {
     parse: (given): Condition => {
       const count = Number(integerField.parse(given));
       return {
-        text: `[max_docs: ${String(count)}]`,
+        name: "max_docs",
+        value: String(count),
         isMet: ({ docsCount }) => docsCount >= count,
       };
     },
@@ -76,7 +78,7 @@ const conditionFields: Readonly<Record<string, Field>> = {
     kinds: ["text"],
     parse: (given): Condition => {
       const size = bytesOf(String(given));
-      return { text: `[max_size: ${sizeText(size)}]`, isMet: ({ bytes }) => bytes >= size };
+      return { name: "max_size", value: sizeText(size), isMet: ({ bytes }) => bytes >= size };
     },
   },
 };

@@ -26,6 +26,7 @@ import {
   type CommandResult,
   type Rejection,
 } from "../outcome.js";
+import { changeBlock, deletionBlock } from "../protections.js";
 import { copyInSlot, withCopy, withSuperseded } from "../shard-copies.js";
 import {
   allocationIdProblem,
@@ -106,6 +107,7 @@ const adoptionSince = introducedBy("adoption", "taking over an index with its do
 
 export const adoptionCommands: CommandTable<IndexAdopt | IndexDiscard> = {
   "index.adopt": {
+    block: changeBlock,
     codec: {
       ...newIndexFields,
       uuid: string,
@@ -118,6 +120,7 @@ export const adoptionCommands: CommandTable<IndexAdopt | IndexDiscard> = {
     since: (state, { mappings }) => adoptionSince(state) ?? exactMappingsProblem(state, mappings),
   },
   "index.discard": {
+    block: deletionBlock,
     codec: { name: string, uuid: string, shards: list(strayShardCodec) },
     validate: discardProblem,
     apply: discard,

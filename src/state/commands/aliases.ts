@@ -6,7 +6,7 @@ import { counted } from "../../base/counted.js";
 import { boolean, list, object, oneOf, string, union, type Codec } from "../codec.js";
 import { deleteBlock, sortedRecord, type Draft } from "../draft.js";
 import { indexNamesOfAlias } from "../health.js";
-import { limits } from "../limits.js";
+import { limits, valueLimits } from "../limits.js";
 import {
   aliasOptionsCodec,
   type AliasOptions,
@@ -21,6 +21,7 @@ import {
   type CommandResult,
   type Rejection,
 } from "../outcome.js";
+import { changeBlock } from "../protections.js";
 import { firstOf, indexNameProblem, invalid, recordProblem, wordProblem } from "../validation.js";
 import { introducedBy, isEnabled } from "../versions.js";
 import type { CommandTable } from "./definition.js";
@@ -73,6 +74,7 @@ const actionCodec: Codec<AliasAction> = union<AliasAction, "action">("action", {
 
 export const aliasCommands: CommandTable<IndexAliases> = {
   "index.aliases": {
+    block: changeBlock,
     codec: { actions: list(actionCodec) },
     validate: ({ actions }, featureVersion) => {
       const max = limits.aliasActionsCountMax;
@@ -117,7 +119,7 @@ export function newAliasesProblem(
   }
   return recordProblem("aliases", aliases, {
     count: limits.aliasesPerIndexCountMax,
-    valueLength: limits.aliasFilterLengthMax,
+    valueLength: valueLimits(featureVersion).aliasFilterLengthMax,
   });
 }
 
@@ -128,7 +130,7 @@ function actionProblem(action: AliasAction, featureVersion: number): Rejection |
   const { alias } = action;
   if (action.action === "remove") return wordProblem("alias name", alias, nameLengthMax);
   const filter = { [alias]: action.filter };
-  const max = { count: 1, valueLength: limits.aliasFilterLengthMax };
+  const max = { count: 1, valueLength: valueLimits(featureVersion).aliasFilterLengthMax };
   return firstOf(
     () => aliasNameProblem(alias, featureVersion),
     () => recordProblem("alias filter", filter, max),

@@ -1,6 +1,7 @@
 /** The interface that each command of the state machine implements. commands.ts lists them all. */
 import type { Fields } from "../codec.js";
 import type { Draft } from "../draft.js";
+import type { ClusterState } from "../model.js";
 import type { Versioned } from "../versions.js";
 import type { CommandResult, Rejection } from "../outcome.js";
 
@@ -28,6 +29,8 @@ export interface CommandDefinition<C extends AnyCommand> {
    * versions.ts.
    */
   readonly since?: (state: Versioned, command: C) => Rejection | undefined;
+  /** Rejects the command while a block of the cluster forbids it (protections.ts). */
+  readonly block?: (state: ClusterState, command: C) => Rejection | undefined;
 }
 
 export type CommandTable<C extends AnyCommand> = {

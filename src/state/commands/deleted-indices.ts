@@ -20,6 +20,7 @@ import {
   type Tombstone,
 } from "../model.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
+import { changeBlock, deletionBlock } from "../protections.js";
 import type { PurgeRecord } from "../purge-record.js";
 import {
   copyInSlot,
@@ -75,6 +76,7 @@ export const deletedIndexCommands: CommandTable<
   IndexDelete | IndexUndelete | IndexPurge | ShardMissing
 > = {
   "index.delete": {
+    block: deletionBlock,
     codec: { name: string, expectedVersion: optional(natural), expectedUuid: optional(string) },
     validate: indexTargetProblem,
     apply: (draft, command) => {
@@ -87,6 +89,7 @@ export const deletedIndexCommands: CommandTable<
     },
   },
   "index.undelete": {
+    block: changeBlock,
     codec: { uuid: string, withoutAliases: boolean },
     validate: ({ uuid }) => indexUuidProblem(uuid),
     apply: undelete,

@@ -2,6 +2,7 @@
  * Commands that create an index, change its settings, and open or close it. A function named
  * `...Problem` or `...Conflict` returns the reason to reject a command, or undefined.
  */
+import { assertDefined } from "../../base/assert.js";
 import { counted } from "../../base/counted.js";
 import {
   delayedTimeoutDefaultMs,
@@ -20,9 +21,16 @@ import {
   type Codec,
   type Fields,
 } from "../codec.js";
-import { findIndex, patchRecord, sortedRecord, type Draft, type IndexTarget } from "../draft.js";
+import {
+  findIndex,
+  patchRecord,
+  sortedRecord,
+  staleEpoch,
+  type Draft,
+  type IndexTarget,
+} from "../draft.js";
 import { clusterHealth, indexNamesOfAlias } from "../health.js";
-import { limits } from "../limits.js";
+import { limits, valueLimits } from "../limits.js";
 import {
   aliasOptionsCodec,
   compressionCodec,
@@ -41,6 +49,9 @@ import {
   type ShardRecord,
 } from "../model.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
+import { changeBlock, creationBlock, shardLimitProblem } from "../protections.js";
+import { changedExpansion, mayLoseReplicas, startsExpanding } from "../replica-expansion.js";
+import { floodBlockSetting } from "../settings-table.js";
 import {
   copyInSlot,
   freeSlot,
@@ -59,6 +70,7 @@ import {
   indexTargetProblem,
   integerProblem,
   recordProblem,
+  settingsLengthProblem,
   settingsProblem,
   textProblem,
 } from "../validation.js";
@@ -66,7 +78,13 @@ import { exactNumberProblem, isEnabled, type Versioned, upgradeNeeded } from "..
 import { newAliasesConflict, newAliasesProblem, recordedOptions } from "./aliases.js";
 import type { CommandTable } from "./definition.js";
 import { mappingsProblem } from "./mappings.js";
-import { rolledOver, rolloverCodec, rolloverProblem, type Rollover } from "./rollover.js";
+import {
+  rolledOver,
+  rolloverCodec,
+  rolloverProblem,
+  type Rollover,
+  withRolloverRecord,
+} from "./rollover.js";
 import { placeNewCopies, type NewCopyPlace } from "./shard-assign.js";
 
 export interface NewIndex {
@@ -101,6 +119,8 @@ export interface IndexSettingsPatch {
 export interface IndexSettingsUpdate extends IndexTarget {
   readonly kind: "index.settings";
   readonly patch: IndexSettingsPatch;
+  /** Set if the leader of this epoch adapts the replicas for `index.auto_expand_replicas`. */
+  readonly epoch?: number;
 }
 
 /** Opens or closes an index, whose copies stay on their nodes. */
@@ -137,6 +157,7 @@ const patchCodec: Codec<IndexSettingsPatch> = object<IndexSettingsPatch>({
 
 export const indexCommands: CommandTable<IndexCreate | IndexSettingsUpdate | IndexStateSet> = {
   "index.create": {
+    block: creationBlock,
     codec: {
       ...newIndexFields,
       places: optional(list(newCopyPlaceCodec)),
@@ -148,29 +169,47 @@ export const indexCommands: CommandTable<IndexCreate | IndexSettingsUpdate | Ind
     apply: createIndex,
     since: (state, { places, aliasOptions, mappings, rollover }) =>
       (rollover && upgradeNeeded(state, "rollover", "a rollover")) ??
+      (rollover?.metConditions && upgradeNeeded(state, "rolloverRecords", "a rollover record")) ??
       (places &&
         upgradeNeeded(state, "emptyReplicas", "allocating the shards of an index at creation")) ??
       (aliasOptions && upgradeNeeded(state, "aliases", "an alias with more than a filter")) ??
       exactMappingsProblem(state, mappings),
   },
   "index.settings": {
-    codec: { name: string, patch: patchCodec, ...precondition },
+    block: (state, command) => (isOfLeader(command) ? undefined : changeBlock(state)),
+    codec: { name: string, patch: patchCodec, ...precondition, epoch: optional(natural) },
     validate: (command, featureVersion) =>
       indexTargetProblem(command) ?? patchProblem(command.patch, featureVersion),
     apply: changeSettings,
+    since: (state, { epoch }) =>
+      epoch === undefined ? undefined : upgradeNeeded(state, "protections", "expanding replicas"),
   },
   "index.state": {
+    block: changeBlock,
     codec: { name: string, state: indexStateCodec, ...precondition },
     validate: indexTargetProblem,
     apply: (draft, command) => {
       const found = findIndex(draft, command);
       if (!found.found) return rejected(found.why);
-      const { name, uuid, state } = found.index;
+      const { name, uuid, state, settings } = found.index;
+      const isOpened = state === "closed" && command.state === "open";
+      const why = shardLimitProblem(draft.before, isOpened ? copiesCountOf(settings) : 0);
+      if (why !== undefined) return rejected(why);
       if (state !== command.state) draft.setMetadata(name, { state: command.state });
       return done(uuid);
     },
   },
 };
+
+/** The block for a full disk also counts, although a client may change it, too. */
+function isOfLeader({ epoch, patch: { custom = {}, ...fields } }: IndexSettingsUpdate): boolean {
+  const keys = [...Object.keys(fields), ...Object.keys(custom)];
+  return epoch !== undefined || keys.every((key) => key === floodBlockSetting);
+}
+
+function copiesCountOf({ numberOfShards, numberOfReplicas }: IndexSettings): number {
+  return numberOfShards * (1 + numberOfReplicas);
+}
 
 /**
  * Rejects a mapping given as JSON text (OpenSearch's format) if masters of an older release cannot
@@ -223,7 +262,7 @@ function tieringProblem(tiering: IndexSettings["tiering"]): Rejection | undefine
     textProblem("default tier", tiering.defaultTier, limits.wordLengthMax) ??
     recordProblem("tier rules", tiering.tierRules, {
       count: limits.tierRulesCountMax,
-      valueLength: limits.settingValueLengthMax,
+      valueLength: limits.tierRuleLengthMax,
     })
   );
 }
@@ -234,7 +273,7 @@ function customProblem(
 ): Rejection | undefined {
   const problem = recordProblem("index settings", custom, {
     count: limits.settingsCountMax,
-    valueLength: limits.settingValueLengthMax,
+    valueLength: valueLimits(featureVersion).settingValueLengthMax,
   });
   if (problem !== undefined) return problem;
   return settingsProblem(custom, (key, value) => indexSettingProblem(key, value, featureVersion));
@@ -253,7 +292,9 @@ function createIndex(
   // index.
   const { next, previous } = rolled?.aliases ?? {};
   const command = { ...given, ...next };
-  const why = newIndexConflict(draft, command, previous);
+  const why =
+    newIndexConflict(draft, command, previous) ??
+    shardLimitProblem(draft.before, copiesCountOf(command.settings));
   if (why !== undefined) return rejected(why);
   const index = newIndexRecord(draft, command);
   const histories = new Map<number, History>();
@@ -266,9 +307,11 @@ function createIndex(
     return placed;
   });
   draft.createIndex({ ...index, shards }, histories);
-  if (previous !== undefined) {
+  if (previous !== undefined && rollover !== undefined) {
     const { name, aliases, aliasOptions } = previous;
-    draft.setMetadata(name, { aliases, aliasOptions });
+    const old = assertDefined(draft.index(name), "the old write index exists");
+    const rollovers = withRolloverRecord(old, rollover, draft.context.nowMs);
+    draft.setMetadata(name, { aliases, aliasOptions, ...(rollovers && { rollovers }) });
   }
   return done(draft.context.uuid);
 }
@@ -321,6 +364,7 @@ export function newIndexRecord(draft: Draft, index: NewIndex): IndexRecord {
     aliasOptions: recordedOptions(Object.entries(index.aliasOptions ?? {})),
     state: "open",
     createdAtMs: nowMs,
+    ...(startsExpanding(draft.before, settings) && { expandsReplicas: true }),
     shards,
   };
 }
@@ -349,7 +393,7 @@ function sizeProblem(draft: Draft, settings: IndexSettings): Rejection | undefin
     const text = `the cluster has ${counted(size, "index", "indices")}, the maximum; delete one first`;
     return rejection("limit_exceeded", text, { limit: limits.indicesCountMax });
   }
-  return copiesProblem(draft, settings.numberOfShards * (1 + settings.numberOfReplicas));
+  return copiesProblem(draft, copiesCountOf(settings));
 }
 
 function copiesProblem(draft: Draft, addedCount: number): Rejection | undefined {
@@ -368,22 +412,42 @@ function changeSettings(draft: Draft, command: IndexSettingsUpdate): CommandResu
   if (!found.found) return rejected(found.why);
   const { name, uuid, settings: before, shards } = found.index;
   const settings = patchSettings(before, command.patch);
-  if (indexSettingsCodec.text(settings) === indexSettingsCodec.text(before)) return done(uuid);
+  const expansion = changedExpansion(draft.before, found.index, command.patch.custom ?? {});
+  const isSame = indexSettingsCodec.text(settings) === indexSettingsCodec.text(before);
+  if (isSame && expansion === undefined) return done(uuid);
   const { numberOfReplicas } = settings;
+  const addedCount = (numberOfReplicas - before.numberOfReplicas) * shards.length;
   const why =
     customCountProblem(settings) ??
-    copiesProblem(draft, (numberOfReplicas - before.numberOfReplicas) * shards.length);
+    settingsLengthProblem(settings.custom) ??
+    copiesProblem(draft, addedCount) ??
+    replicasProblem(draft, found.index, { addedCount, epoch: command.epoch });
   if (why !== undefined) return rejected(why);
-  draft.setMetadata(name, { settings });
+  draft.setMetadata(name, { settings, ...expansion });
   if (numberOfReplicas === before.numberOfReplicas) return done(uuid);
   const change = `from ${String(before.numberOfReplicas)} to ${String(numberOfReplicas)}`;
   const reason = `the number of replicas was changed ${change}`;
-  const cause: Cause = { reason, plan: "", origin: "operator" };
+  const cause: Cause = {
+    reason,
+    plan: "",
+    origin: command.epoch === undefined ? "operator" : "planner",
+  };
   for (const shard of shards) {
     const next = withReplicas(shard, numberOfReplicas, draft.context.nowMs);
     if (next !== shard) draft.setShard(name, next, { steps: removalSteps(shard, next), cause });
   }
   return done(uuid);
+}
+
+function replicasProblem(
+  draft: Draft,
+  index: IndexRecord,
+  { addedCount, epoch }: { readonly addedCount: number; readonly epoch: number | undefined },
+): Rejection | undefined {
+  if (epoch === undefined)
+    return shardLimitProblem(draft.before, index.state === "open" ? addedCount : 0);
+  if (addedCount >= 0 || mayLoseReplicas(index)) return staleEpoch(draft, epoch);
+  return rejection("wrong_state", `index [${index.name}] may still need its replicas`);
 }
 
 function customCountProblem({ custom }: IndexSettings): Rejection | undefined {

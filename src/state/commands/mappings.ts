@@ -9,6 +9,7 @@ import { limits } from "../limits.js";
 import { mappingText, mergeMappings, toMappingTree } from "../mapping.js";
 import type { FieldMapping, Mappings } from "../model.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
+import { changeBlock } from "../protections.js";
 import { firstOf, indexTargetProblem, invalid, textProblem, wordProblem } from "../validation.js";
 import { exactNumberProblem, introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
@@ -27,6 +28,7 @@ const since = introducedBy("mappings", "a change of mappings");
 
 export const mappingCommands: CommandTable<IndexMappings> = {
   "index.mappings": {
+    block: changeBlock,
     codec: {
       name: string,
       mapping: string,

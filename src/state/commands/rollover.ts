@@ -2,28 +2,56 @@
  * Rollover: the part of the command `index.create` that makes the new index the write index of an
  * alias.
  */
-import { object, string, type Codec } from "../codec.js";
+import { compareStrings } from "../../base/sorted.js";
+import { object, optional, record, string, type Codec } from "../codec.js";
 import { sortedRecord } from "../draft.js";
 import { indexNamesOfAlias } from "../health.js";
 import { limits } from "../limits.js";
 import type { AliasOptions, ClusterState, IndexRecord } from "../model.js";
 import { rejection, type Rejection } from "../outcome.js";
-import { wordProblem } from "../validation.js";
+import type { RolloverRecord } from "../rollover-record.js";
+import { recordProblem, wordProblem } from "../validation.js";
 import { optionsOf, recordedOptions } from "./aliases.js";
 
 export interface Rollover {
   readonly alias: string;
   /** Write index of the alias before the rollover. */
   readonly indexName: string;
+  /** If present, the old write index gets a record of the rollover with these conditions. */
+  readonly metConditions?: RolloverRecord["metConditions"];
 }
 export const rolloverCodec: Codec<Rollover> = object<Rollover>({
   alias: string,
   indexName: string,
+  metConditions: optional(record(string)),
 });
 
-export function rolloverProblem({ alias, indexName }: Rollover): Rejection | undefined {
+export function rolloverProblem(rollover: Rollover): Rejection | undefined {
+  const { alias, indexName, metConditions = {} } = rollover;
   const max = limits.reportedNameLengthMax;
-  return wordProblem("alias name", alias, max) ?? wordProblem("index name", indexName, max);
+  const conditionsMax = {
+    count: limits.rolloverRecordsCountMax,
+    valueLength: limits.wordLengthMax,
+  };
+  return (
+    wordProblem("alias name", alias, max) ??
+    wordProblem("index name", indexName, max) ??
+    recordProblem("conditions", metConditions, conditionsMax)
+  );
+}
+
+/** Adds the record of a rollover. At the limit, it replaces the oldest record. */
+export function withRolloverRecord(
+  { rollovers }: IndexRecord,
+  { alias, metConditions }: Rollover,
+  atMs: number,
+): IndexRecord["rollovers"] {
+  if (metConditions === undefined) return rollovers;
+  const others = Object.entries(rollovers ?? {})
+    .filter(([name]) => name !== alias)
+    .sort(([a, one], [b, other]) => other.atMs - one.atMs || compareStrings(a, b))
+    .slice(0, limits.rolloverRecordsCountMax - 1);
+  return sortedRecord([...others, [alias, { atMs, metConditions }]]);
 }
 
 /**

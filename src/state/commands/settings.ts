@@ -8,9 +8,10 @@ import { sortedNumbers, sortedStrings } from "../../base/sorted.js";
 import { clusterSettingProblem, clusterSettingsConflict } from "../allocation-settings.js";
 import { natural, object, optional, record, string, stringOrNull } from "../codec.js";
 import { patchRecord, sortedRecord, type Draft } from "../draft.js";
-import { limits } from "../limits.js";
+import { limits, valueLimits } from "../limits.js";
 import type { ClusterState } from "../model.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
+import { isEnforced, isProtectiveKey, settingsBlock } from "../protections.js";
 import type {
   Author,
   ChangedSetting,
@@ -23,6 +24,7 @@ import {
   integerProblem,
   naturalProblem,
   recordProblem,
+  settingsLengthProblem,
   settingsProblem,
   textProblem,
 } from "../validation.js";
@@ -77,7 +79,7 @@ export const settingsCommands: CommandTable<
     validate: ({ changes, author = noAuthor, expiresInMs = expiryRange.min }, version) =>
       recordProblem("cluster settings", changes, {
         count: limits.settingsCountMax,
-        valueLength: limits.settingValueLengthMax,
+        valueLength: valueLimits(version).settingValueLengthMax,
       }) ??
       settingsProblem(changes, (key, value) => clusterSettingProblem(key, value, version)) ??
       integerProblem("expires_in_ms", expiresInMs, expiryRange) ??
@@ -197,10 +199,11 @@ function edit(draft: Draft, { targets, ...about }: Edit): CommandResult {
   const { before, version, context } = draft;
   const expiries = new Map(Object.entries(before.settingsHistory.expiries));
   const changes: ChangedSetting[] = [];
+  const starting = startingProtections(before, targets, about.cause);
   for (const key of sortedStrings(targets.keys())) {
     const old = settingOf(before, key);
     const { value, expiry } = targets.get(key) ?? old;
-    if (value === old.value && expiry?.atMs === old.expiry?.atMs) continue;
+    if (isSame(old, { value, expiry }) && !starting.includes(key)) continue;
     if (expiry === undefined) expiries.delete(key);
     else expiries.set(key, expiry);
     const times = { fromExpiry: old.expiry, expiresAtMs: expiry?.atMs };
@@ -209,17 +212,38 @@ function edit(draft: Draft, { targets, ...about }: Edit): CommandResult {
   if (changes.length === 0) return done();
   const values = Object.fromEntries(changes.map(({ key, to }) => [key, to]));
   const settings = patchRecord(before.settings, values) ?? before.settings;
-  const why = about.cause === "expiry" ? undefined : conflictOf(settings, expiries);
+  const why =
+    about.cause === "expiry"
+      ? undefined
+      : (settingsBlock(before, Object.keys(values)) ?? conflictOf(settings, expiries));
   if (why !== undefined) return rejected(why);
+  const enforced = sortedStrings([...(before.settingsHistory.enforced ?? []), ...starting]);
   const added = { ...about, version, atMs: context.nowMs, changes };
   const history: SettingsHistory = isEnabled(before, "settingsHistory")
     ? {
         records: trimHistory([...before.settingsHistory.records, added]),
         expiries: sortedRecord(expiries),
+        ...(enforced.length > 0 && { enforced }),
       }
     : before.settingsHistory;
   draft.setSettings(settings, history);
   return done();
+}
+
+function isSame(one: Setting, other: Setting): boolean {
+  return one.value === other.value && one.expiry?.atMs === other.expiry?.atMs;
+}
+
+/** Names of the protective settings that get their effect now, even if their value stays. */
+function startingProtections(
+  state: ClusterState,
+  targets: Edit["targets"],
+  cause: Edit["cause"],
+): string[] {
+  if (cause !== "set" || !isEnabled(state, "protections")) return [];
+  return [...targets]
+    .filter(([key, { value }]) => value !== null && isProtectiveKey(key) && !isEnforced(state, key))
+    .map(([key]) => key);
 }
 
 /** Checks the number of settings, and their conflicts now and after each pending expiry. */
@@ -235,6 +259,10 @@ function conflictOf(
       "remove some by setting them to null";
     return rejection("limit_exceeded", text, { count, limit });
   }
+  const returning = [...expiries].map(([key, { value }]) => [key, value ?? ""] as const);
+  const tooLong =
+    settingsLengthProblem(settings) ?? settingsLengthProblem(Object.fromEntries(returning));
+  if (tooLong !== undefined) return tooLong;
   const conflict = clusterSettingsConflict(settings);
   if (conflict !== undefined) return rejection("invalid_argument", conflict);
   const watermarks = [...expiries].filter(([key]) => isWatermark(key));

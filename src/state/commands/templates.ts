@@ -5,6 +5,7 @@ import { boolean, list, string } from "../codec.js";
 import type { Draft } from "../draft.js";
 import { limits } from "../limits.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
+import { changeBlock } from "../protections.js";
 import {
   bodyProblem,
   outlineOf,
@@ -37,6 +38,7 @@ const since = introducedBy("templates", "a template");
 
 export const templateCommands: CommandTable<TemplateSet | TemplateDelete> = {
   "template.set": {
+    block: changeBlock,
     codec: { template: templateKindCodec, name: string, body: string, mustBeNew: boolean },
     validate: ({ template, name, body }) => {
       const problem = templateNameProblem(name);
@@ -51,6 +53,7 @@ export const templateCommands: CommandTable<TemplateSet | TemplateDelete> = {
     since: (state, command) => since(state) ?? exactNumberProblem(state, command.body),
   },
   "template.delete": {
+    block: changeBlock,
     codec: { template: templateKindCodec, names: list(string) },
     validate: namesProblem,
     apply: deleteTemplates,

@@ -2,6 +2,7 @@
 import type { Finding } from "../../../src/base/finding.js";
 import { runSimulatedAdmin } from "../../support/cli/simulated-admin.js";
 import { pick } from "../seeded.js";
+import { isClusterReadOnly } from "./protections.js";
 import { type Scene, shardsCountOf, type Step } from "./scene.js";
 
 const lossFlag = "--accept-data-loss";
@@ -43,7 +44,10 @@ function isJustified(scene: Scene, output: string, wasKnown: boolean): boolean {
     /answer|respond|not reported/.test(output) && !(wasKnown && scene.machines.isKnown);
   // A node that has failed to create a copy is not asked again for some seconds.
   const isPaused = output.includes("allocation is retried later");
-  return isEarly || isPaused || namesDownNode(scene, output) || lacksShard(scene, output);
+  const isBlocked = isClusterReadOnly(scene.state) && output.includes("to remove the block");
+  return (
+    isEarly || isPaused || isBlocked || namesDownNode(scene, output) || lacksShard(scene, output)
+  );
 }
 
 /** True if the rejection says to start a node that really is down. */

@@ -7,6 +7,7 @@ import {
 } from "../../../src/state/model.js";
 import { protectedDocuments } from "./claims.js";
 import { rolloutOf } from "./operator.js";
+import { unexpandedIndices } from "./protections.js";
 import { type Scene, shardsOf } from "./scene.js";
 
 const shardsPerNodeKey = "cluster.routing.allocation.total_shards_per_node";
@@ -29,6 +30,7 @@ export function openWork(scene: Scene): string[] {
       ),
     ),
     ...leftovers(scene),
+    ...unexpandedIndices(scene),
   ];
 }
 

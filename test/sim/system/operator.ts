@@ -95,6 +95,11 @@ const adminRequests: Readonly<Record<AdminMethod, Request | string>> = {
       [`${allocation}.node_concurrent_recoveries`, "1"],
       [`${allocation}.disk.threshold_enabled`, "false"],
       ["cluster.indices.keep_deleted_for", pick(step.random, ["0", "5s"])],
+      [`cluster.blocks.${pick(step.random, ["read_only", "read_only_allow_delete"])}`, "true"],
+      pick(step.random, [
+        ["cluster.blocks.create_index", "true"],
+        ["cluster.max_shards_per_node", "2"],
+      ]),
     ]);
     return { changes: [{ key, value }], expires_in_ms: 1000 + step.random.below(40_000) };
   },
@@ -131,6 +136,13 @@ const indexRequests: Readonly<Partial<Record<MethodName, Request>>> = {
       number_of_shards: shardsCountOf(name),
       number_of_replicas: random.below(3),
       node_left_delayed_timeout_ms: pick(random, [0, 5000, 60_000, 60_000]),
+      custom: {
+        "index.auto_expand_replicas": pick(random, [
+          ...Array<string>(6).fill("false"),
+          "0-1",
+          "0-all",
+        ]),
+      },
     };
     return { index_name: name, settings, wait_for_active_shards: 0 };
   },

@@ -59,6 +59,8 @@ export class Scene {
   stepsCount = 0;
   /** Time at which an index was last created or deleted. */
   namesChangedMs = 0;
+  /** Time at which the cluster last became read-only. */
+  blockedSinceMs = 0;
   readonly backups: ClusterState[] = [];
   readonly #service: DirectCall;
   #monitor: FindingsMonitor | undefined;

@@ -17,6 +17,7 @@ import { drills, requiredOfDrills } from "./drills/table.js";
 import { faultActions } from "./faults.js";
 import { lostDocuments, openWork } from "./final-check.js";
 import { operatorActions, requiredOfOperator, rolloutOf } from "./operator.js";
+import { checkProtections, requiredOfProtections } from "./protections.js";
 import { type Action, Scene, stepOf } from "./scene.js";
 import { checkStatus, requiredOfStatus } from "./status.js";
 
@@ -48,6 +49,7 @@ export const systemMode: SimMode = {
     ...requiredOfAdvice,
     ...requiredOfClients,
     ...requiredOfDrills,
+    ...requiredOfProtections,
     "claim: delayed",
     "copy rebuilt after its delay",
     "node restarted by a rollout",
@@ -108,6 +110,7 @@ function watch(scene: Scene): void {
     onDelta: (delta) => {
       scene.coverage.count(`command: ${plane.proposed.at(-1)?.kind ?? ""}`);
       scene.delays.onDelta(delta);
+      checkProtections(scene, delta);
       for (const change of delta.changes) {
         if (change.kind === "index" && change.before?.uuid !== change.after?.uuid)
           scene.namesChangedMs = scene.nowMs;

@@ -23,9 +23,10 @@ import {
 import { deleteBlock } from "../../../src/state/draft.js";
 import { massLossDelayMs } from "../../../src/state/mass-loss.js";
 import type { ClusterState } from "../../../src/state/model.js";
+import { creationBlock, shardLimitProblem } from "../../../src/state/protections.js";
 import { settingFamilies, type OwnedSetting } from "../../../src/state/settings-table.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
-import { indexCreate } from "../../support/state/commands.js";
+import { indexCreate, nodeRegister } from "../../support/state/commands.js";
 import { TestCluster } from "../../support/state/test-cluster.js";
 
 const scopes: readonly SettingScope[] = ["cluster", "index"];
@@ -35,7 +36,7 @@ const rows = scopes.flatMap((scope) => settingRows(scope).map((row) => ({ scope,
 const texts = [
   ...["true", "FALSE", "True", "maybe", "none", "PRIMARIES", "new_primaries", "replicas", "always"],
   ...["indices_all_active", "0", "1", "3", "-1", "2000", "x", "zone", "zone,rack", "60%", "0.93"],
-  ...["500ms", "1h", "90d", "10", "7.5"],
+  ...["500ms", "1h", "90d", "10", "7.5", "0-all"],
 ];
 
 /** What the master goes by; a changed setting that is not in here does nothing. */
@@ -54,6 +55,7 @@ function goesBy(state: ClusterState): string {
       ...[defaultReplicas(state, settings), replaceLostMastersAfterMs(state.settings)],
       massLossDelayMs(state.settings),
       ...[keepDeletedMs(state.settings), deleteBlock(state, index)],
+      ...[creationBlock(state), shardLimitProblem(state, 1_000_000), index.expandsReplicas],
     ],
     plain,
   );
@@ -71,6 +73,7 @@ function give(scope: SettingScope, name: string, value: string): Outcome {
   cluster.isThorough = false;
   const uuid = { clusterUuid: "c", clusterName: "c", featureVersion: featureVersionMax };
   cluster.ok({ kind: "cluster.init", ...uuid });
+  cluster.ok(nodeRegister("n1"));
   cluster.ok(indexCreate("logs", { numberOfShards: 2, numberOfReplicas: 2 }));
   const before = goesBy(cluster.state);
   const refused = { refused: true, changed: false, warned: false };

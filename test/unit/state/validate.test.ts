@@ -123,7 +123,7 @@ describe("index settings", () => {
     [{ custom: keys(1_001) }, "index settings"],
     [{ custom: { "": "x" } }, "empty"],
     [{ custom: { ["x".repeat(256)]: "x" } }, "256 characters"],
-    [{ custom: { a: "x".repeat(8_193) } }, "8193 characters"],
+    [{ custom: { a: "x".repeat(524_289) } }, "524289 characters"],
     [{ custom: { a: "\ud800" } }, "surrogate"],
     [{ custom: Object.fromEntries([["__proto__", "x"]]) }, "__proto__"],
   ];
@@ -251,7 +251,7 @@ describe("the cluster", () => {
   it("has bounded settings", () => {
     const changes = { "cluster.routing.allocation.enable": "all", other: null };
     expect(problem({ kind: "cluster.settings", changes })).toBeUndefined();
-    const long = { a: "x".repeat(8_193) };
+    const long = { a: "x".repeat(524_289) };
     expect(problem({ kind: "cluster.settings", changes: long })).toContain("cluster settings");
   });
 });

@@ -343,7 +343,7 @@ function indexBody(index: IndexRecord, query: Query): object {
       shards.map(({ number, primaryTerm }) => [number, primaryTerm]),
     ),
     in_sync_allocations: Object.fromEntries(shards.map(({ number, inSync }) => [number, inSync])),
-    rollover_info: {},
+    rollover_info: rolloverInfo(index),
     system: false,
   };
 }
@@ -358,4 +358,13 @@ function tombstonesOf({ tombstones }: ClusterState): object[] {
     index: { index_name: indexName, index_uuid: indexUuid },
     delete_date_in_millis: deletedAtMs,
   }));
+}
+
+function rolloverInfo({ rollovers = {} }: IndexRecord): object {
+  const entries = Object.entries(rollovers).map(([alias, { atMs, metConditions }]) => {
+    const { max_docs: docsCount } = metConditions;
+    const count = docsCount === undefined ? {} : { max_docs: Number(docsCount) };
+    return [alias, { met_conditions: { ...metConditions, ...count }, time: atMs }] as const;
+  });
+  return Object.fromEntries(entries);
 }

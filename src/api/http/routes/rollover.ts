@@ -7,6 +7,7 @@ import { templateFor } from "../../../state/apply-templates.js";
 import { writeIndexOf } from "../../../state/commands/rollover.js";
 import { indexNamesOfAlias } from "../../../state/health.js";
 import type { ClusterState, IndexRecord } from "../../../state/model.js";
+import { isEnabled } from "../../../state/versions.js";
 import { providedNameKey } from "../../grpc/indices.js";
 import { resolveNames } from "../date-math.js";
 import { indexTotals } from "../figures.js";
@@ -73,7 +74,9 @@ async function rollOver(change: ChangeRequest, deps: HttpDeps): Promise<unknown>
   requireFreeName(name, state);
   requireAliasNotInTemplate(alias, name, state);
   const amounts = await amountsOf(old, change, deps);
-  const results = conditions.map(({ text, isMet }) => [text, isMet(amounts)] as const);
+  const results = conditions.map(
+    (one) => [`[${one.name}: ${one.value}]`, one.isMet(amounts)] as const,
+  );
   const isDryRun = flagOf(query, "dry_run");
   const isMet = results.length === 0 || results.some(([, result]) => result);
   const response = {
@@ -86,13 +89,20 @@ async function rollOver(change: ChangeRequest, deps: HttpDeps): Promise<unknown>
     conditions: Object.fromEntries(results),
   };
   if (isDryRun || !isMet) return response;
+  const met = conditions
+    .filter((condition) => condition.isMet(amounts))
+    .map((condition) => [condition.name, condition.value] as const);
   const next = {
     name,
     asked: indexBodyOf(indexBody, state),
     // `addIndex` does not wait for copies, because `areCopiesActive` does that below.
     copiesMin: 0,
     providedName: providedName === name ? undefined : providedName,
-    rollover: { alias, indexName: old.name },
+    rollover: {
+      alias,
+      indexName: old.name,
+      ...(isEnabled(state, "rolloverRecords") && { metConditions: Object.fromEntries(met) }),
+    },
   };
   await addIndex(next, change, deps);
   const index = deps.controlPlane.local().state.indices.get(name);

@@ -1,0 +1,134 @@
+/** Blocks and the limit of shards, with the statuses and error types of OpenSearch. */
+import { afterEach, expect, it } from "vitest";
+
+import { protectionFindings } from "../../../../src/api/findings/protection-findings.js";
+import { featureVersionMax, featureVersions } from "../../../../src/state/versions.js";
+import { HttpWrites } from "../../../support/api/http-writes.js";
+
+let http: HttpWrites;
+
+afterEach(() => http.stop());
+
+async function start(featureVersion = featureVersionMax): Promise<void> {
+  http = new HttpWrites();
+  await http.start(featureVersion);
+  await http.ask("PUT /logs?wait_for_active_shards=0");
+}
+
+async function outcome(request: string, body?: object): Promise<string> {
+  const { status, json } = await http.ask(request, body);
+  const { error } = json as { readonly error?: { readonly type: string } };
+  return `${String(status)} ${error?.type ?? ""}`.trim();
+}
+
+function set(settings: object, layer = "persistent"): Promise<string> {
+  return outcome("PUT /_cluster/settings", { [layer]: settings });
+}
+
+function create(name: string, settings: object = {}): Promise<string> {
+  return outcome(`PUT /${name}?wait_for_active_shards=0`, { settings });
+}
+
+const changes: readonly (readonly [string, object?])[] = [
+  ["PUT /books?wait_for_active_shards=0"],
+  ["PUT /logs/_settings", { number_of_replicas: 0 }],
+  ["PUT /logs/_mapping", { properties: { a: { type: "long" } } }],
+  ["PUT /logs/_alias/all"],
+  ["POST /logs/_close"],
+  ["PUT /_template/t", { index_patterns: ["t*"] }],
+  ["PUT /_cluster/settings", { persistent: { "cluster.routing.rebalance.enable": "none" } }],
+];
+const blocked = "403 cluster_block_exception";
+
+it.each([
+  { name: "read_only", layer: "persistent", deletion: blocked },
+  { name: "read_only", layer: "transient", deletion: blocked },
+  { name: "read_only_allow_delete", layer: "persistent", deletion: "200" },
+])("rejects changes with the $layer block $name", async ({ name, layer, deletion }) => {
+  await start();
+  const key = `cluster.blocks.${name}`;
+  await set({ [key]: true }, layer);
+  for (const [request, body] of changes)
+    expect([request, await outcome(request, body)]).toEqual([request, blocked]);
+  expect(protectionFindings(http.controlPlane.state)).toMatchObject([
+    { kind: "cluster_read_only", commands: [`settings unset ${key}`] },
+  ]);
+  expect(await outcome("DELETE /logs")).toBe(deletion);
+  expect(await set({ [key]: null }, layer)).toBe("200");
+  expect(await create("books")).toBe("200");
+});
+
+it("rejects only new indices with the block create_index", async () => {
+  await start();
+  await set({ "cluster.blocks.create_index": true });
+  expect(await create("books")).toBe("403 index_create_block_exception");
+  for (const [request, body] of changes.slice(1)) expect(await outcome(request, body)).toBe("200");
+});
+
+it("limits the copies of open indices", async () => {
+  await start();
+  const exceeded = "400 validation_exception";
+  await outcome("PUT /logs/_settings", { number_of_replicas: 1 });
+  await set({ "cluster.max_shards_per_node": 2 });
+  expect(await create("books", { number_of_shards: 3, number_of_replicas: 0 })).toBe(exceeded);
+  expect(await create("books", { number_of_shards: 2, number_of_replicas: 0 })).toBe("200");
+  expect(await outcome("PUT /books/_settings", { number_of_replicas: 1 })).toBe(exceeded);
+  await outcome("POST /logs/_close?wait_for_active_shards=0");
+  expect(await outcome("PUT /books/_settings", { number_of_replicas: 1 })).toBe("200");
+  expect(await outcome("POST /logs/_open?wait_for_active_shards=0")).toBe(exceeded);
+});
+
+it.each([
+  ["cluster.blocks.read_only", "true"],
+  ["cluster.blocks.read_only_allow_delete", "true"],
+  ["cluster.blocks.create_index", "true"],
+  ["cluster.max_shards_per_node", "1"],
+])("gives an older value of %s its effect only when it is set again", async (key, value) => {
+  await start(featureVersions.protections - 1);
+  const { headers } = await http.ask("PUT /_cluster/settings", { persistent: { [key]: value } });
+  expect(headers.get("warning")).toContain("upgrade finish");
+  http.controlPlane.accept({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+  expect(await create("books", { number_of_shards: 3 })).toBe("200");
+  expect(protectionFindings(http.controlPlane.state)).toMatchObject([
+    { kind: "setting_without_effect", commands: [`settings set ${key}=${value}`] },
+  ]);
+  await set({ [key]: value });
+  expect(await create("films")).not.toBe("200");
+  const kinds = protectionFindings(http.controlPlane.state).map(({ kind }) => kind);
+  expect(kinds).not.toContain("setting_without_effect");
+});
+
+it("accepts long lists and filters after the upgrade", async () => {
+  await start(featureVersions.longValues - 1);
+  const words = Array.from({ length: 2000 }, (_, at) => `event.field_number_${String(at)}`);
+  const requests = (): Promise<string[]> =>
+    Promise.all([
+      create("books", { "index.query.default_field": words }),
+      set({ "cluster.routing.allocation.exclude._name": words.join(",") }),
+      outcome("PUT /logs/_alias/some", { filter: { terms: { user: words } } }),
+    ]);
+  expect(await requests()).not.toContain("200");
+  http.controlPlane.accept({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+  expect(await requests()).toEqual(["200", "200", "200"]);
+});
+
+it("limits the total length of the settings", async () => {
+  await start();
+  const results = new Set<string>();
+  for (let at = 0; at < 17; at += 1) {
+    const value = "x".repeat(500_000);
+    results.add(await outcome("PUT /logs/_settings", { [`index.plugins.a${String(at)}`]: value }));
+  }
+  expect([...results]).toEqual(["200", "400 validation_exception"]);
+});
+
+it("records a rollover in the old index", async () => {
+  await start();
+  await outcome("PUT /logs/_alias/write");
+  const conditions = { max_docs: 0, max_size: "5gb" };
+  await outcome("POST /write/_rollover/logs-2?wait_for_active_shards=0", { conditions });
+  const path = "metadata.indices.logs.rollover_info";
+  const { json } = await http.ask(`GET /_cluster/state?filter_path=${path}`);
+  const write = { met_conditions: { max_docs: 0 }, time: expect.any(Number) as number };
+  expect(json).toEqual({ metadata: { indices: { logs: { rollover_info: { write } } } } });
+});

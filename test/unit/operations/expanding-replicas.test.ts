@@ -1,0 +1,82 @@
+/** `index.auto_expand_replicas`, and the documents of a read-only cluster. */
+import { expect, it } from "vitest";
+
+import { featureVersionMax, featureVersions } from "../../../src/state/versions.js";
+import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
+
+const key = "index.auto_expand_replicas";
+
+async function withRange(nodesCount: number, range: string): Promise<OperatedCluster> {
+  const operated = await OperatedCluster.start(nodesCount);
+  const settings = { number_of_shards: 1, number_of_replicas: 1, custom: { [key]: range } };
+  await operated.call("CreateIndex", { index_name: "logs", settings });
+  await operated.cluster.untilComplete("logs");
+  return operated;
+}
+
+async function replicasAfter(operated: OperatedCluster, ms: number): Promise<number | undefined> {
+  await operated.cluster.clock.pass(ms);
+  return operated.state.indices.get("logs")?.settings.numberOfReplicas;
+}
+
+it.each([
+  { range: "0-1", counts: [0, 1, 1] },
+  { range: "0-all", counts: [0, 1, 2] },
+  { range: "1-5", counts: [1, 1, 2] },
+  { range: "false", counts: [1, 1, 1] },
+])("follows one, two and three nodes with $range", async ({ range, counts }) => {
+  const operated = await withRange(1, range);
+  const seen = [await replicasAfter(operated, 0)];
+  for (const nodeId of ["n2", "n3"]) {
+    await operated.addNode(nodeId);
+    seen.push(await replicasAfter(operated, 5000));
+  }
+  expect(seen).toEqual(counts);
+});
+
+it.each(["crash", "stop"])("keeps a replica during the delay after a %s", async (how) => {
+  const operated = await withRange(3, "0-all");
+  if (how === "crash") operated.cluster.node("n2").crash();
+  else await operated.stopNode("n2");
+  expect(await replicasAfter(operated, 50_000)).toBe(2);
+  expect(await replicasAfter(operated, 30_000)).toBe(1);
+  expect(operated.cluster.isComplete("logs")).toBe(true);
+});
+
+it("keeps the replicas while all nodes are down", async () => {
+  const operated = await withRange(2, "0-1");
+  for (const node of operated.cluster.nodes.values()) node.crash();
+  expect(await replicasAfter(operated, 2_000_000)).toBe(1);
+});
+
+it("lets a drain finish, and keeps the documents", async () => {
+  const operated = await withRange(3, "0-all");
+  await operated.write("logs", "a");
+  await operated.admin("node drain n1");
+  expect(await replicasAfter(operated, 15_000)).toBe(1);
+  expect(operated.cluster.node("n1").heldShards()).toEqual([]);
+  expect(operated.cluster.losses("logs")).toEqual([]);
+});
+
+it("expands an older index only after the suggested command", async () => {
+  const operated = await OperatedCluster.start(2, {}, 1, featureVersions.protections - 1);
+  await operated.createIndex("logs", 1, 0);
+  await operated.cluster.setCustom("logs", { [key]: "0-1" });
+  await operated.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+  expect(await replicasAfter(operated, 5000)).toBe(0);
+  const { findings } = await operated.report();
+  const [line = ""] =
+    findings.find(({ kind }) => kind === "setting_without_effect")?.commands ?? [];
+  expect(await operated.admin(line)).toMatchObject({ exit: 0 });
+  expect(await replicasAfter(operated, 5000)).toBe(1);
+});
+
+it("rejects documents while the cluster is read-only", async () => {
+  const operated = await withRange(2, "0-1");
+  await operated.admin("settings set cluster.blocks.read_only=true");
+  await operated.cluster.clock.pass(1000);
+  await expect(operated.write("logs", "a")).rejects.toThrow("not acknowledged");
+  await operated.admin("settings unset cluster.blocks.read_only");
+  await operated.cluster.clock.pass(1000);
+  await operated.write("logs", "b");
+});
