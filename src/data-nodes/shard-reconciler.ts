@@ -181,10 +181,9 @@ function reconcileInitializing(
     const reason = "allocation_failed" as const;
     return { failed: { ...ref, allocationId, reason, detail: entry.failure } };
   }
-  if (copy.source === "peer" && context.isIdle(allocationId)) {
-    const detail = `the recovery made no progress for ${String(limits.recoveryIdleMs / 60_000)} min`;
+  const detail = copy.source === "peer" ? stallOf(context, shard, allocationId) : undefined;
+  if (detail !== undefined)
     return { failed: { ...ref, allocationId, reason: "allocation_failed", detail } };
-  }
   if (entry.phase === "started" && entry.primaryTerm === shard.primaryTerm) {
     return { started: { ...ref, allocationId, primaryTerm: entry.primaryTerm } };
   }
@@ -194,6 +193,17 @@ function reconcileInitializing(
   }
   const order = updateIfNeeded(context, place, { copy, entry });
   return order === undefined ? { recovering: true } : { order, recovering: true };
+}
+
+/** Returns the reason to end a recovery, which would otherwise occupy a recovery slot of its node. */
+function stallOf(
+  context: NodeContext,
+  shard: ShardRecord,
+  allocationId: string,
+): string | undefined {
+  if (primaryOf(shard)?.state === "UNASSIGNED") return "the primary was lost during the recovery";
+  if (!context.isIdle(allocationId)) return undefined;
+  return `the recovery made no progress for ${String(limits.recoveryIdleMs / 60_000)} min`;
 }
 
 function reconcileActive(

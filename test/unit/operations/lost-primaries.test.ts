@@ -49,3 +49,21 @@ it.each([200, 500, 1_000])(
     expect(isAcknowledged).toBe(false);
   },
 );
+
+it("frees the recovery slot of a replica whose only source is lost", async () => {
+  const operated = await OperatedCluster.start(2);
+  const { cluster } = operated;
+  await operated.createIndex("logs", 1, 0);
+  const source = cluster.node(cluster.shard("logs").copies[0]?.nodeId ?? "");
+  for (const node of cluster.nodes.values()) node.setFaults({ recoveryMs: 600_000 });
+  await cluster.setReplicas("logs", 1);
+  await cluster.clock.pass(5000);
+  const states = (): string[] => cluster.shard("logs").copies.map(({ state }) => state);
+  expect(states()).toEqual(["STARTED", "INITIALIZING"]);
+  source.crash();
+  await cluster.clock.pass(30_000);
+  expect(states()).toEqual(["UNASSIGNED", "UNASSIGNED"]);
+  await operated.startNode(source.nodeId);
+  for (const node of cluster.nodes.values()) node.setFaults({});
+  expect(await cluster.untilComplete("logs")).toBe(true);
+});
