@@ -28,6 +28,7 @@ import type { NodeRegister } from "../state/commands/nodes.js";
 import type { ClusterState } from "../state/model.js";
 import type { FindingsReport } from "./findings/report.js";
 import type { RefusedNodes } from "./findings/refused-nodes.js";
+import type { Capacity } from "./memory-guard.js";
 import type { ClusterMetrics } from "./metrics.js";
 
 /** Liveness and reports of data nodes. Only the leader knows them. */
@@ -168,6 +169,10 @@ export interface ServerDeps {
    * passed.
    */
   readonly certificateLeftMs?: () => number;
+  /** Size of the largest state that this master can hold. */
+  readonly capacityBytes?: number;
+  /** The same for this master and for each other one that responds. */
+  readonly capacities?: () => Promise<readonly Capacity[]>;
   readonly logLevels?: LogLevels;
   readonly newRequestId?: () => string;
   readonly newId: () => string;

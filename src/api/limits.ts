@@ -293,6 +293,15 @@ export const metricVersionsMax = 20;
 /** Interval at which a waiting health request reads the plans of the leader. */
 export const upcomingMovesPollMs = 100;
 
+/** Every master can hold a state of this size, so its growth needs no check (memory-guard.ts). */
+export const smallStateBytes: number = 16 * 1024 * 1024;
+/** Time for which a master remembers how large a state the other masters can hold. */
+export const capacitiesKeptMs = 30_000;
+export const capacityTimeoutMs = 500;
+/** Share of a master's capacity from which `status` warns. */
+export const memoryWarningPercent = 80;
+export const memoryPurgesCountMax = 100;
+
 export const barredNodesShownCount = 10;
 /** A master's certificate that expires within this time must be renewed before masters restart. */
 export const certificateLeftMsMin: number = 86_400_000;

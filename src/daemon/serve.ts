@@ -66,6 +66,7 @@ import { isCollectingGarbage } from "../api/grpc/slicer.js";
 import { Reader } from "../api/read-policy.js";
 import { handOverWaitMs } from "../cluster/limits.js";
 import { DaemonTls } from "./daemon-tls.js";
+import { withMemoryLimits } from "./memory.js";
 import { descriptorSetFile } from "../net/protocol/load.js";
 
 /** Time after a stop signal at which the process exits, even if the shutdown has not finished. */
@@ -269,7 +270,8 @@ async function startDaemon(
   const self = selfOf(config, advertiseHost, options.mode);
   const parts = { self, running, tls, controller, metrics, audit, log, arrivals };
   const link = new GrpcMemberLink(clock, tls.toLeader());
-  const deps = withFindings(withSharedCalls(depsOfServers(opened, parts), tls.toLeader()), link);
+  const ofServers = withMemoryLimits(depsOfServers(opened, parts), link);
+  const deps = withFindings(withSharedCalls(ofServers, tls.toLeader()), link);
   const { bindAddr: host, grpcPort, httpPort } = config;
   const server = { networkClock: clock, advertiseHost, descriptorSetFile };
   const localSocket = localSocketPath(config, options.mode);

@@ -146,7 +146,9 @@ export function carryTotals(
 ): void {
   let totals = clusterTotals(before);
   const shards = { ...zeroTotals };
+  const edits: AliasEdits = new Map();
   for (const change of changes) {
+    if (change.kind === "index") noteAliases(edits, change.before, change.after);
     if (change.kind === "shard") {
       addShard(shards, change.before, -1);
       addShard(shards, change.after, 1);
@@ -154,7 +156,8 @@ export function carryTotals(
       totals = addChange(totals, change);
     }
   }
-  totalsOfState.set(after, { ...totals, shards: sum(totals.shards, shards, 1) });
+  const aliases = withEdits(totals.aliases, edits);
+  totalsOfState.set(after, { ...totals, aliases, shards: sum(totals.shards, shards, 1) });
 }
 
 function addChange(
@@ -198,8 +201,7 @@ function addIndex(
   sign: Sign,
 ): ClusterTotals {
   if (index === undefined) return totals;
-  const aliases = addAliases(totals.aliases, index.name, Object.keys(index.aliases), sign);
-  return { ...totals, aliases, shards: sum(totals.shards, indexTotals(index), sign) };
+  return { ...totals, shards: sum(totals.shards, indexTotals(index), sign) };
 }
 
 function changeIndex(
@@ -207,27 +209,40 @@ function changeIndex(
   before: IndexRecord | undefined,
   after: IndexRecord | undefined,
 ): ClusterTotals {
-  if (before === undefined || after === undefined) {
-    return addIndex(addIndex(totals, before, -1), after, 1);
-  }
-  // Only aliases are updated here, because each changed shard has a separate change in the list.
-  if (before.aliases === after.aliases) return totals;
-  const gone = Object.keys(before.aliases).filter((name) => !Object.hasOwn(after.aliases, name));
-  const added = Object.keys(after.aliases).filter((name) => !Object.hasOwn(before.aliases, name));
-  const without = addAliases(totals.aliases, after.name, gone, -1);
-  return { ...totals, aliases: addAliases(without, after.name, added, 1) };
+  // Each changed shard of a remaining index has a separate change in the list.
+  if (before !== undefined && after !== undefined) return totals;
+  return addIndex(addIndex(totals, before, -1), after, 1);
 }
 
-function addAliases(
-  known: ClusterTotals["aliases"],
-  indexName: string,
-  changed: readonly string[],
-  sign: Sign,
-): ClusterTotals["aliases"] {
+/**
+ * By alias and index name: true if the index gets the alias, false if it loses it. Edits are
+ * collected, so that the list of an alias is sorted once even if thousands of its indices change.
+ */
+type AliasEdits = Map<string, Map<string, boolean>>;
+
+function noteAliases(
+  edits: AliasEdits,
+  before: IndexRecord | undefined,
+  after: IndexRecord | undefined,
+): void {
+  if (before?.aliases === after?.aliases) return;
+  const note = (index: IndexRecord | undefined, other: typeof index, isAdded: boolean): void => {
+    if (index === undefined) return;
+    for (const alias of Object.keys(index.aliases)) {
+      if (other !== undefined && Object.hasOwn(other.aliases, alias)) continue;
+      edits.set(alias, (edits.get(alias) ?? new Map<string, boolean>()).set(index.name, isAdded));
+    }
+  };
+  note(before, after, false);
+  note(after, before, true);
+}
+
+function withEdits(known: ClusterTotals["aliases"], edits: AliasEdits): ClusterTotals["aliases"] {
   let aliases = known;
-  for (const alias of changed) {
-    const others = (aliases.get(alias) ?? []).filter((name) => name !== indexName);
-    const names = sign === 1 ? [...others, indexName].sort() : others;
+  for (const [alias, edited] of edits) {
+    const others = (aliases.get(alias) ?? []).filter((name) => !edited.has(name));
+    const added = [...edited.keys()].filter((name) => edited.get(name) === true);
+    const names = [...others, ...added].sort();
     aliases = names.length === 0 ? aliases.delete(alias) : aliases.set(alias, names);
   }
   return aliases;
@@ -243,7 +258,12 @@ function clusterTotals(state: ClusterState): ClusterTotals {
     aliases: PersistentMap.empty(),
   };
   for (const node of state.nodes.values()) totals = addNode(totals, node, 1);
-  for (const index of state.indices.values()) totals = addIndex(totals, index, 1);
+  const edits: AliasEdits = new Map();
+  for (const index of state.indices.values()) {
+    totals = addIndex(totals, index, 1);
+    noteAliases(edits, undefined, index);
+  }
+  totals = { ...totals, aliases: withEdits(totals.aliases, edits) };
   totalsOfState.set(state, totals);
   return totals;
 }

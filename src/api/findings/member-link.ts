@@ -15,7 +15,8 @@ import { LeaderConnection } from "../grpc/leader-calls.js";
 import { forwardedMarker } from "../request-origin.js";
 
 export type MemberReport =
-  { readonly findings: readonly Finding__Output[] } | { readonly silence: string };
+  | { readonly findings: readonly Finding__Output[]; readonly capacityBytes?: number | undefined }
+  | { readonly silence: string };
 
 export interface MemberLink {
   /**
@@ -52,7 +53,8 @@ export class GrpcMemberLink implements MemberLink {
         method,
         { local: true },
       );
-      return { findings: response.own_findings?.findings ?? legacyFindings(response) };
+      const findings = response.own_findings?.findings ?? legacyFindings(response);
+      return { findings, capacityBytes: response.capacity_bytes };
     } catch (thrown) {
       return { silence: failureReason(thrown as ServiceError) };
     }

@@ -57,7 +57,7 @@ function reportAboutSelf(
   deps: ServerDeps,
 ): Pick<
   ListMembersResponse,
-  "warnings" | "troubles" | "release" | "http_address" | "own_findings"
+  "warnings" | "troubles" | "release" | "http_address" | "own_findings" | "capacity_bytes"
 > {
   const { version: release, httpAddress } = deps.self;
   return {
@@ -66,6 +66,7 @@ function reportAboutSelf(
     own_findings: { findings: ownFindings(deps).map(toMessage) },
     release,
     http_address: httpAddress,
+    ...(deps.capacityBytes !== undefined && { capacity_bytes: deps.capacityBytes }),
   };
 }
 

@@ -27,6 +27,7 @@ import {
 } from "../../state/requested-settings.js";
 import type { ServerDeps } from "../deps.js";
 import { activeShardsWaitMaxMs, barredNodesShownCount } from "../limits.js";
+import { MemoryGuard } from "../memory-guard.js";
 import type { Reader } from "../read-policy.js";
 import {
   clusterSettingsAgainst,
@@ -275,15 +276,17 @@ interface WriteOptions {
 
 type StateCheck = (state: ClusterState) => void;
 
-type WriterDeps = Pick<WriteDeps, "controlPlane" | "clock" | "reader"> & {
+type WriterDeps = Pick<WriteDeps, "controlPlane" | "clock" | "reader" | "capacities"> & {
   readonly metrics: Pick<ClusterMetrics, "commit">;
 };
 
 export class Writer {
   readonly #deps: WriterDeps;
+  readonly #memory: MemoryGuard;
 
   constructor(deps: WriterDeps) {
     this.#deps = deps;
+    this.#memory = new MemoryGuard(deps);
   }
 
   /**
@@ -297,7 +300,9 @@ export class Writer {
     if (check !== undefined) await this.#check(check, options);
     const { controlPlane, metrics, clock } = this.#deps;
     const startedMs = clock.monotonicMs();
-    const { version, result } = await prioritizeWrite(controlPlane.propose(command, options));
+    const { version, result } = await this.#memory.admit(command, (one) =>
+      prioritizeWrite(controlPlane.propose(one, options)),
+    );
     metrics.commit((clock.monotonicMs() - startedMs) / 1000);
     if (!result.ok) throw toError(result);
     if (options.changeFacts !== undefined) options.changeFacts.version = version;

@@ -108,6 +108,8 @@ export class WatchHub {
       const oldest = this.#history[this.#historyStart];
       assert(oldest !== undefined, "a history over its bound is not empty");
       this.#historyBytes -= bytesOf(oldest);
+      // The changes can be the last reference to the mappings of a deleted index.
+      this.#history[this.#historyStart] = { ...oldest, changes: [] };
       this.#historyStart += 1;
     }
     // Releases memory when more than half of the array is unused, so that the cost per version is

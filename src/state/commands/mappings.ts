@@ -10,6 +10,7 @@ import { mappingText, mergeMappings, toMappingTree } from "../mapping.js";
 import type { FieldMapping, Mappings } from "../model.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
 import { changeBlock } from "../protections.js";
+import { sharedMapping } from "../shared-mappings.js";
 import { firstOf, indexTargetProblem, invalid, textProblem, wordProblem } from "../validation.js";
 import { exactNumberProblem, introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
@@ -59,7 +60,8 @@ function extendMapping(draft: Draft, command: IndexMappings): CommandResult {
     const problem = `the mapping of index [${name}] would have more than ${String(limit)} characters`;
     return rejected(rejection("limit_exceeded", problem, { index: name, limit }));
   }
-  if (text !== mappingText(before)) draft.setMetadata(name, { mappings: text });
+  if (text !== mappingText(before))
+    draft.setMetadata(name, { mappings: sharedMapping(text, text) });
   return done(uuid);
 }
 

@@ -23,6 +23,10 @@ for node in "${QUIDDITCH_NODE:-}" "$here/node" "$below" "$beside"; do
     # thread.
     : "${UV_THREADPOOL_SIZE:=16}"
     export UV_THREADPOOL_SIZE
+    # With these thresholds, glibc returns the buffers of large requests to the system. By default,
+    # it keeps them, and a master can exceed the memory limit of its container.
+    : "${MALLOC_MMAP_THRESHOLD_:=524288}" "${MALLOC_TRIM_THRESHOLD_:=4194304}"
+    export MALLOC_MMAP_THRESHOLD_ MALLOC_TRIM_THRESHOLD_
     # Size of the young generation in MiB. With a larger one, V8 starts a major garbage collection
     # every few seconds, which delays writes.
     young=8

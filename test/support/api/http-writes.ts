@@ -1,6 +1,7 @@
 /** The HTTP server over a fake control plane, for requests that change something. */
 import type { Admission } from "../../../src/api/admission.js";
 import type { ServerDeps } from "../../../src/api/deps.js";
+import { Writer } from "../../../src/api/grpc/indices.js";
 import { createHttpServer, type HttpServer } from "../../../src/api/http/server.js";
 import { defaultHttpAccess, type HttpAccessOptions } from "../../../src/api/http/access.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
@@ -28,9 +29,10 @@ export class HttpWrites {
   constructor(
     openness: HttpAccessOptions = defaultHttpAccess,
     admission?: Admission,
-    overrides: Pick<ServerDeps, "memberAdmin"> = {},
+    overrides: Pick<ServerDeps, "memberAdmin" | "capacities"> = {},
   ) {
-    const deps = { ...this.deps, ...overrides, admission: admission ?? this.deps.admission };
+    const base = { ...this.deps, ...overrides, writer: new Writer({ ...this.deps, ...overrides }) };
+    const deps = { ...base, admission: admission ?? this.deps.admission };
     this.#server = createHttpServer({ host: "127.0.0.1", port: 0, openness }, deps);
   }
 

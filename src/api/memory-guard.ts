@@ -1,0 +1,116 @@
+/**
+ * Rejects requests that would enlarge the cluster state beyond the memory of a master. All masters
+ * hold the same state, so the smallest one that responds sets the limit. The check runs before the
+ * proposal, because applying an entry must not depend on the memory of a member.
+ */
+import { Cache } from "../base/cache.js";
+import { MasterError } from "../base/errors.js";
+import type { Finding } from "../base/finding.js";
+import type { Command } from "../state/commands.js";
+import type { ClusterState } from "../state/model.js";
+import { growthBytes, restorableBytes, stateBytes } from "../state/state-size.js";
+import { isEnabled } from "../state/versions.js";
+import type { ServerDeps } from "./deps.js";
+import {
+  capacitiesKeptMs,
+  memoryPurgesCountMax,
+  memoryWarningPercent,
+  smallStateBytes,
+} from "./limits.js";
+
+export interface Capacity {
+  readonly nodeId: string;
+  readonly bytes: number;
+}
+
+type Deps = Pick<ServerDeps, "controlPlane" | "clock" | "capacities">;
+
+const remedy = "delete indices or templates, or give all masters more memory";
+
+export class MemoryGuard {
+  readonly #deps: Deps;
+  readonly #capacities: Cache<readonly Capacity[]>;
+  /** Growth of the admitted commands that are not applied yet. */
+  #pendingBytes = 0;
+
+  constructor(deps: Deps) {
+    this.#deps = deps;
+    this.#capacities = new Cache(deps.clock, { ttlMs: capacitiesKeptMs });
+  }
+
+  /**
+   * Proposes the command if it fits. Like a full disk, a full memory purges deleted indices early.
+   *
+   * @throws MasterError `limit_exceeded`
+   */
+  async admit<T>(command: Command, propose: (command: Command) => Promise<T>): Promise<T> {
+    const { controlPlane, capacities } = this.#deps;
+    const { state } = controlPlane.local();
+    const addedBytes = capacities === undefined ? 0 : growthBytes(state, command);
+    if (capacities === undefined || addedBytes === 0) return propose(command);
+    this.#pendingBytes += addedBytes;
+    try {
+      if (stateBytes(state) + this.#pendingBytes > smallStateBytes) {
+        const purge = this.#purgeFor(await this.#capacities.get("", capacities));
+        if (purge !== undefined) await propose(purge);
+      }
+      return await propose(command);
+    } finally {
+      this.#pendingBytes -= addedBytes;
+    }
+  }
+
+  /** Returns undefined if the pending commands fit without a purge. */
+  #purgeFor(capacities: readonly Capacity[]): Command | undefined {
+    const { state } = this.#deps.controlPlane.local();
+    const [least] = [...capacities].sort((a, b) => a.bytes - b.bytes);
+    const missingBytes = stateBytes(state) + this.#pendingBytes - (least?.bytes ?? Infinity);
+    if (least === undefined || missingBytes <= 0) return undefined;
+    const uuids = oldestDeleted(state, missingBytes);
+    if (uuids === undefined) {
+      const text =
+        `the cluster state cannot grow: it has about ${mebibytes(stateBytes(state))}, and master ` +
+        `[${least.nodeId}] has memory for ${mebibytes(least.bytes)}; ${remedy}`;
+      throw new MasterError("limit_exceeded", text, { limit: least.bytes });
+    }
+    const why = { reason: `master ${least.nodeId} needs the memory`, isEarly: true };
+    const details = isEnabled(state, "absences") && { reasons: uuids.map(() => why) };
+    return { kind: "index.purge", uuids, ...details };
+  }
+}
+
+/** Returns undefined if all deleted indices together do not free enough. */
+function oldestDeleted({ tombstones }: ClusterState, missingBytes: number): string[] | undefined {
+  const restorable = [...tombstones.values()]
+    .filter(({ kept }) => kept !== undefined)
+    .sort((a, b) => a.deletedAtMs - b.deletedAtMs);
+  let freedBytes = 0;
+  for (const [at, tombstone] of restorable.entries()) {
+    freedBytes += restorableBytes(tombstone);
+    if (freedBytes < missingBytes) continue;
+    const count = Math.min(at + 1, memoryPurgesCountMax);
+    return restorable.slice(0, count).map(({ indexUuid }) => indexUuid);
+  }
+  return undefined;
+}
+
+/** The finding of a master about its own memory. */
+export function memoryFindings(state: ClusterState, capacityBytes: number): Finding[] {
+  const bytes = stateBytes(state);
+  if (100 * bytes < memoryWarningPercent * capacityBytes) return [];
+  return [
+    {
+      kind: "master_memory_low",
+      subjects: [],
+      severity: "warning",
+      text: `The cluster state has about ${mebibytes(bytes)}, and its memory holds ${mebibytes(capacityBytes)}`,
+      consequences: ["At the limit, deleted indices are purged early, and then growth is rejected"],
+      advice: "Delete indices or templates, or give all masters more memory",
+      commands: ["index list", "index deleted"],
+    },
+  ];
+}
+
+function mebibytes(bytes: number): string {
+  return `${String(Math.round(bytes / 2 ** 20))} MiB`;
+}

@@ -1,0 +1,99 @@
+/** The masters reject growth of the state before the smallest of them runs out of memory. */
+import { afterEach, beforeEach, expect, it } from "vitest";
+
+import { memoryFindings } from "../../../../src/api/memory-guard.js";
+import { stateCapacityBytes } from "../../../../src/host/memory-capacity.js";
+import { itemsOf, stateFromItems } from "../../../../src/state/items.js";
+import { stateBytes } from "../../../../src/state/state-size.js";
+import { HttpWrites } from "../../../support/api/http-writes.js";
+import { indexCreate } from "../../../support/state/commands.js";
+
+const mebibyte = 2 ** 20;
+const capacityBytes = 17 * mebibyte;
+const capacities = [
+  { nodeId: "m1", bytes: 1024 * mebibyte },
+  { nodeId: "m2", bytes: capacityBytes },
+  { nodeId: "down", bytes: Infinity },
+];
+const pad = "x".repeat(900_000);
+let http: HttpWrites;
+
+beforeEach(async () => {
+  http = new HttpWrites(undefined, undefined, { capacities: () => Promise.resolve(capacities) });
+  await http.start();
+});
+
+afterEach(() => http.stop());
+
+function create(name: string): ReturnType<HttpWrites["ask"]> {
+  const body = { settings: { number_of_replicas: 0 }, mappings: { _meta: { pad, name } } };
+  return http.ask(`PUT /${name}?wait_for_active_shards=0`, body);
+}
+
+async function fill(): Promise<void> {
+  const names = Array.from({ length: 24 }, (_, at) => `logs-${String(at)}`);
+  for (const name of names.slice(0, 16)) await create(name);
+  await Promise.all(names.slice(16).map(create));
+}
+
+it("rejects each kind of growth, but accepts deletions and changes of shards", async () => {
+  await fill();
+  const { state } = http.controlPlane;
+  expect(stateBytes(state)).toBeLessThanOrEqual(capacityBytes);
+  expect(memoryFindings(state, capacityBytes)).toMatchObject([{ kind: "master_memory_low" }]);
+  expect(memoryFindings(state, 2 * capacityBytes)).toEqual([]);
+  while ((await create(`more-${String(http.controlPlane.state.version)}`)).status === 200);
+  const half = pad.slice(450_000);
+  const growth: readonly (readonly [string, object])[] = [
+    ["PUT /logs-1/_mapping", { _meta: { pad: `${pad}${pad.slice(800_000)}` } }],
+    ["PUT /logs-1/_settings", { "index.plugins.a": half, "index.plugins.b": half }],
+    ["PUT /_template/t", { index_patterns: ["t"], mappings: { _meta: { pad } } }],
+    ["PUT /logs-*/_alias/a", { filter: { term: { a: pad.slice(850_000) } } }],
+  ];
+  for (const [request, body] of growth)
+    expect(JSON.stringify((await http.ask(request, body)).json)).toContain(
+      "master [m2] has memory",
+    );
+  expect((await http.ask("PUT /logs-1/_settings", { number_of_replicas: 1 })).status).toBe(200);
+  expect((await http.ask("DELETE /logs-1,logs-2")).status).toBe(200);
+  expect((await create("books")).status).toBe(200);
+});
+
+it("purges the oldest deleted index if a new one needs its memory", async () => {
+  const { controlPlane } = http;
+  for (const name of ["old", "new"]) {
+    await create(name);
+    const index = controlPlane.state.indices.get(name);
+    const ref = { indexName: name, indexUuid: index?.uuid ?? "", shard: 0, slot: 0 };
+    const place = { nodeId: "n1", allocationId: name, expectedShardVersion: index?.version ?? 0 };
+    const cause = { epoch: 0, reason: "test", plan: "", origin: "test" };
+    const assignments = [{ action: "assign", source: "empty", ...ref, ...place } as const];
+    controlPlane.accept({ kind: "shard.assign", ...cause, assignments });
+    await http.ask(`DELETE /${name}`);
+  }
+  for (let at = 0; at < 18; at += 1) expect((await create(`a${String(at)}`)).status).toBe(200);
+  expect(controlPlane.state.purges).toMatchObject([{ indexName: "old", isEarly: true }]);
+  const rebuilt = stateFromItems(itemsOf(controlPlane.state));
+  expect(rebuilt.ok && stateBytes(rebuilt.state)).toBe(stateBytes(controlPlane.state));
+});
+
+it("shares equal mappings between indices, also after a restart", async () => {
+  const field = { type: "keyword", index: true, store: false, analyzer: "", properties: {} };
+  const fields = Object.fromEntries(["a", "b", "c", "d", "e"].map((name) => [name, field]));
+  for (const name of ["one", "two"])
+    http.controlPlane.accept({ ...indexCreate(name), mappings: structuredClone(fields) });
+  const rebuilt = stateFromItems(itemsOf(http.controlPlane.state));
+  const [one, two] = rebuilt.ok ? rebuilt.state.indices.sortedValues() : [];
+  expect(one?.mappings).toEqual(fields);
+  expect(one?.mappings).toBe(two?.mappings);
+});
+
+it.each([
+  { heap: 280, cgroup: 512, capacity: 64 },
+  { heap: 1048, cgroup: 2048, capacity: 693 },
+  { heap: 280, cgroup: 256, capacity: 16 },
+  { heap: 4120, cgroup: 0, capacity: 2844 },
+])("holds $capacity MiB with a heap of $heap MiB and a cgroup of $cgroup MiB", (one) => {
+  const limits = { heapBytes: one.heap * mebibyte, cgroupBytes: one.cgroup * mebibyte };
+  expect(Math.abs(stateCapacityBytes(limits) / mebibyte - one.capacity)).toBeLessThan(1);
+});
