@@ -28,7 +28,6 @@ import type { NodeRegister } from "../state/commands/nodes.js";
 import type { ClusterState } from "../state/model.js";
 import type { FindingsReport } from "./findings/report.js";
 import type { RefusedNodes } from "./findings/refused-nodes.js";
-import type { Capacity } from "./memory-guard.js";
 import type { ClusterMetrics } from "./metrics.js";
 
 /** Liveness and reports of data nodes. Only the leader knows them. */
@@ -134,6 +133,12 @@ export const loggedLevels = ["debug", "info", "warn", "error"] as const;
 export interface LogLevels {
   readonly configured: (typeof loggedLevels)[number];
   setFor(level: (typeof loggedLevels)[number], forMs: number): void;
+}
+
+/** Size of the largest state that a master can hold. */
+export interface Capacity {
+  readonly nodeId: string;
+  readonly bytes: number;
 }
 
 export interface ServerDeps {

@@ -8,20 +8,16 @@ import { MasterError } from "../base/errors.js";
 import type { Finding } from "../base/finding.js";
 import type { Command } from "../state/commands.js";
 import type { ClusterState } from "../state/model.js";
-import { growthBytes, restorableBytes, stateBytes } from "../state/state-size.js";
+import { growthBytes } from "../state/state-growth.js";
+import { restorableBytes, stateBytes } from "../state/state-size.js";
 import { isEnabled } from "../state/versions.js";
-import type { ServerDeps } from "./deps.js";
+import type { Capacity, ServerDeps } from "./deps.js";
 import {
   capacitiesKeptMs,
   memoryPurgesCountMax,
   memoryWarningPercent,
   smallStateBytes,
 } from "./limits.js";
-
-export interface Capacity {
-  readonly nodeId: string;
-  readonly bytes: number;
-}
 
 type Deps = Pick<ServerDeps, "controlPlane" | "clock" | "capacities">;
 

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 
 import { FatalError, refusedExit } from "../base/errors.js";
 import type { SettingChange } from "../net/protocol/gen/quidditch/master/SettingChange.js";
-import { shortValueLimits } from "../state/limits.js";
+import { shortValueLimits } from "../state/value-limits.js";
 import { parseRollout, recordPrefix, type RolloutRecord } from "../state/rollout-record.js";
 
 /** Returns a hash of the process ID, with only 48 bits to keep the record short. */

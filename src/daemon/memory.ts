@@ -1,8 +1,8 @@
 /** Connects the memory guard of the API to this process and to the other masters. */
-import type { ServerDeps } from "../api/deps.js";
+import type { Capacity, ServerDeps } from "../api/deps.js";
 import type { MemberLink } from "../api/findings/member-link.js";
 import { capacityTimeoutMs } from "../api/limits.js";
-import { type Capacity, memoryFindings } from "../api/memory-guard.js";
+import { memoryFindings } from "../api/memory-guard.js";
 import { memoryLimits, stateCapacityBytes } from "../host/memory-capacity.js";
 
 export function withMemoryLimits<Deps extends ServerDeps>(deps: Deps, link: MemberLink): Deps {

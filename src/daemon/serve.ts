@@ -266,16 +266,15 @@ async function startDaemon(
   audit?.expose(metrics.registry);
   const onBug = modeDeps.onFatal;
   const kubectl = openKubectl(config, { controlPlane, controller, audit, log, soon, onBug });
-  const security = tls.of("grpc");
   const self = selfOf(config, advertiseHost, options.mode);
   const parts = { self, running, tls, controller, metrics, audit, log, arrivals };
   const link = new GrpcMemberLink(clock, tls.toLeader());
   const ofServers = withMemoryLimits(depsOfServers(opened, parts), link);
   const deps = withFindings(withSharedCalls(ofServers, tls.toLeader()), link);
   const { bindAddr: host, grpcPort, httpPort } = config;
-  const server = { networkClock: clock, advertiseHost, descriptorSetFile };
+  const server = { networkClock: clock, advertiseHost, descriptorSetFile, host, port: grpcPort };
   const localSocket = localSocketPath(config, options.mode);
-  const grpc = createGrpcServer({ ...server, host, port: grpcPort, security, localSocket }, deps);
+  const grpc = createGrpcServer({ ...server, security: tls.of("grpc"), localSocket }, deps);
   const { httpWrites: takesWrites, httpCorsOrigins: corsOrigins, coordinationUrl } = config;
   const openness = { takesWrites, corsOrigins, advertiseHost };
   const web = { host, port: httpPort, security: tls.of("http"), openness, coordinationUrl };

@@ -259,8 +259,6 @@ export const limits = {
   addressCheckMs: 1_000,
   /** Maximum time for which a restored cluster waits for reports of data nodes. */
   restoreWaitMsMax: 300_000,
-  /** Added to primary terms by a restore or adoption: a missing node may know a higher term. */
-  restoredTermGapCount: 1_000_000,
   /**
    * If a data node has accepted a higher epoch than a restored cluster has, the cluster continues
    * with the node's epoch plus this value.

@@ -2,7 +2,6 @@
  * Limits of the cluster state. Most of them decide whether the state machine rejects a command, so
  * a changed value needs a feature version (versions.ts).
  */
-import { isEnabled } from "./versions.js";
 
 export const limits = {
   /** In UTF-8. Data nodes use index names as directory names. */
@@ -105,16 +104,6 @@ export const limits = {
   /** Records of nodes that have stopped or were removed. Records of lost nodes have no limit. */
   absencesCountMax: 2_000,
   purgesCountMax: 200,
+  /** Added to primary terms by a restore or adoption: a missing node may know a higher term. */
+  restoredTermGapCount: 1_000_000,
 } as const;
-
-/** Lower limits that apply before the feature `longValues`. */
-export const shortValueLimits = {
-  settingValueLengthMax: 8_192,
-  aliasFilterLengthMax: 16_384,
-} as const;
-
-export function valueLimits(
-  featureVersion: number,
-): Readonly<Record<keyof typeof shortValueLimits, number>> {
-  return isEnabled({ featureVersion }, "longValues") ? limits : shortValueLimits;
-}

@@ -1,18 +1,14 @@
 /**
  * Estimates the memory that a state needs. A shared mapping counts for each of its indices, because
- * snapshots and the log repeat it. No command reads the estimate, so it may differ between releases.
+ * snapshots and the log repeat it. No command reads the estimate, so releases may differ in it.
  */
 import type { Change } from "./changes.js";
-import type { Command } from "./commands.js";
 import type { ClusterState, IndexRecord, Mappings, Tombstone } from "./model.js";
-import { templateKey } from "./template.js";
 
 const indexBytes = 1024;
 const copyBytes = 256;
 /** For a field in gRPC's format, a setting or an alias, in addition to its texts. */
 const entryBytes = 96;
-/** A change of settings up to this size is part of operating a cluster, and no growth. */
-const smallSettingsBytes = 1024;
 
 const sizes = new WeakMap<ClusterState, number>();
 
@@ -54,30 +50,7 @@ export function restorableBytes(tombstone: Tombstone | undefined): number {
   return bytesOfIndex(tombstone?.kept);
 }
 
-/**
- * Upper bound of the growth by a client's command. It is 0 for the commands that a cluster needs
- * to stay healthy or to shrink, even if they add some bytes.
- */
-export function growthBytes(state: ClusterState, command: Command): number {
-  if (command.kind === "index.create") return bytesOfIndex(command);
-  if (command.kind === "index.mappings") return command.mapping.length;
-  if (command.kind === "index.settings") {
-    const bytes = bytesOfRecord(command.patch.custom ?? {});
-    return bytes > smallSettingsBytes ? bytes : 0;
-  }
-  if (command.kind === "template.set") {
-    const known = state.templates.get(templateKey(command.template, command.name));
-    return Math.max(0, command.body.length - (known?.body.length ?? 0));
-  }
-  if (command.kind !== "index.aliases") return 0;
-  let bytes = 0;
-  for (const one of command.actions) {
-    if (one.action === "add") bytes += entryBytes + one.alias.length + one.filter.length;
-  }
-  return bytes;
-}
-
-function bytesOfIndex(
+export function bytesOfIndex(
   index: Pick<IndexRecord, "settings" | "mappings" | "aliases"> | undefined,
 ): number {
   if (index === undefined) return 0;
@@ -88,7 +61,7 @@ function bytesOfIndex(
 }
 
 /** Null removes an entry, and adds nothing. */
-function bytesOfRecord(record: Readonly<Record<string, string | null>>): number {
+export function bytesOfRecord(record: Readonly<Record<string, string | null>>): number {
   let bytes = 0;
   for (const [key, value] of Object.entries(record)) {
     if (value !== null) bytes += entryBytes + key.length + value.length;

@@ -36,7 +36,6 @@ import { counted } from "../../base/counted.js";
 import { compareStrings } from "../../base/sorted.js";
 import { asNodeRecord } from "../../state/absence.js";
 import { limits } from "../../state/limits.js";
-import { limits as leaderLimits } from "../../data-nodes/limits.js";
 import type { LeaderQueries } from "../../data-nodes/controller.js";
 import type { DiscardIndexRequest__Output } from "../../net/protocol/gen/quidditch/master/DiscardIndexRequest.js";
 import type { DiscardIndexResponse } from "../../net/protocol/gen/quidditch/master/DiscardIndexResponse.js";
@@ -78,7 +77,7 @@ export async function adoptIndex(
     createdAtMs: requireCount(request.created_at_ms, "created_at_ms") || nowMsOf(deps),
     shards: found.shards.map(({ nodeId, allocationId, primaryTerm }) => {
       // A newer copy that no node reports may have used the next terms. Go nodes have no terms.
-      const gapCount = primaryTerm === 0 ? 0 : leaderLimits.restoredTermGapCount;
+      const gapCount = primaryTerm === 0 ? 0 : limits.restoredTermGapCount;
       return { nodeId, allocationId, primaryTerm: primaryTerm + gapCount };
     }),
   };

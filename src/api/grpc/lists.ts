@@ -3,7 +3,6 @@
  * ListRecoveries, ListIndices and ListMoves. The first three run on the leader, and use its `view`
  * (lookup tables over the cluster state) and the figures that data nodes report to it.
  */
-import { noMoves } from "../../data-nodes/moves-outlook.js";
 import { type ClusterView, shardKey } from "../../placement/view/cluster-view.js";
 import type { NodeFigures, ShardFigures } from "../../placement/view/leader-stats.js";
 import { causesOfHighWorkload } from "../../placement/rules/workload.js";
@@ -262,7 +261,7 @@ export function listRecoveries(
   const countMax = pageSizeOf(request.page_size, recoveriesListedCount);
   const totals = { recoveries_count: view.recoveries, cluster_version: view.state.version };
   if (request.only_upcoming) {
-    const { unplannedVersion, indexNames } = leaderQueries.movesOutlook() ?? noMoves;
+    const { unplannedVersion, indexNames = [] } = leaderQueries.movesOutlook() ?? { unplannedVersion: 0 };
     const upcoming = {
       ...(unplannedVersion !== undefined && { unplanned_version: unplannedVersion }),
       index_names: [...indexNames].slice(0, indexNamesPerRequestMax),

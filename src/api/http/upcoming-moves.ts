@@ -3,7 +3,7 @@
  * node was excluded, no copy is moving, but the node is not empty.
  */
 import { errorTable, MasterError } from "../../base/errors.js";
-import { Budget } from "../../cluster/machine/budget.js";
+import { awaitState } from "../await-state.js";
 import { callBudgetMinMs, indexNamesPerRequestMax, upcomingMovesPollMs } from "../limits.js";
 import { flagOf, type Query } from "./parameters.js";
 import { type HttpDeps, readModeOf, type RouteRequest } from "./route.js";
@@ -28,16 +28,15 @@ export async function awaitUpcomingMoves(
   request: RouteRequest,
   deps: HttpDeps,
 ): Promise<boolean> {
-  const { deadlineMs } = wait;
-  const budget = new Budget({ deadlineMs, signal: request.context.signal }, deps.clock);
-  try {
-    while (await hasUpcomingMoves(wait, request, deps)) {
-      if (!(await budget.pause(upcomingMovesPollMs))) return false;
-    }
-    return true;
-  } finally {
-    budget.close();
+  const { signal } = request.context;
+  while (await hasUpcomingMoves(wait, request, deps)) {
+    const nowMs = deps.clock.monotonicMs();
+    if (nowMs >= wait.deadlineMs) return false;
+    const deadlineMs = Math.min(wait.deadlineMs, nowMs + upcomingMovesPollMs);
+    const { kind } = await awaitState(() => undefined, { deadlineMs, signal }, deps);
+    if (kind !== "expired") return false;
   }
+  return true;
 }
 
 async function hasUpcomingMoves(

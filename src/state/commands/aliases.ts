@@ -6,7 +6,7 @@ import { counted } from "../../base/counted.js";
 import { boolean, list, object, oneOf, string, union, type Codec } from "../codec.js";
 import { deleteBlock, sortedRecord, type Draft } from "../draft.js";
 import { indexNamesOfAlias } from "../health.js";
-import { limits, valueLimits } from "../limits.js";
+import { limits } from "../limits.js";
 import {
   aliasOptionsCodec,
   type AliasOptions,
@@ -23,6 +23,7 @@ import {
 } from "../outcome.js";
 import { changeBlock } from "../protections.js";
 import { firstOf, indexNameProblem, invalid, recordProblem, wordProblem } from "../validation.js";
+import { valueLimits } from "../value-limits.js";
 import { introducedBy, isEnabled } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 

@@ -30,7 +30,7 @@ import {
   type IndexTarget,
 } from "../draft.js";
 import { clusterHealth, indexNamesOfAlias } from "../health.js";
-import { limits, valueLimits } from "../limits.js";
+import { limits } from "../limits.js";
 import {
   aliasOptionsCodec,
   compressionCodec,
@@ -74,6 +74,7 @@ import {
   settingsProblem,
   textProblem,
 } from "../validation.js";
+import { valueLimits } from "../value-limits.js";
 import { exactNumberProblem, isEnabled, type Versioned, upgradeNeeded } from "../versions.js";
 import { newAliasesConflict, newAliasesProblem, recordedOptions } from "./aliases.js";
 import type { CommandTable } from "./definition.js";

@@ -8,7 +8,7 @@ import { sortedNumbers, sortedStrings } from "../../base/sorted.js";
 import { clusterSettingProblem, clusterSettingsConflict } from "../allocation-settings.js";
 import { natural, object, optional, record, string, stringOrNull } from "../codec.js";
 import { patchRecord, sortedRecord, type Draft } from "../draft.js";
-import { limits, valueLimits } from "../limits.js";
+import { limits } from "../limits.js";
 import type { ClusterState } from "../model.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
 import { isEnforced, isProtectiveKey, settingsBlock } from "../protections.js";
@@ -28,6 +28,7 @@ import {
   settingsProblem,
   textProblem,
 } from "../validation.js";
+import { valueLimits } from "../value-limits.js";
 import { introducedBy, isEnabled, upgradeNeeded } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 

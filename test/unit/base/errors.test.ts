@@ -25,6 +25,8 @@ const rows: readonly (readonly [ErrorCode, keyof typeof grpcStatus, number, bool
   ["leader_lost", "unavailable", 503, false],
   ["version_conflict", "aborted", 409, false],
   ["wrong_state", "aborted", 400, false],
+  ["cluster_blocked", "aborted", 403, false],
+  ["creation_blocked", "aborted", 403, false],
   ["deadline", "deadlineExceeded", 503, false],
   ["cancelled", "cancelled", 499, false],
   ["falling_behind", "unavailable", 503, true],

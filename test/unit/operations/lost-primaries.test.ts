@@ -63,7 +63,7 @@ it("frees the recovery slot of a replica whose only source is lost", async () =>
   source.crash();
   await cluster.clock.pass(30_000);
   expect(states()).toEqual(["UNASSIGNED", "UNASSIGNED"]);
+  for (const node of cluster.nodes.values()) if (node !== source) node.setFaults({});
   await operated.startNode(source.nodeId);
-  for (const node of cluster.nodes.values()) node.setFaults({});
   expect(await cluster.untilComplete("logs")).toBe(true);
 });

@@ -77,7 +77,7 @@ it("purges the oldest deleted index if a new one needs its memory", async () => 
   expect(rebuilt.ok && stateBytes(rebuilt.state)).toBe(stateBytes(controlPlane.state));
 });
 
-it("shares equal mappings between indices, also after a restart", async () => {
+it("shares equal mappings between indices, also after a restart", () => {
   const field = { type: "keyword", index: true, store: false, analyzer: "", properties: {} };
   const fields = Object.fromEntries(["a", "b", "c", "d", "e"].map((name) => [name, field]));
   for (const name of ["one", "two"])

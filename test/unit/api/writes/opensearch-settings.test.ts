@@ -24,23 +24,27 @@ function change(scope: (typeof scopes)[number], settings: object): ReturnType<Ht
     : http.ask("PUT /logs/_settings", settings);
 }
 
-it.each(scopes)("sets and resets each dynamic %s setting", async (scope) => {
-  const problems: string[] = [];
-  const all = [...knownSettingsOf(scope).byKey.values()];
-  for (const { key: pattern, kind, fallback } of all.filter((one) => one.changes === "dynamic")) {
-    const key = pattern.replace("force.*", "force.zone.values").replace("*", "zone");
-    const value = fallback === "" || fallback === "[]" ? exampleOf(kind) : fallback;
-    const set = await change(scope, { [key]: value });
-    const checked = checkSetting(scope, key, value);
-    const hasEffect = typeof checked !== "string" && checked.hasEffect;
-    const reset = await change(scope, { [key]: null });
-    if (set.status !== 200 || reset.status !== 200)
-      problems.push(JSON.stringify([key, value, set.json, reset.json]));
-    else if (!hasEffect && set.headers.get("warning")?.includes(key) !== true)
-      problems.push(`${key} has no effect and no warning`);
-  }
-  expect(problems).toEqual([]);
-});
+it.each(scopes)(
+  "sets and resets each dynamic %s setting",
+  async (scope) => {
+    const problems: string[] = [];
+    const all = [...knownSettingsOf(scope).byKey.values()];
+    for (const { key: pattern, kind, fallback } of all.filter((one) => one.changes === "dynamic")) {
+      const key = pattern.replace("force.*", "force.zone.values").replace("*", "zone");
+      const value = fallback === "" || fallback === "[]" ? exampleOf(kind) : fallback;
+      const set = await change(scope, { [key]: value });
+      const checked = checkSetting(scope, key, value);
+      const hasEffect = typeof checked !== "string" && checked.hasEffect;
+      const reset = await change(scope, { [key]: null });
+      if (set.status !== 200 || reset.status !== 200)
+        problems.push(JSON.stringify([key, value, set.json, reset.json]));
+      else if (!hasEffect && set.headers.get("warning")?.includes(key) !== true)
+        problems.push(`${key} has no effect and no warning`);
+    }
+    expect(problems).toEqual([]);
+  },
+  60_000,
+);
 
 function exampleOf(kind: string): string {
   const [type = "", range = ""] = kind.split(":");

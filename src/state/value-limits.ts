@@ -1,0 +1,15 @@
+/** The limits of limits.ts that depend on the feature version. */
+import { limits } from "./limits.js";
+import { isEnabled } from "./versions.js";
+
+/** Lower limits that apply before the feature `longValues`. */
+export const shortValueLimits = {
+  settingValueLengthMax: 8_192,
+  aliasFilterLengthMax: 16_384,
+} as const;
+
+export function valueLimits(
+  featureVersion: number,
+): Readonly<Record<keyof typeof shortValueLimits, number>> {
+  return isEnabled({ featureVersion }, "longValues") ? limits : shortValueLimits;
+}
