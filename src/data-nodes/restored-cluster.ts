@@ -183,7 +183,7 @@ function correctedShard(
   const former = primaryOf(shard);
   // A shard that never started stays new only if no node can have documents of it. Its primary term
   // still increases, because a node that the state does not know may have started the shard.
-  const primaryTerm = term + limits.restoredTermGapCount;
+  const primaryTerm = term + stateLimits.restoredTermGapCount;
   if (!shard.everStarted && held.length === 0 && isComplete)
     return { ...shard, version, primaryTerm };
   // If no copy knows a higher term, the shard waits for the primary that the state names.

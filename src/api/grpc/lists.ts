@@ -253,6 +253,18 @@ function toFigures(indexName: string, reports: readonly ShardFigures[]): IndexFi
   };
 }
 
+function upcomingMoves(
+  leaderQueries: AllocationDeps["leaderQueries"],
+): ListRecoveriesResponse["upcoming"] {
+  const outlook = leaderQueries.movesOutlook();
+  if (outlook === undefined) return { unplanned_version: 0, index_names: [] };
+  const { unplannedVersion, indexNames } = outlook;
+  return {
+    ...(unplannedVersion !== undefined && { unplanned_version: unplannedVersion }),
+    index_names: [...indexNames].slice(0, indexNamesPerRequestMax),
+  };
+}
+
 export function listRecoveries(
   request: ListRecoveriesRequest__Output,
   { leader: { view, leaderStats } }: AtLeader,
@@ -260,14 +272,8 @@ export function listRecoveries(
 ): ListRecoveriesResponse {
   const countMax = pageSizeOf(request.page_size, recoveriesListedCount);
   const totals = { recoveries_count: view.recoveries, cluster_version: view.state.version };
-  if (request.only_upcoming) {
-    const { unplannedVersion, indexNames = [] } = leaderQueries.movesOutlook() ?? { unplannedVersion: 0 };
-    const upcoming = {
-      ...(unplannedVersion !== undefined && { unplanned_version: unplannedVersion }),
-      index_names: [...indexNames].slice(0, indexNamesPerRequestMax),
-    };
-    return { ...totals, recoveries: [], upcoming };
-  }
+  if (request.only_upcoming)
+    return { ...totals, recoveries: [], upcoming: upcomingMoves(leaderQueries) };
   const recoveries: Recovery[] = [];
   for (const { nodeId } of view.dataNodes) {
     const { incoming } = view.load(nodeId);

@@ -5,7 +5,7 @@
  */
 import type { JsonObject } from "../../base/canonical-json.js";
 import { MasterError } from "../../base/errors.js";
-import type { ResolvedTemplate } from "../../state/apply-templates.js";
+import { resolved, type ResolvedTemplate } from "../../state/apply-templates.js";
 import { templateNameProblem } from "../../state/commands/templates.js";
 import type { ClusterState } from "../../state/model.js";
 import { parseAliases } from "../../state/requested-aliases.js";
@@ -19,6 +19,7 @@ import { doOverlap } from "./pattern-overlap.js";
 import { mappingOf } from "./requested-mappings.js";
 import { newSettings } from "./setting-checks.js";
 import { partOf, readOutlines, type Steps, TemplateComposer } from "./template-composer.js";
+import { exceededLimit } from "./template-limits.js";
 
 const illegalArgumentType = "illegal_argument_exception";
 
@@ -57,6 +58,17 @@ export function* requireValidTemplate(template: Template, state: ClusterState): 
     if (mappings !== undefined) requireMapping(mappings);
     yield* requireValidDependents(template, state);
   }
+  yield;
+  yield* requireWithinLimits(template, resolved([part]), state);
+}
+
+function* requireWithinLimits(
+  { name }: Template,
+  composed: ResolvedTemplate,
+  state: ClusterState,
+): Steps {
+  const problem = yield* exceededLimit(composed, state);
+  if (problem !== undefined) throw invalidTemplate(name, problem);
 }
 
 function invalidTemplate(name: string, cause: string): RestError {
@@ -141,6 +153,7 @@ function* requireValidComposition(template: Template, state: ClusterState): Step
     throw invalidTemplate(name, `Validation Failed: 1: ${rootReasonOf(thrown)};`);
   }
   yield* inErrorContext(what, requireComposedAliases(composed, state));
+  yield* requireWithinLimits(template, composed, state);
 }
 
 function* requireComposedAliases(composed: ResolvedTemplate, state: ClusterState): Steps {

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import { emptyReport, type ReportedShard } from "../../../src/data-nodes/data-node.js";
-import { limits } from "../../../src/data-nodes/limits.js";
+import { limits } from "../../../src/state/limits.js";
 import {
   reconcileRestoredState,
   type CorrectedState,

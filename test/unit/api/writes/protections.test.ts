@@ -112,6 +112,27 @@ it("accepts long lists and filters after the upgrade", async () => {
   expect(await requests()).toEqual(["200", "200", "200"]);
 });
 
+const manyAliases = Array.from({ length: 257 }, (_, at) => [`a${String(at)}`, {}] as const);
+
+it.each([
+  { settings: { "index.query.default_field": "x".repeat(524_289) } },
+  { aliases: Object.fromEntries(manyAliases) },
+  { aliases: { a: { filter: { term: { a: "x".repeat(262_145) } } } } },
+  { mappings: { properties: { ["x".repeat(513)]: { type: "long" } } } },
+])("rejects template %# in each form, because its indices exceed a limit", async (template) => {
+  await start();
+  const patterns = { index_patterns: ["t*"] };
+  for (const [path, body] of [
+    ["_template", { ...patterns, ...template }],
+    ["_component_template", { template }],
+    ["_index_template", { ...patterns, template }],
+  ] as const) {
+    const { status, json } = await http.ask(`PUT /${path}/t`, body);
+    expect([path, status]).toEqual([path, 400]);
+    expect(JSON.stringify(json)).toContain("at most");
+  }
+});
+
 it("limits the total length of the settings", async () => {
   await start();
   const results = new Set<string>();
