@@ -87,7 +87,7 @@ export function templateFor(name: string, state: ClusterState): ResolvedTemplate
  * Returns the `template` field of each component template, followed by that of the index template
  * itself.
  */
-export function partsOf(body: JsonObject, state: ClusterState): readonly TemplatePart[] {
+function partsOf(body: JsonObject, state: ClusterState): readonly TemplatePart[] {
   const { composed_of: composedOf, template } = body;
   const names: readonly string[] = Array.isArray(composedOf) ? composedOf : [];
   const components = names.flatMap((name) => {
@@ -143,7 +143,7 @@ export function bestTemplate(name: string, { templates }: ClusterState): Templat
   return best;
 }
 
-function legacyTemplates(name: string, { templates }: ClusterState): readonly Template[] {
+export function legacyTemplates(name: string, { templates }: ClusterState): readonly Template[] {
   const all = [...templates.values()].filter(
     (one) => one.kind === "legacy" && matchesName(one, name),
   );

@@ -1,11 +1,9 @@
 /** Parses and checks the mappings in requests, with the error types and messages of OpenSearch. */
 import { isJsonObject } from "../../base/canonical-json.js";
 import { MasterError } from "../../base/errors.js";
-import { aliasProblem, fieldAt, parseMapping } from "../../state/requested-mapping.js";
-import { requireDefined, requireWithinLimits } from "../../state/mapping-references.js";
-import { type MappingTree, toMappingTree } from "../../state/mapping.js";
-import type { ClusterState } from "../../state/model.js";
-import { listOf } from "../../state/setting-values.js";
+import { aliasProblem, parseMapping } from "../../state/requested-mapping.js";
+import { requireDefined } from "../../state/mapping-references.js";
+import type { MappingTree } from "../../state/mapping.js";
 import { RestError } from "./errors.js";
 
 /**
@@ -21,38 +19,28 @@ export function mappingOf(given: unknown): string {
   return withRestErrors(() => parseMapping(given));
 }
 
-/**
- * Like {@link mappingOf}, for a new index. References to analyzers and fields are checked only if
- * the cluster has no templates, because a template can define them.
- */
-export function newMappingOf(
-  given: unknown,
-  settings: Readonly<Record<string, string>>,
-  { templates }: Pick<ClusterState, "templates">,
-): string {
-  const text = withMappingErrorAsCause(() => {
-    const mapping = mappingOf(given);
-    if (templates.size === 0) requireValidReferences(toMappingTree(mapping), settings);
-    return mapping;
-  });
-  const mapping = toMappingTree(text);
-  withRestErrors(() => {
-    requireWithinLimits(mapping, settings);
-  });
-  const sortFields = templates.size === 0 ? listOf(settings["index.sort.field"] ?? "") : [];
-  const missing = sortFields.find((name) => fieldAt(mapping, name.split(".")) === undefined);
-  if (missing === undefined) return text;
-  throw new MasterError("invalid_argument", `unknown index sort field:[${missing}]`);
+/** Like {@link mappingOf}, with the errors for a new index. */
+export function newMappingOf(given: unknown): string {
+  return withMappingErrorAsCause(() => mappingOf(given));
 }
 
-function requireValidReferences(
-  mapping: MappingTree,
+/**
+ * Checks the analyzers, normalizers, similarities and fields that `added` names. `all` is the whole
+ * mapping, including `added`.
+ *
+ * @throws RestError
+ */
+export function requireValidReferences(
+  added: MappingTree,
+  all: MappingTree,
   settings: Readonly<Record<string, string>>,
 ): void {
-  withRestErrors(() => {
-    requireDefined(mapping, settings);
+  withMappingErrorAsCause(() => {
+    withRestErrors(() => {
+      requireDefined(added, settings);
+    });
   });
-  const problem = aliasProblem(mapping, mapping);
+  const problem = aliasProblem(added, all);
   if (problem !== undefined) throw mapperParsingError(problem);
 }
 
@@ -64,7 +52,7 @@ export function withRestErrors<T>(check: () => T): T {
   }
 }
 
-function withMappingErrorAsCause(parse: () => string): string {
+export function withMappingErrorAsCause<T>(parse: () => T): T {
   try {
     return parse();
   } catch (thrown) {

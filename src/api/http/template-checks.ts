@@ -5,8 +5,15 @@
  */
 import type { JsonObject } from "../../base/canonical-json.js";
 import { MasterError } from "../../base/errors.js";
-import { resolved, type ResolvedTemplate } from "../../state/apply-templates.js";
+import {
+  emptyTemplate,
+  resolved,
+  type ResolvedTemplate,
+  withPart,
+} from "../../state/apply-templates.js";
 import { templateNameProblem } from "../../state/commands/templates.js";
+import { requireWithinLimits } from "../../state/mapping-references.js";
+import type { MappingTree } from "../../state/mapping.js";
 import type { ClusterState } from "../../state/model.js";
 import { parseAliases } from "../../state/requested-aliases.js";
 import { newIndexSettings } from "../../state/requested-settings.js";
@@ -16,9 +23,15 @@ import { requireAliasName, requireNewAliases } from "./alias-checks.js";
 import { RestError } from "./errors.js";
 import { failureBecauseOf, rootReasonOf, illegalArgument } from "./object-parser.js";
 import { doOverlap } from "./pattern-overlap.js";
-import { mappingOf } from "./requested-mappings.js";
+import { mappingOf, requireValidReferences, withRestErrors } from "./requested-mappings.js";
 import { newSettings } from "./setting-checks.js";
-import { partOf, readOutlines, type Steps, TemplateComposer } from "./template-composer.js";
+import {
+  parsedTemplate,
+  partOf,
+  readOutlines,
+  type Steps,
+  TemplateComposer,
+} from "./template-composer.js";
 import { exceededLimit } from "./template-limits.js";
 
 const illegalArgumentType = "illegal_argument_exception";
@@ -53,16 +66,18 @@ export function* requireValidTemplate(template: Template, state: ClusterState): 
     // unwrapped for legacy templates.
     if (mappings?.["_doc"] !== undefined) mappingOf(mappings);
     requireMapping(mappings ?? {});
+    yield* requireDefinedSomewhere(template, state);
     rejectGlobalHidden(template, indexSettingsOf(part["settings"] ?? {}, "settings"));
   } else {
     if (mappings !== undefined) requireMapping(mappings);
+    yield* requireDefinedSomewhere(template, state);
     yield* requireValidDependents(template, state);
   }
   yield;
-  yield* requireWithinLimits(template, resolved([part]), state);
+  yield* requireIndicesWithinLimits(template, resolved([part]), state);
 }
 
-function* requireWithinLimits(
+function* requireIndicesWithinLimits(
   { name }: Template,
   composed: ResolvedTemplate,
   state: ClusterState,
@@ -153,7 +168,7 @@ function* requireValidComposition(template: Template, state: ClusterState): Step
     throw invalidTemplate(name, `Validation Failed: 1: ${rootReasonOf(thrown)};`);
   }
   yield* inErrorContext(what, requireComposedAliases(composed, state));
-  yield* requireWithinLimits(template, composed, state);
+  yield* requireIndicesWithinLimits(template, composed, state);
 }
 
 function* requireComposedAliases(composed: ResolvedTemplate, state: ClusterState): Steps {
@@ -174,9 +189,43 @@ function composition(
     yield;
     if (mappings !== undefined) requireMapping(mappings);
     yield;
-    return yield* composer.compose(template, state);
+    const composed = yield* composer.compose(template, state);
+    yield;
+    yield* requireUsableMapping(composed.mapping, composed);
+    return composed;
   }
   return inErrorContext(`invalid composite mappings for [${template.name}]`, steps());
+}
+
+/** Checks the references in `own`, and the limits that the settings put on the whole mapping. */
+function* requireUsableMapping(own: MappingTree, whole: ResolvedTemplate): Steps {
+  const settings = Object.fromEntries(whole.settings);
+  requireValidReferences(own, whole.mapping, settings);
+  yield;
+  withRestErrors(() => {
+    requireWithinLimits(whole.mapping, settings);
+  });
+}
+
+/**
+ * Checks the references of a component or legacy template. Unlike in OpenSearch, another stored
+ * template of the same kind may define them, because earlier releases accepted such pairs.
+ */
+function* requireDefinedSomewhere(template: Template, { templates }: ClusterState): Steps {
+  const own = yield* parsedTemplate(template);
+  function* requireUsableOver(below: ResolvedTemplate): Steps {
+    yield* requireUsableMapping(own.mapping, withPart(below, own));
+  }
+  try {
+    yield* requireUsableOver(emptyTemplate);
+  } catch (thrown) {
+    for (const other of templates.values()) {
+      if (other.kind !== template.kind || other.name === template.name) continue;
+      const below = withPart(emptyTemplate, yield* parsedTemplate(other));
+      if (yield* succeeds(requireUsableOver(below))) return;
+    }
+    throw thrown;
+  }
 }
 
 function requireMapping(mappings: unknown): void {

@@ -28,16 +28,16 @@ export class TemplateComposer {
     for (const name of outlineOf(template).composedOf) {
       const component = templates.get(templateKey("component", name));
       if (component === undefined) continue;
-      const part = this.#components.get(component) ?? (yield* parse(component));
+      const part = this.#components.get(component) ?? (yield* parsedTemplate(component));
       this.#components.set(component, part);
       composed = withPart(composed, part);
       yield;
     }
-    return withPart(composed, yield* parse(template));
+    return withPart(composed, yield* parsedTemplate(template));
   }
 }
 
-function* parse(template: Template): Steps<ParsedPart> {
+export function* parsedTemplate(template: Template): Steps<ParsedPart> {
   const part = partOf(template);
   yield;
   const parsed = parsedPart(part);

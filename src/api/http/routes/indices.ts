@@ -29,6 +29,7 @@ import {
   selectNamedIndices,
   withDefaultWildcards,
 } from "../index-selection.js";
+import { requireValidMergedMapping } from "../merged-mapping-checks.js";
 import { durationMsOf, type Query } from "../parameters.js";
 import {
   changeRoute,
@@ -143,6 +144,8 @@ export async function addIndex(
   change: ChangeRequest,
   deps: HttpDeps,
 ): Promise<boolean> {
+  const { state: local } = deps.controlPlane.local();
+  await change.slicer.runAll(requireValidMergedMapping(index.name, index.asked, local));
   const checkAliases: NewIndex["checkAliases"] = ({ aliases, mappings }, state) => {
     const mapping = (): JsonObject => toMappingTree(mappings);
     // Checks only the filters in the request, not those from templates, because earlier releases
@@ -298,7 +301,7 @@ export function indexBodyOf(body: unknown, state: ClusterState): RequestedIndex 
   requireExactFilters(Object.values(parsedAliases.aliases), state);
   return {
     settings: { fields: {}, named },
-    mappings: mappingsFor(newMappingOf(objectAt(mappings ?? {}, "mappings"), named, state), state),
+    mappings: mappingsFor(newMappingOf(objectAt(mappings ?? {}, "mappings")), state),
     ...parsedAliases,
   };
 }

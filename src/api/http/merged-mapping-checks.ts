@@ -1,0 +1,76 @@
+/** Checks the mapping of a new index together with the mappings and settings of its templates. */
+import type { JsonObject } from "../../base/canonical-json.js";
+import { MasterError } from "../../base/errors.js";
+import {
+  bestTemplate,
+  bodyOf,
+  legacyTemplates,
+  type RequestedIndex,
+  withTemplates,
+} from "../../state/apply-templates.js";
+import { checkedField } from "../../state/field-types.js";
+import { requireWithinLimits } from "../../state/mapping-references.js";
+import { isGroup, propertiesOf, toMappingTree, typeOf } from "../../state/mapping.js";
+import type { ClusterState } from "../../state/model.js";
+import { fieldAt, mappingOfTemplate, overlaid } from "../../state/requested-mapping.js";
+import { listOf } from "../../state/setting-values.js";
+import {
+  requireValidReferences,
+  withMappingErrorAsCause,
+  withRestErrors,
+} from "./requested-mappings.js";
+import type { Steps } from "./template-composer.js";
+
+/**
+ * Checks only the references in the request's own fields, because earlier releases stored templates
+ * without checking theirs, and these templates must still apply.
+ *
+ * @throws MasterError or RestError
+ */
+export function* requireValidMergedMapping(
+  name: string,
+  requested: RequestedIndex,
+  state: ClusterState,
+): Steps {
+  const merged = withTemplates(name, requested, state);
+  yield;
+  const own = toMappingTree(requested.mappings);
+  const all = toMappingTree(merged.mappings);
+  const settings = merged.settings.named;
+  yield;
+  requireValidReferences(own, all, settings);
+  withRestErrors(() => {
+    requireWithinLimits(all, settings);
+  });
+  const sortFields = listOf(settings["index.sort.field"] ?? "");
+  const missing = sortFields.find((field) => fieldAt(all, field.split(".")) === undefined);
+  if (missing !== undefined) {
+    throw new MasterError("invalid_argument", `unknown index sort field:[${missing}]`);
+  }
+  if (bestTemplate(name, state) !== undefined) return;
+  let above = own;
+  for (const template of legacyTemplates(name, state).toReversed()) {
+    yield;
+    const below = mappingOfTemplate(bodyOf(template)["mappings"] ?? {});
+    withMappingErrorAsCause(() => {
+      withRestErrors(() => {
+        requireParametersFit(below, above);
+      });
+    });
+    above = overlaid(below, above);
+  }
+}
+
+/**
+ * OpenSearch merges the fields of legacy templates parameter by parameter. So if a field gets
+ * another type, that type must accept the parameters of the overridden definition.
+ */
+function requireParametersFit(below: JsonObject, above: JsonObject): void {
+  const overridden = propertiesOf(below);
+  for (const [name, field] of Object.entries(propertiesOf(above))) {
+    const old = Object.hasOwn(overridden, name) ? overridden[name] : undefined;
+    if (old === undefined) continue;
+    if (isGroup(old) || isGroup(field)) requireParametersFit(old, field);
+    else if (typeOf(old) !== typeOf(field)) checkedField(name, typeOf(field), { ...old, ...field });
+  }
+}
