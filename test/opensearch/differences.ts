@@ -29,9 +29,19 @@ const nodeNames = new Set([
   ...["roles", "settings", "attributes", "version", "plugins", "modules", "path"],
 ]);
 
+/** Fields that OpenSearch lacks, by path. Release 0.2 had them, and docs/rest.md lists them. */
+const addedFields: readonly (readonly [path: RegExp, field: RegExp])[] = [
+  [/^\/_cluster\/(state|reroute)/, /^(state\.)?metadata\.repositories$/],
+  [/^\/_cluster\/stats/, /^nodes\.(count|ID)\.warm$/],
+  [/^\/_cluster\/allocation\/explain/, /^note$/],
+  [/^\/_cat\/nodes/, /^\d+\.status$/],
+  [/^\/_nodes/, /\.(os\.mem\.actual_(free|used)|process\.mem\.resident)(_in_bytes)?$/],
+  [/^\/_nodes/, /\.gc\.collectors\.v8$/],
+];
+
 /** True for `HEAD` on a path where OpenSearch has only `GET`. Release 0.2 served it. */
 export function isAddedMethod({ method }: Request, real: Response, ours: Response): boolean {
-  return method === "HEAD" && real.status === 405 && ours.status === 200;
+  return method === "HEAD" && real.status === 405 && [200, 404].includes(ours.status);
 }
 
 export function differencesOf(path: string, real: Response, ours: Response): readonly string[] {
@@ -42,7 +52,7 @@ export function differencesOf(path: string, real: Response, ours: Response): rea
   if (real.type !== ours.type) rows.push(`media type: ${real.type} there, ${ours.type} here`);
   const [there, here] = [jsonOf(real.text), jsonOf(ours.text)];
   if (there !== undefined && here !== undefined) {
-    new Comparison(rows).compare(there, here, []);
+    new Comparison(rows, path).compare(there, here, []);
   } else if (/[?&]help\b/.test(path)) {
     compareTexts(rows, "columns", namesOfColumns(real.text), namesOfColumns(ours.text));
   } else if (/[?&]v\b/.test(path)) {
@@ -70,9 +80,16 @@ function namesOfColumns(help: string): string {
 
 class Comparison {
   readonly #rows: string[];
+  readonly #path: string;
 
-  constructor(rows: string[]) {
+  constructor(rows: string[], path: string) {
     this.#rows = rows;
+    this.#path = path;
+  }
+
+  #isAdded(at: readonly string[]): boolean {
+    const place = at.join(".");
+    return addedFields.some(([path, field]) => path.test(this.#path) && field.test(place));
   }
 
   compare(there: Json, here: Json, at: readonly string[]): void {
@@ -115,6 +132,7 @@ class Comparison {
       if (internalNames.has(key) || (isNode && nodeNames.has(key))) continue;
       const [one, other] = [there[key], here[key]];
       const place = [...at, key];
+      if (one === undefined && this.#isAdded(place)) continue;
       if (one !== undefined && other !== undefined) this.compare(one, other, place);
       else this.#rows.push(`${place.join(".")}: ${one === undefined ? "only" : "missing"} here`);
     }

@@ -45,10 +45,12 @@ export interface Column<T> {
   readonly description: string;
   readonly isRightAligned: boolean;
   /**
-   * True for a column that OpenSearch does not have. Clients must request it by name: patterns do
-   * not match it, and `help` does not list it.
+   * True for a column that OpenSearch does not have. Plain text has it only if the client names
+   * it: patterns do not match it, and `help` does not list it.
    */
   readonly isExtra?: true;
+  /** Name in an earlier release. Clients can request it, but `help` does not list it. */
+  readonly formerName?: string;
   readonly cellOf: (row: T) => Cell | undefined;
 }
 
@@ -117,7 +119,10 @@ export async function tableBody<T>(
   const { query, format, slicer } = request;
   const known = table.columns.map((one) => (typeof one === "string" ? left<T>(one) : one));
   if (flagOf(query, "help")) return new PlainText(helpPieces(known));
-  const columns = shownColumns(known, table.defaultColumns, query);
+  // Extra columns would shift the cells of plain text, which scripts read by position.
+  const extras = format === undefined ? [] : known.filter(({ isExtra }) => isExtra === true);
+  const defaults = [...table.defaultColumns, ...extras.map(({ name }) => name)];
+  const columns = shownColumns(known, defaults, query);
   const formatQuantity = quantityText(query);
   const { s: order = "" } = query;
   const keys = sortKeys(known, order);
@@ -204,7 +209,7 @@ function requestedColumns<T>(
 /** If several columns have the same alias, the last one counts, as in OpenSearch. */
 function columnOf<T>(known: readonly Column<T>[], title: string): Column<T> | undefined {
   return (
-    known.find(({ name }) => name === title) ??
+    known.find(({ name, formerName }) => name === title || formerName === title) ??
     known.findLast(({ aliases }) => aliases.includes(title))
   );
 }

@@ -45,6 +45,8 @@ const measuredSections: Readonly<Record<string, Section>> = {
         total_in_bytes: totalBytes,
         free_in_bytes: freeBytes,
         used_in_bytes: totalBytes - freeBytes,
+        actual_free_in_bytes: freeBytes,
+        actual_used_in_bytes: totalBytes - freeBytes,
         free_percent: totalBytes === 0 ? 0 : 100 - usedPercent,
         used_percent: usedPercent,
       },
@@ -61,7 +63,10 @@ const measuredSections: Readonly<Record<string, Section>> = {
     open_file_descriptors: process.files.openCount,
     max_file_descriptors: process.files.maxCount,
     cpu: { percent: process.cpuPercent, total_in_millis: process.cpuMs },
-    mem: { total_virtual_in_bytes: machine.virtualBytes },
+    mem: {
+      total_virtual_in_bytes: machine.virtualBytes,
+      resident_in_bytes: process.memory.residentBytes,
+    },
   }),
   jvm: ({ process, machine }, timestamp) => runtimeBody(process, machine.threadsCount, timestamp),
   fs: ({ process, machine }, timestamp) => {
@@ -143,6 +148,10 @@ function runtimeBody(
       collectors: {
         young: { collection_count: young.count, collection_time_in_millis: young.ms },
         old: { collection_count: old.count, collection_time_in_millis: old.ms },
+        v8: {
+          collection_count: young.count + old.count,
+          collection_time_in_millis: young.ms + old.ms,
+        },
       },
     },
     buffer_pools: {

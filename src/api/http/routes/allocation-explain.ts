@@ -108,6 +108,9 @@ async function explain(request: ReadRequest, deps: HttpDeps): Promise<RouteRespo
   const explainContext = { state: view.state, explained, nodes, withYes };
   return {
     body: {
+      ...(requested === undefined
+        ? { note: "No shard was specified in the explain API request" }
+        : {}),
       index: explained.index_name,
       shard: explained.shard_id,
       primary: copy.is_primary,

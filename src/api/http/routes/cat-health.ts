@@ -14,7 +14,7 @@ export const catHealth: ApiRoute = tableRoute({
     right("node.total nt nodeTotal: registered nodes"),
     right("node.data nd nodeData: data nodes"),
     right("discovered_cluster_manager dcm dm discovered_master: true if there is a leader"),
-    right("shards t sh shards.total shardsTotal: active copies"),
+    { ...right("shards t sh shards.total shardsTotal: active copies"), formerName: "t.sh" },
     right("pri p shards.primary shardsPrimary: active primaries"),
     right("relo r shards.relocating shardsRelocating: relocating copies"),
     right("init i shards.initializing shardsInitializing: initializing copies"),

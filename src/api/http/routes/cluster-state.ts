@@ -310,6 +310,7 @@ function metadataBody(
     ["templates", isFiltered ? {} : templatesOf(state, "legacy")],
     ["indices", new LazyJson("{}", bodies())],
     ...(isFiltered ? [] : composableTemplateMembers(state)),
+    ["repositories", {}],
     ["index-graveyard", { tombstones: isFiltered ? [] : tombstonesOf(state) }],
   ]);
 }

@@ -359,6 +359,7 @@ function nodesBody(nodes: readonly ListedNode[], known: NodeScope): object {
       master: masters,
       remote_cluster_client: 0,
       search: 0,
+      warm: 0,
     },
     versions: [...new Set(versions)].sort(),
     ...selected(
