@@ -25,13 +25,20 @@ it("requires more than reading for every HTTP route that is not GET, with these 
     ([route, permission]) => !route.startsWith("GET ") && !isChange(permission),
   );
   expect(others.map(([route]) => route).toSorted()).toEqual([
+    // `_flush` and `_refresh` only count copies.
+    "POST /:index/_flush",
+    "POST /:index/_flush/synced",
+    "POST /:index/_refresh",
     "POST /_cluster/allocation/explain",
+    "POST /_flush",
+    "POST /_flush/synced",
     "POST /_index_template/_simulate",
     "POST /_index_template/_simulate/:name",
     "POST /_index_template/_simulate_index/:name",
     // These change nothing, because masters have neither a keystore nor tasks.
     "POST /_nodes/:nodeId/reload_secure_settings",
     "POST /_nodes/reload_secure_settings",
+    "POST /_refresh",
     "POST /_search",
     "POST /_tasks/:task_id/_cancel",
     "POST /_tasks/_cancel",
