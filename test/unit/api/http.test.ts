@@ -586,6 +586,8 @@ describe("tables", () => {
     expect(await names("/_cat/nodes")).toEqual([
       ...["ip", "heap.percent", "ram.percent", "cpu", "load_1m", "load_5m", "load_15m"],
       ...["node.role", "node.roles", "cluster_manager", "name"],
+      // Programs that were written against release 0.2 read it.
+      "status",
     ]);
     const shown = ["index", "shard", "prirep", "state", "docs", "store", "ip", "node"];
     expect(await names("/_cat/shards")).toEqual(shown);

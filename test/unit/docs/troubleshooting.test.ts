@@ -1,5 +1,6 @@
 /** The page about failures names what there is. */
 import { readFileSync, readdirSync } from "node:fs";
+import { constants } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -34,7 +35,8 @@ describe("docs/troubleshooting.md", () => {
 
   it("has every exit code", () => {
     const codes = rowsUnder("Exit status of `quidditch-master`").map(([, code]) => Number(code));
-    expect(codes).toEqual(Object.values(exitCode).sort((a, b) => a - b));
+    const ofSignals = [constants.signals.SIGABRT, constants.signals.SIGKILL].map((n) => 128 + n);
+    expect(codes).toEqual([...Object.values(exitCode), ...ofSignals].sort((a, b) => a - b));
   });
 
   it("has every status that callers are sent but that of a call that they gave up", () => {
