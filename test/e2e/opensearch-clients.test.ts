@@ -47,7 +47,7 @@ const exceptions: Readonly<Record<string, readonly string[]>> = {
   "501": [
     // Coordination nodes serve documents and searches.
     ...["index", "search", "indices.analyze", "indices.validate_query", "indices.count"],
-    ...["indices.field_caps", "indices.refresh", "indices.flush"],
+    "indices.field_caps",
     // Data nodes manage the files of indices.
     ...["indices.forcemerge", "indices.clear_cache", "indices.upgrade", "indices.get_upgrade"],
     ...["indices.clone", "indices.shrink", "indices.split"],
