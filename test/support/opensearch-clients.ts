@@ -1,8 +1,8 @@
-/** Programs that make every call of OpenSearch's clients for Python, Go and Java. */
+/** Runs the programs that `test/opensearch/clients/install.sh` downloads. */
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import type { TestContext } from "vitest";
@@ -14,11 +14,13 @@ const { XDG_CACHE_HOME: caches = join(homedir(), ".cache") } = globalThis.proces
 const cache = join(caches, "quidditch-clients");
 const jars = join(cache, "java/*");
 
-/** The file that lists the packages of each language, and the programs that must be installed. */
-const languages = {
+/** The file that lists the packages of each language or tool, and the programs that it needs. */
+const downloads = {
   python: ["requirements.txt", "python3 with pip"],
   go: ["go.mod", "Go 1.26"],
   java: ["pom.xml", "a JDK 17 and mvn"],
+  curator: ["curator.txt", "python3 with pip"],
+  elasticdump: ["elasticdump/package-lock.json", "npm"],
 } as const;
 
 /** A method, its arguments, and nothing else, because all clients use the same names. */
@@ -29,9 +31,9 @@ export function sharedCalls(): readonly Call[] {
   return JSON.parse(readFileSync(join(folder, "calls.json"), "utf8")) as readonly Call[];
 }
 
-/** Skips a test if the clients of the language are not installed. */
-export function needClients(context: TestContext, language: keyof typeof languages): void {
-  const [manifest, programs] = languages[language];
+/** Skips a test if the clients of the language, or the tool, are not installed. */
+export function needClients(context: TestContext, name: keyof typeof downloads): void {
+  const [manifest, programs] = downloads[name];
   const textOf = (path: string): string | undefined => {
     try {
       return readFileSync(path, "utf8");
@@ -39,10 +41,10 @@ export function needClients(context: TestContext, language: keyof typeof languag
       return undefined;
     }
   };
-  if (textOf(join(cache, language, manifest)) !== textOf(join(folder, manifest))) {
+  if (textOf(join(cache, name, basename(manifest))) !== textOf(join(folder, manifest))) {
     const reason = `needs ${programs}; then run: test/opensearch/clients/install.sh`;
-    // `.ci/run` installs Python and Java, but not Go.
-    if (language === "go") skipOptional(context, reason);
+    // `.ci/run` installs all programs except Go.
+    if (name === "go") skipOptional(context, reason);
     context.skip(reason);
   }
 }
@@ -75,6 +77,21 @@ export const programs = {
       found.push({ main, lines: await linesOf("java", [...flags, main, ...urls]) });
     return found;
   },
+};
+
+/** Each function returns the lines of the output, and rejects if the exit status is not 0. */
+export const tools = {
+  curator: (args: readonly string[]): Promise<readonly string[]> =>
+    linesOf("python3", ["-W", "ignore", "-c", "from curator.cli import cli; cli()", ...args], {
+      PYTHONPATH: join(cache, "curator"),
+    }),
+  elasticdump: (args: readonly string[]): Promise<readonly string[]> =>
+    linesOf(
+      globalThis.process.execPath,
+      [join(cache, "elasticdump/project/node_modules/elasticdump/bin/elasticdump"), ...args],
+      // The program loads the SDK of AWS, which must not search for credentials.
+      { AWS_EC2_METADATA_DISABLED: "true" },
+    ),
 };
 
 async function linesOf(
