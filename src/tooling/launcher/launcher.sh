@@ -45,6 +45,6 @@ priority=
 if [ -n "${JOURNAL_STREAM:-}" ] && [ "$JOURNAL_STREAM" = "$(stat -Lc %d:%i /proc/self/fd/2)" ]; then
   priority='<3>'
 fi
-echo "$priority@PROGRAM@: no Node found for $(uname -m): checked \$QUIDDITCH_NODE, $here/node," \
+echo "${priority}@PROGRAM@: no Node found for $(uname -m): checked \$QUIDDITCH_NODE, $here/node," \
   "$below and $beside. Reinstall @PROGRAM@, or set QUIDDITCH_NODE." >&2
 exit 78

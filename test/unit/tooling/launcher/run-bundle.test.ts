@@ -94,3 +94,19 @@ it("V8 is not given damaged code, or that of another bundle", () => {
   expect(keptCode(path, bundle)).toBeUndefined();
   rmSync(folder, { recursive: true });
 });
+
+it.each(["quidditch-admin", "quidditch-devnode", "quidditch-master"])(
+  "%s without Node.js prints the remedy and exits with status 78",
+  (program) => {
+    const folder = mkdtempSync(join(tmpdir(), "quidditch-"));
+    const launcher = join(folder, "opt/bin", program);
+    cpSync(join(root, "dist", program), launcher);
+    const { status, stderr } = spawnSync(launcher, {
+      env: { PATH: "/usr/bin:/bin" },
+      encoding: "utf8",
+    });
+    rmSync(folder, { recursive: true });
+    expect(stderr).toMatch(new RegExp(`^${program}: no Node found .* set QUIDDITCH_NODE\\.\n$`));
+    expect(status).toBe(78);
+  },
+);
