@@ -17,7 +17,7 @@ import { join } from "node:path";
 
 import { exitCode, FatalError } from "../../base/errors.js";
 import { comparableAddress, hostPortText } from "../../base/host-port.js";
-import { identityUri, type Role } from "./identity.js";
+import { identityUri, isUriHost, type Role } from "./identity.js";
 
 /** Files in the folder of a certificate. */
 export const fileNames = {
@@ -72,8 +72,15 @@ export class CertificateAuthority {
     this.#inventory = inventory;
   }
 
-  /** @throws FatalError if the folder already has a CA. */
+  /** @throws FatalError if the folder already has a CA, or certificates cannot have the name. */
   static create(directory: string, cluster: string, nowMs: () => number): CertificateAuthority {
+    if (!isUriHost(cluster)) {
+      throw refusal(
+        `cannot create a CA for the cluster ${cluster}: certificates contain the name as the ` +
+          "host of a URI, and Go programs cannot read this one. Choose a name without ':', '..' " +
+          "or a final '.', and use it for --name and cluster_name",
+      );
+    }
     if (existsSync(join(directory, keyFile))) {
       throw refusal(`${directory} already has a CA; nothing was changed`);
     }

@@ -29,6 +29,14 @@ export function identityUri({ cluster, role, name }: Identity): string {
   return `${scheme}${cluster}/${role}/${name}`;
 }
 
+/**
+ * True if the name is valid as the host of a URI, with an optional port. Go's TLS library, which
+ * data nodes use, cannot parse a certificate with any other name in that position.
+ */
+export function isUriHost(cluster: string): boolean {
+  return /^[\w-]+(?:\.[\w-]+)*(?::\d*)?$/.test(cluster);
+}
+
 /** Returns undefined if the certificate has no such URI, or more than one. */
 export function identityOf(certificate: X509Certificate): Identity | undefined {
   // Node.js quotes names that contain a comma, so splitting at commas cannot turn one name into
