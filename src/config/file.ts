@@ -6,6 +6,7 @@ import { LineCounter, isAlias, isMap, isScalar, isSeq, parseDocument } from "yam
 import type { Document, Pair, YAMLMap } from "yaml";
 import type { ConfigWarning } from "./model.js";
 import { ownedNamespaces } from "../state/settings-table.js";
+import { withoutJsonComments } from "./json-comments.js";
 import { nearestKey } from "../base/edit-distance.js";
 import {
   type Environment,
@@ -41,6 +42,9 @@ interface KeyLocation {
   readonly offset: number;
 }
 
+const commentRemedy =
+  "start comments with `#`, because `//` and `/*` work only in a file that is otherwise valid JSON";
+
 class FileReader {
   readonly #fileName: string;
   readonly #text: string;
@@ -55,8 +59,8 @@ class FileReader {
 
   constructor(fileName: string, text: string, keys: KeyTable, env: Environment) {
     this.#fileName = fileName;
-    this.#text = text;
-    this.#document = parseDocument(text, { lineCounter: this.#lines, prettyErrors: false });
+    this.#text = withoutJsonComments(text);
+    this.#document = parseDocument(this.#text, { lineCounter: this.#lines, prettyErrors: false });
     this.#keys = keys;
     this.#env = env;
     const all = [...keys.known, ...keys.withoutEffect.keys()];
@@ -86,6 +90,7 @@ class FileReader {
 
   #syntaxHint(offset: number): string {
     const start = this.#text.lastIndexOf("\n", offset - 1) + 1;
+    if (/^(?:.*[\s,{])?\/[/*]/.test(this.#text.slice(start))) return `; ${commentRemedy}`;
     const looksLikePair = /^\s*[\w.-]+\s*(=|:(?=\S))/.test(this.#text.slice(start));
     return looksLikePair ? "; write `key: value`, with a colon and a space" : "";
   }
@@ -124,7 +129,9 @@ class FileReader {
     const written = `${prefix}${keyOf(pair)}`;
     const key = written.toLowerCase();
     const reason = this.#keys.withoutEffect.get(key);
-    if (this.#keys.known.has(key)) {
+    if (this.#startsWithComment(pair)) {
+      this.#problem(offset, `this comment hides the next key; ${commentRemedy}`);
+    } else if (this.#keys.known.has(key)) {
       const earlier = this.#values.get(key);
       if (earlier !== undefined) {
         const text = `${written} is given twice, also at ${earlier.origin}`;
@@ -141,6 +148,15 @@ class FileReader {
       const text = `${written} is not a known key and is ignored${this.#suggestion(key)}`;
       this.#warn("config-key-unknown", offset, text);
     }
+  }
+
+  /**
+   * True if YAML has read a comment and the key after it as one key. A line such as `// key: value`
+   * hides no other key, so it is only an unknown key.
+   */
+  #startsWithComment({ key }: Pair): boolean {
+    const [start = 0, end = 0] = (isScalar(key) ? key.range : undefined) ?? [];
+    return /^\/(?:[/*].*[\r\n]|\*.*\*\/)/.test(this.#text.slice(start, end));
   }
 
   #suggestion(key: string): string {

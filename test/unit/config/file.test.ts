@@ -283,3 +283,25 @@ describe("reports", () => {
     ]);
   });
 });
+
+describe("comments with slashes", () => {
+  it.each([
+    '{\n  "data_dir": "/a//b/*c*/",\n  // the name\n  "node_id": "m1"\n}',
+    '// first line: a "quote\n{"data_dir": "/a//b/*c*/", "node_id": "m1"} // last line',
+    '{"data_dir": "/a//b/*c*/", /* two\r\nlines */ "node_id": /**/ "m1" // name\r\n}',
+    '\ufeff{"data_dir": "/a//b/*c*/",\n// the name\n"node_id": "m1"}',
+  ])("are skipped in the JSON file %j", (text) => {
+    const plain = yaml('{"data_dir": "/a//b/*c*/", "node_id": "m1"}');
+    expect(yaml(text).config).toEqual(plain.config);
+    expect(yaml(text).warnings).toEqual(plain.warnings);
+  });
+
+  it.each([
+    '{\n  // the name\n  "node_id": "m1",\n}',
+    "{\n  /* the name */ node_id: m1 }",
+    "data_dir: /a\n/* the name */ node_id: m1",
+    "data_dir: /a\n// the name\nnode_id: m1",
+  ])("are rejected in the YAML file %j", (text) => {
+    expect(refusal(() => yaml(text)).join("\n")).toMatch(/m\.yml:2.*start comments with `#`/);
+  });
+});
