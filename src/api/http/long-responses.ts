@@ -20,6 +20,7 @@ import {
 } from "../limits.js";
 import { acceptedCoding, compressed, compressor } from "./compression.js";
 import type { Piece } from "./lazy-json.js";
+import { addVary } from "./vary.js";
 
 export interface ResponseText {
   readonly type: string;
@@ -44,6 +45,7 @@ export class LongResponses {
     const second = await chunks.next();
     reply.type(type);
     if (second.done === true && first.length < compressedLengthMin) return reply.send(first);
+    addVary(reply, "Accept-Encoding");
     const { method, headers } = reply.request;
     const coding = method === "HEAD" ? undefined : acceptedCoding(headers["accept-encoding"]);
     if (coding !== undefined) reply.header("content-encoding", coding);

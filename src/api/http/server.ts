@@ -43,6 +43,7 @@ import { addRoutes, type HttpDeps } from "./route.js";
 import { routes } from "./routes.js";
 import { TextCache } from "./text-cache.js";
 import { respondToUnserved } from "./unserved.js";
+import { addVary } from "./vary.js";
 
 export interface HttpServerOptions {
   readonly host: string;
@@ -156,7 +157,7 @@ function addResponseHeaders(app: FastifyInstance, phase: { readonly stopping: bo
     done();
   });
   app.addHook("onSend", (request, reply, _payload, done) => {
-    if (request.routeOptions.url === "/") reply.header("vary", "Accept");
+    if (request.routeOptions.url === "/") addVary(reply, "Accept");
     // In HTTP/1.1, only a response can announce that the connection will close.
     if (phase.stopping) reply.header("connection", "close");
     done();

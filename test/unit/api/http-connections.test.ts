@@ -78,4 +78,22 @@ describe("a compressed response", () => {
     expect(response.headers.get("content-encoding")).toBe(coding);
     expect(await response.text()).toBe(await plain.text());
   });
+
+  it("is announced in Vary, also if the client accepts none", async () => {
+    const headers = { "accept-encoding": "identity", origin: new URL(urlOf("/")).origin };
+    const response = await fetch(urlOf("/_cluster/health?level=shards"), { headers });
+    await response.text();
+    expect(response.headers.get("vary")).toBe("Origin, Accept-Encoding");
+  });
+
+  // OpenSearch 2.19 reads only the text before the first semicolon, as one media type.
+  it.each([
+    ["application/yaml, application/json", "application/json"],
+    ["text/html, application/yaml;q=0.9", "application/json"],
+    ["application/yaml;q=0.5, application/json", "application/yaml"],
+  ])("for the list %s in Accept is %s", async (accept, type) => {
+    const response = await fetch(urlOf("/_cluster/health"), { headers: { accept } });
+    await response.text();
+    expect(response.headers.get("content-type")).toContain(type);
+  });
 });
