@@ -227,6 +227,8 @@ export const firstReportRetryMs = 100;
 
 export const httpBodyBytesMax: number = 1024 * 1024;
 export const bodyLevelsCountMax = 100;
+/** Maximum characters of a number in a body. Converting a longer number to binary is slow. */
+export const bodyNumberLengthMax = 1_000;
 /** Lower than `httpBodyBytesMax`, because YAML takes much longer to parse than JSON. */
 export const yamlBodyBytesMax: number = 64 * 1024;
 /** Maximum number of indices that one request changes at the same time. */

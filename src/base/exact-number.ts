@@ -2,6 +2,8 @@
  * JSON numbers without loss. A JavaScript number has 53 bits and no trailing zeros, so it would
  * turn 1524753829371840599 into 1524753829371840500, 1.0 into 1, and 1e400 into null.
  */
+import { jsonValueSteps } from "./json-values.js";
+import { runToEnd } from "./steps.js";
 
 /**
  * A JSON number that a JavaScript number cannot represent digit by digit. All other JSON numbers
@@ -35,14 +37,8 @@ export function asInteger(value: unknown): unknown {
   return digits === undefined ? value : parseJson(digits);
 }
 
-/**
- * Functions of the global `JSON` that access source text, which TypeScript does not declare yet.
- */
+/** A function of the global `JSON` that TypeScript does not declare yet. */
 interface SourceJson {
-  parse(
-    text: string,
-    reviver: (key: string, value: unknown, context: { readonly source?: string }) => unknown,
-  ): unknown;
   rawJSON(text: string): unknown;
 }
 const sourceJson = JSON as unknown as SourceJson;
@@ -55,49 +51,46 @@ const sourceJson = JSON as unknown as SourceJson;
 const mayNeedExactNumbers =
   /(?:^|[[,:])\s*-?(?:(?<=-)0|0\.0{6}|\d[\d.]{15}|\d+\.\d*0(?!\d)|[\d.]+[eE])/;
 
+/** Like `JSON.parse`, but keeps every digit. @throws SyntaxError */
+export function parseJson(text: string): unknown {
+  const value = JSON.parse(text) as unknown;
+  return mayNeedExactNumbers.test(text) ? runToEnd(jsonValueSteps(text, exactNumberOf)) : value;
+}
+
+/** Converts the text of a JSON number to a value that `JSON.stringify` writes as the same text. */
+export function exactNumberOf(text: string): number | ExactNumber {
+  const plain = Number(text);
+  return String(plain) === text ? plain : new ExactNumber(text);
+}
+
 /**
- * Like `JSON.parse`, but keeps every digit.
- *
- * @param onExact - receives each {@link ExactNumber}, in the order of the text.
- * @throws SyntaxError
+ * Like {@link exactNumberOf}, but returns a plain number if only the spelling changes, as from 1.0
+ * to 1. Older releases store numbers in this form.
  */
-export function parseJson(text: string, onExact?: (number: ExactNumber) => void): unknown {
-  if (!mayNeedExactNumbers.test(text)) return JSON.parse(text) as unknown;
-  return sourceJson.parse(text, (_key, value, { source }) => {
-    const isLossless = typeof value !== "number" || JSON.stringify(value) === source;
-    if (isLossless || source === undefined) return value;
-    const number = new ExactNumber(source);
-    onExact?.(number);
-    return number;
-  });
+export function plainNumberOf(text: string): number | ExactNumber {
+  const plain = Number(text);
+  const isSame = String(plain) === text || decimalOf(text) === decimalOf(String(plain));
+  return isSame ? plain : new ExactNumber(text);
 }
 
 /** The first {@link ExactNumber} in a text; undefined if there is none, or the text is not JSON. */
 export function exactNumberIn(text: string): ExactNumber | undefined {
   if (!mayNeedExactNumbers.test(text)) return undefined;
-  const found: ExactNumber[] = [];
   try {
-    parseJson(text, (number) => found.push(number));
+    return firstExactNumber(parseJson(text));
   } catch {
     return undefined;
   }
-  return found[0];
 }
 
-/**
- * Replaces each {@link ExactNumber} by a plain number if only its spelling changes, as from 1.0 to
- * 1. Older releases store numbers in this form.
- */
-export function withPlainNumbers(value: unknown): unknown {
-  if (value instanceof ExactNumber) {
-    const plain = Number(value.text);
-    return decimalOf(value.text) === decimalOf(String(plain)) ? plain : value;
+function firstExactNumber(value: unknown): ExactNumber | undefined {
+  if (value instanceof ExactNumber) return value;
+  if (typeof value !== "object" || value === null) return undefined;
+  for (const member of Object.values(value)) {
+    const found = firstExactNumber(member);
+    if (found !== undefined) return found;
   }
-  if (Array.isArray(value)) return value.map(withPlainNumbers);
-  if (typeof value !== "object" || value === null) return value;
-  return Object.fromEntries(
-    Object.entries(value).map(([name, member]) => [name, withPlainNumbers(member)]),
-  );
+  return undefined;
 }
 
 /** Normalizes the text of a number, so that equal values have equal texts: `1.50` gives `15e-1`. */
@@ -105,7 +98,7 @@ function decimalOf(text: string): string {
   const parts = /^(-?)(\d+)(?:\.(\d+))?(?:[eE]([-+]?\d+))?$/.exec(text) ?? [];
   const [, sign = "", whole = "", fraction = "", exponent = "0"] = parts;
   const digits = `${whole}${fraction}`.replace(/^0+/, "");
-  const significant = digits.replace(/0+$/, "");
+  const significant = digits.replace(/(?<!0)0+$/, "");
   if (significant === "") return "0";
   const zerosCount = digits.length - significant.length;
   return `${sign}${significant}e${String(Number(exponent) - fraction.length + zerosCount)}`;

@@ -2,6 +2,8 @@
  * Finds the first error in JSON that a person or a client wrote, with its position and a remedy.
  * `JSON.parse` names no position for most errors, and accepts an object that has a key twice.
  */
+import { commentEnd } from "./json-values.js";
+import { runToEnd, type Steps } from "./steps.js";
 
 export interface JsonFault {
   /** `line` and `column` are counted from 1. */
@@ -18,7 +20,11 @@ export function faultText({ line, column, text }: Omit<JsonFault, "isNested">): 
 
 /** True if the text could become valid with more characters at its end. */
 export function isEarlyEnd({ text }: JsonFault): boolean {
-  return /^(?:the text ends|the text is empty|a string has no end)/.test(text);
+  return /^(?:the text ends|the text is empty|a (?:string|comment) has no end)/.test(text);
+}
+
+export function longNumberText(lengthMax: number): string {
+  return `a number has more than ${String(lengthMax)} characters; send it as a string`;
 }
 
 type Expected = "value" | "value or ]" | "key" | "key or }" | "colon" | "comma" | "end";
@@ -36,7 +42,8 @@ const remediesByWord: ReadonlyMap<string, string> = new Map([
 ]);
 
 const space = /[ \t\r\n]*/y;
-const stringWithoutEnd = /"[^"\\\0-\x1f]*(?:\\(?:["\\/bfnrt]|u[\da-fA-F]{4})[^"\\\0-\x1f]*)*/y;
+/** The number of escapes is limited, because each takes space on the stack of the matcher. */
+const stringPart = /[^"\\\0-\x1f]*(?:\\(?:["\\/bfnrt]|u[\da-fA-F]{4})[^"\\\0-\x1f]*){0,256}/y;
 const scalar = /(?:-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?|true|false|null)(?![\w.+-])/y;
 
 /**
@@ -44,31 +51,62 @@ const scalar = /(?:-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?|true|false|null)(
  * and arrays nest at most `levelsMax` deep.
  */
 export function findJsonFault(text: string, levelsMax: number): JsonFault | undefined {
-  return new Scan(text, levelsMax).run();
+  const rules = { levelsMax, numberLengthMax: Infinity, allowsComments: false };
+  return runToEnd(jsonFaultSteps(text, rules));
 }
+
+export interface JsonRules {
+  readonly levelsMax: number;
+  /** Maximum number of characters in a number. */
+  readonly numberLengthMax: number;
+  /** True if comments with one or two slashes, as in JavaScript, count as whitespace. */
+  readonly allowsComments: boolean;
+}
+
+/** Like {@link findJsonFault}, in steps and with more rules. */
+export function* jsonFaultSteps(text: string, rules: JsonRules): Steps<JsonFault | undefined> {
+  const scan = new Scan(text, rules);
+  while (!scan.isAtEnd) {
+    const fault = scan.read(tokensPerStepCount);
+    if (fault !== undefined) return fault;
+    yield;
+  }
+  return scan.faultAtEnd();
+}
+
+const tokensPerStepCount = 512;
 
 class Scan {
   readonly #text: string;
-  readonly #levelsMax: number;
+  readonly #rules: JsonRules;
   readonly #levels: OpenBracket[] = [];
   #expected: Expected = "value";
   #at = 0;
-  #lastCommaAt = -1;
+  #isAfterComma = false;
 
-  constructor(text: string, levelsMax: number) {
+  constructor(text: string, rules: JsonRules) {
     this.#text = text;
-    this.#levelsMax = levelsMax;
+    this.#rules = rules;
   }
 
-  run(): JsonFault | undefined {
-    const { length } = this.#text;
-    for (let end = 0; ;) {
-      this.#at = endOf(space, this.#text, end) ?? end;
-      if (this.#at === length) break;
-      const result = this.#token();
+  get isAtEnd(): boolean {
+    return this.#at === this.#text.length;
+  }
+
+  read(tokensCount: number): JsonFault | undefined {
+    for (let left = tokensCount; left > 0; left -= 1) {
+      this.#at = endOf(space, this.#text, this.#at) ?? this.#at;
+      if (this.isAtEnd) break;
+      const character = this.#text.charAt(this.#at);
+      const result = this.#token(character);
       if (typeof result !== "number") return result;
-      end = result;
+      if (character !== "/") this.#isAfterComma = character === ",";
+      this.#at = result;
     }
+    return undefined;
+  }
+
+  faultAtEnd(): JsonFault | undefined {
     if (this.#expected === "end") return undefined;
     const open = this.#levels.at(-1);
     if (open === undefined) return this.#fault("the text is empty; write a value");
@@ -80,8 +118,7 @@ class Scan {
   }
 
   /** Like `#open`, `#close` and `#string`, returns the position after the token, or a fault. */
-  #token(): number | JsonFault {
-    const character = this.#text.charAt(this.#at);
+  #token(character: string): number | JsonFault {
     switch (character) {
       case "{":
       case "[":
@@ -91,7 +128,6 @@ class Scan {
         return this.#close(character);
       case ",":
         if (this.#expected !== "comma" || this.#levels.length === 0) return this.#unexpected();
-        this.#lastCommaAt = this.#at;
         this.#expected = this.#levels.at(-1)?.keys === undefined ? "value" : "key";
         return this.#at + 1;
       case ":":
@@ -100,19 +136,38 @@ class Scan {
         return this.#at + 1;
       case '"':
         return this.#string();
-      default: {
-        const end = endOf(scalar, this.#text, this.#at);
-        if (end === undefined || !this.#expectsValue()) return this.#unexpected();
-        this.#expected = this.#afterValue();
-        return end;
-      }
+      case "/":
+        return this.#comment();
+      default:
+        return this.#scalar();
     }
+  }
+
+  #comment(): number | JsonFault {
+    if (!this.#rules.allowsComments) return this.#unexpected();
+    return (
+      commentEnd(this.#text, this.#at) ??
+      this.#fault(
+        this.#text.startsWith("/*", this.#at)
+          ? "a comment has no end; add the closing `*/`"
+          : "unexpected `/`; start a comment with `//` or `/*`",
+      )
+    );
+  }
+
+  #scalar(): number | JsonFault {
+    const end = endOf(scalar, this.#text, this.#at);
+    if (end === undefined || !this.#expectsValue()) return this.#unexpected();
+    const { numberLengthMax } = this.#rules;
+    if (end - this.#at > numberLengthMax) return this.#fault(longNumberText(numberLengthMax));
+    this.#expected = this.#afterValue();
+    return end;
   }
 
   #open(bracket: "{" | "["): number | JsonFault {
     if (!this.#expectsValue()) return this.#unexpected();
-    if (this.#levels.length >= this.#levelsMax) {
-      return this.#fault(`it nests deeper than ${String(this.#levelsMax)} levels; use fewer`);
+    if (this.#levels.length >= this.#rules.levelsMax) {
+      return this.#fault(`it nests deeper than ${String(this.#rules.levelsMax)} levels; use fewer`);
     }
     const keys = bracket === "{" ? new Map<string, number>() : undefined;
     this.#levels.push({ start: this.#at, keys });
@@ -131,7 +186,7 @@ class Scan {
   }
 
   #string(): number | JsonFault {
-    const end = endOf(stringWithoutEnd, this.#text, this.#at) ?? this.#at;
+    const end = stringEnd(this.#text, this.#at + 1);
     if (this.#text.charAt(end) !== '"') return this.#brokenString(end);
     if (this.#expectsValue()) {
       this.#expected = this.#afterValue();
@@ -181,10 +236,7 @@ class Scan {
   }
 
   #remedy(word: string): string {
-    const isAfterComma = this.#text.slice(this.#lastCommaAt + 1, this.#at).trim() === "";
-    if (/^[\]},]/.test(word) && this.#lastCommaAt >= 0 && isAfterComma) {
-      return "remove the comma before it";
-    }
+    if (/^[\]},]/.test(word) && this.#isAfterComma) return "remove the comma before it";
     return remediesByWord.get(word) ?? this.#remedyForExpected(word);
   }
 
@@ -218,12 +270,27 @@ function endOf(pattern: RegExp, text: string, start: number): number | undefined
   return pattern.test(text) ? pattern.lastIndex : undefined;
 }
 
+/** Returns the position of the first character from `start` on that cannot be inside a string. */
+function stringEnd(text: string, start: number): number {
+  for (let at = start; ;) {
+    const end = endOf(stringPart, text, at) ?? at;
+    if (end === at || text[end] !== "\\") return end;
+    at = end;
+  }
+}
+
 function lineAndColumn(
   text: string,
   at: number,
 ): { readonly line: number; readonly column: number } {
-  const before = text.slice(0, at);
-  return { line: before.split("\n").length, column: at - before.lastIndexOf("\n") };
+  let line = 1;
+  let lineStart = 0;
+  for (let position = 0; position < at; position += 1) {
+    if (text[position] !== "\n") continue;
+    line += 1;
+    lineStart = position + 1;
+  }
+  return { line, column: at - lineStart + 1 };
 }
 
 function positionText(text: string, at: number): string {

@@ -2,12 +2,13 @@
 import fc from "fast-check";
 import { describe, it } from "vitest";
 
+import { runToEnd } from "../../src/base/steps.js";
 import { hashOfSecret, newSecret } from "../../src/security/access/tokens.js";
 import { tokenAt } from "../support/security/access/token-at.js";
 import { MasterError } from "../../src/base/errors.js";
 import { RestError } from "../../src/api/http/errors.js";
 import { actionsOf } from "../../src/api/http/alias-bodies.js";
-import { parsedBody } from "../../src/api/http/body.js";
+import { bodySteps } from "../../src/api/http/body.js";
 import { encodedWhole } from "../../src/api/http/response-format.js";
 import { indexBodyOf } from "../../src/api/http/routes/indices.js";
 import { mappingOf } from "../../src/api/http/requested-mappings.js";
@@ -59,7 +60,7 @@ describe("bodies of requests", () => {
   ])("as bytes: %s", async (type, sample) => {
     await judge({
       inputs: disordered(fc.constant(sample)),
-      read: (bytes) => parsedBody(bytes, type),
+      read: (bytes) => runToEnd(bodySteps(bytes, type)),
       isRefusal,
       runsCount: 200,
     });

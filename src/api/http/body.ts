@@ -6,18 +6,22 @@
 import { promisify } from "node:util";
 import { gunzip, inflate, inflateRaw } from "node:zlib";
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import { type Document, LineCounter, parseDocument, visit, type YAMLError } from "yaml";
 
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
-import { parseJson, withPlainNumbers } from "../../base/exact-number.js";
-import { faultText, findJsonFault, isEarlyEnd } from "../../base/json-fault.js";
+import type { Clock } from "../../base/clock.js";
+import { exactNumberOf, plainNumberOf } from "../../base/exact-number.js";
+import { faultText, isEarlyEnd, jsonFaultSteps } from "../../base/json-fault.js";
+import { jsonValueSteps } from "../../base/json-values.js";
+import { runToEnd, type Steps } from "../../base/steps.js";
 import { isEnabled } from "../../state/versions.js";
 import type { ServerDeps } from "../deps.js";
-import { bodyLevelsCountMax, httpBodyBytesMax, yamlBodyBytesMax } from "../limits.js";
+import { Slicer } from "../grpc/slicer.js";
+import { bodyLevelsCountMax, bodyNumberLengthMax, httpBodyBytesMax } from "../limits.js";
 import { cborToJson } from "./cbor.js";
-import { RestError } from "./errors.js";
+import { bodyTooLarge, RestError } from "./errors.js";
 import { formatOfMediaType, type DataFormat } from "./response-format.js";
 import { smileToJson } from "./smile.js";
+import { yamlToJson } from "./yaml-body.js";
 
 /**
  * Registers the body parser for all routes. Until all masters are upgraded to support the feature
@@ -26,17 +30,15 @@ import { smileToJson } from "./smile.js";
  */
 export function acceptBodies(
   app: FastifyInstance,
-  { controlPlane }: Pick<ServerDeps, "controlPlane">,
+  { controlPlane, clock }: Pick<ServerDeps, "controlPlane" | "clock">,
 ): void {
   app.removeAllContentTypeParsers();
   app.addContentTypeParser(
     "*",
     { parseAs: "buffer" },
     async (request: FastifyRequest, body: Buffer) => {
-      const value = await bodyOf(request, body);
-      return isEnabled(controlPlane.local().state, "exactNumbers")
-        ? value
-        : withPlainNumbers(value);
+      const isExact = isEnabled(controlPlane.local().state, "exactNumbers");
+      return await bodyOf(request, body, clock, isExact ? exactNumberOf : plainNumberOf);
     },
   );
 }
@@ -49,24 +51,26 @@ export function acceptBodies(
  */
 export async function bodyOfGet(
   request: FastifyRequest,
+  clock: Clock,
 ): Promise<Pick<FastifyRequest, "body" | "query">> {
   const parts: Buffer[] = [];
   let bytesCount = 0;
   for await (const part of request.raw as AsyncIterable<Buffer>) {
     bytesCount += part.length;
-    if (bytesCount > httpBodyBytesMax) throw tooLarge("");
+    if (bytesCount > httpBodyBytesMax) throw bodyTooLarge();
     parts.push(part);
   }
   const { source, source_content_type: contentType, ...query } = request.query as SourceQuery;
   if (bytesCount > 0 || source === undefined) {
-    return { body: await bodyOf(request, Buffer.concat(parts)), query: request.query };
+    return { body: await bodyOf(request, Buffer.concat(parts), clock), query: request.query };
   }
   if (contentType === undefined || formatOfMediaType(contentType) === undefined) {
     const text = "source and source_content_type parameters are required; use [application/json]";
     throw new RestError(500, "illegal_state_exception", text);
   }
   const parserKind = parserKindOf(request.routeOptions.url);
-  return { body: parsedBody(Buffer.from(source), contentType, parserKind), query };
+  const steps = bodySteps(Buffer.from(source), contentType, parserKind);
+  return { body: await inSlices(steps, source.length, clock), query };
 }
 
 interface SourceQuery {
@@ -74,7 +78,12 @@ interface SourceQuery {
   readonly source_content_type?: string;
 }
 
-async function bodyOf({ headers, routeOptions }: FastifyRequest, body: Buffer): Promise<unknown> {
+async function bodyOf(
+  { headers, routeOptions }: FastifyRequest,
+  body: Buffer,
+  clock: Clock,
+  numberOf: NumberParser = exactNumberOf,
+): Promise<unknown> {
   const contentType = headers["content-type"];
   if (body.length > 0 && routeOptions.config.takesBody !== true) {
     // The route ignores its body, but an unsupported media type is still an error.
@@ -82,8 +91,18 @@ async function bodyOf({ headers, routeOptions }: FastifyRequest, body: Buffer): 
     return undefined;
   }
   const bytes = await uncompressed(body, headers["content-encoding"]);
-  return parsedBody(bytes, contentType, parserKindOf(routeOptions.url));
+  const steps = bodySteps(bytes, contentType, parserKindOf(routeOptions.url), numberOf);
+  return inSlices(steps, bytes.length, clock);
 }
+
+/** Maximum size of a body that is parsed without a pause, so that it never waits for long tasks. */
+const smallBodyBytesMax = 1_024;
+
+async function inSlices(steps: Steps<unknown>, bytesCount: number, clock: Clock): Promise<unknown> {
+  return bytesCount <= smallBodyBytesMax ? runToEnd(steps) : await new Slicer(clock).runAll(steps);
+}
+
+type NumberParser = (text: string) => unknown;
 
 /**
  * Parser that OpenSearch uses for a route, which determines the error types:
@@ -109,17 +128,21 @@ function parserKindOf(url = ""): ParserKind {
  *
  * @throws RestError
  */
-export function parsedBody(
+export function* bodySteps(
   bytes: Uint8Array,
   contentType: string | undefined,
   parserKind: ParserKind = "fields",
-): unknown {
+  numberOf: NumberParser = exactNumberOf,
+): Steps<unknown> {
   // Some clients send `Content-Type` without a body.
   if (bytes.length === 0) return undefined;
-  const value = valueOf(bytes, formatOf(contentType), parserKind);
-  if (value === undefined || isJsonObject(value)) return value;
+  const text = yield* jsonTextSteps(bytes, formatOf(contentType));
+  if (text.trim() === "") return undefined;
+  yield* requireJson(text, parserKind);
+  const value = yield* jsonValueSteps(text, numberOf);
+  if (isJsonObject(value)) return value;
   if (parserKind === "settings") return {};
-  throw notAnObject(shown(value), parserKind);
+  throw notAnObject(`[${text.trim().slice(0, 200)}]`, parserKind);
 }
 
 function notAnObject(found: string, parserKind: ParserKind): RestError {
@@ -129,12 +152,11 @@ function notAnObject(found: string, parserKind: ParserKind): RestError {
     : new RestError(400, "x_content_parse_exception", text);
 }
 
-function valueOf(bytes: Uint8Array, format: DataFormat, parserKind: ParserKind): unknown {
-  if (format === "cbor") return jsonBody(cborToJson(bytes), parserKind);
-  if (format === "smile") return jsonBody(smileToJson(bytes), parserKind);
+function* jsonTextSteps(bytes: Uint8Array, format: DataFormat): Steps<string> {
+  if (format === "cbor") return yield* cborToJson(bytes);
+  if (format === "smile") return yield* smileToJson(bytes);
   const text = decoded(bytes);
-  if (text.trim() === "") return undefined;
-  return format === "json" ? jsonBody(text, parserKind) : yamlBody(text, bytes.length);
+  return format === "json" || text.trim() === "" ? text : yield* yamlToJson(text);
 }
 
 /**
@@ -186,45 +208,24 @@ function decoded(bytes: Uint8Array): string {
   }
 }
 
-function jsonBody(text: string, parserKind: ParserKind): unknown {
-  const fault = findJsonFault(text, bodyLevelsCountMax);
-  if (fault === undefined) return parseJson(text);
-  if (parserKind === "map" && !/^\s*\{/.test(text)) throw notAnObject(shown(text), parserKind);
+const jsonRules = {
+  levelsMax: bodyLevelsCountMax,
+  numberLengthMax: bodyNumberLengthMax,
+  allowsComments: true,
+};
+
+function* requireJson(text: string, parserKind: ParserKind): Steps<void> {
+  const fault = yield* jsonFaultSteps(text, jsonRules);
+  if (fault === undefined) return;
+  if (parserKind === "map" && !/^\s*(?:\{|\/[/*])/.test(text)) {
+    throw notAnObject(shown(text.slice(0, 200)), parserKind);
+  }
   const reason = `the request body is not JSON: ${faultText(fault)}`;
   const type = isEarlyEnd(fault) ? "json_e_o_f_exception" : "json_parse_exception";
   const hasCause = parserKind === "fields" ? fault.isNested : parserKind !== "settings";
   if (!hasCause) throw new RestError(400, type, reason);
   const outerType = parserKind === "map" ? "parse_exception" : "x_content_parse_exception";
   throw new RestError(400, outerType, reason, { caused_by: { type, reason } });
-}
-
-function yamlBody(text: string, bytesCount: number): unknown {
-  if (bytesCount > yamlBodyBytesMax) {
-    const max = String(yamlBodyBytesMax);
-    throw parseError(`a YAML body can have at most ${max} bytes; send JSON`);
-  }
-  try {
-    const value = parseYaml(text);
-    requireDepthLimit(value);
-    return value;
-  } catch (thrown) {
-    if (thrown instanceof RestError) throw thrown;
-    const reason = thrown instanceof Error ? thrown.message : String(thrown);
-    throw parseError(`the request body is not YAML: ${reason}`);
-  }
-}
-
-/** Checks the depth without recursion, which could overflow the stack. */
-function requireDepthLimit(body: unknown): void {
-  let level: unknown[] = [body];
-  for (let depth = 0; level.length > 0; depth += 1) {
-    if (depth > bodyLevelsCountMax) {
-      throw parseError(`the request body nests deeper than ${String(bodyLevelsCountMax)} levels`);
-    }
-    level = level.flatMap((value) =>
-      isJsonObject(value) || Array.isArray(value) ? (Object.values(value) as unknown[]) : [],
-    );
-  }
 }
 
 const decoders = {
@@ -259,72 +260,10 @@ async function uncompressed(body: Buffer, header: string | undefined): Promise<B
   }
 }
 
-function tooLarge(when: string): RestError {
-  const max = String(httpBodyBytesMax);
-  const text = `the request body has more than ${max} bytes${when}; split it into smaller requests`;
-  return new RestError(413, "parse_exception", text);
-}
-
 function decompressionError({ code, message }: NodeJS.ErrnoException, encoding: string): RestError {
-  if (code === "ERR_BUFFER_TOO_LARGE") return tooLarge(" when uncompressed");
+  if (code === "ERR_BUFFER_TOO_LARGE") return bodyTooLarge(" when uncompressed");
   const text =
     `the request body is not valid ${encoding}: ${message}; send the whole compressed body, or ` +
     "leave out the header Content-Encoding";
   return new RestError(400, "parse_exception", text);
-}
-
-/** Parses YAML without losing digits or keys. @throws Error with the position of the first fault */
-function parseYaml(text: string): unknown {
-  const lineCounter = new LineCounter();
-  const document = parseDocument(text, { lineCounter, prettyErrors: false, stringKeys: true });
-  const faultAt = (offset: number, description: string): Error => {
-    const { line, col: column } = lineCounter.linePos(offset);
-    return new Error(faultText({ line, column, text: description }));
-  };
-  const [error] = document.errors;
-  if (error !== undefined) throw faultAt(error.pos[0], descriptionOf(error, text));
-  restrictToJson(document, faultAt);
-  return document.toJS() as unknown;
-}
-
-function descriptionOf({ code, message, pos }: YAMLError, text: string): string {
-  if (code !== "DUPLICATE_KEY") return message;
-  const [key = ""] = /^.{0,100}?(?=\s*:(?:\s|$))/m.exec(text.slice(pos[0])) ?? [];
-  return `the key [${key}] appears twice in one object; remove one of them`;
-}
-
-/**
- * Replaces numbers that would lose digits by `ExactNumber`s, and rejects YAML values that JSON
- * cannot express.
- */
-function restrictToJson(
-  document: Document,
-  faultAt: (offset: number, text: string) => Error,
-): void {
-  visit(document, {
-    Alias(_key, node) {
-      throw faultAt(node.range?.[0] ?? 0, "aliases are not supported; repeat the value instead");
-    },
-    Scalar(_key, node) {
-      if (typeof node.value !== "number") return;
-      const number = jsonNumberOf(node.source ?? "");
-      if (number === undefined) {
-        throw faultAt(node.range?.[0] ?? 0, `\`${node.source ?? ""}\` is not a valid JSON number`);
-      }
-      node.value = parseJson(number);
-    },
-  });
-}
-
-/**
- * Converts a YAML number such as +5, .5, 007 or 0xff to JSON. Returns undefined for infinity and
- * NaN.
- */
-function jsonNumberOf(source: string): string | undefined {
-  if (/^0[xo]/.test(source)) return String(BigInt(source));
-  const parts = /^([-+]?)(\d*)(?:\.(\d*))?((?:[eE][-+]?\d+)?)$/.exec(source);
-  if (parts === null) return undefined;
-  const [, sign, whole = "", fraction = "", exponent = ""] = parts;
-  const integer = whole.replace(/^0+(?=\d)/, "") || "0";
-  return `${sign === "-" ? "-" : ""}${integer}${fraction && `.${fraction}`}${exponent}`;
 }

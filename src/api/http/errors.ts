@@ -4,6 +4,7 @@ import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from
 import { AssertionError } from "../../base/assert.js";
 import { errorTable, MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
+import { httpBodyBytesMax } from "../limits.js";
 import { internalErrorText } from "../request-origin.js";
 
 /**
@@ -58,6 +59,13 @@ export function coordinationError(what: string, url: string | undefined): RestEr
   return new RestError(501, "unsupported_operation_exception", text, details);
 }
 
+/** `when` is added after the limit, such as " when uncompressed". */
+export function bodyTooLarge(when = ""): RestError {
+  const max = String(httpBodyBytesMax);
+  const text = `the request body has more than ${max} bytes${when}; split it into smaller requests`;
+  return new RestError(413, "parse_exception", text);
+}
+
 export const listOfPaths = "GET /_openapi.json lists the paths that masters serve";
 
 function errorBody(status: number, error: ErrorText, details: Details = {}): ErrorBody {
@@ -106,6 +114,7 @@ function bodyOf(
     return type === "" ? { error: reason, status } : errorBody(status, { type, reason }, details);
   }
   const status = statusOf(thrown);
+  if (status === 413) return bodyOf(bodyTooLarge(), request, log);
   if (status !== undefined && status < 500) {
     const reason = thrown instanceof Error ? thrown.message : String(thrown);
     return errorBody(status, { type: "parse_exception", reason });

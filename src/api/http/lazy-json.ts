@@ -169,7 +169,7 @@ function* yamlValuePieces(value: unknown, position: YamlPosition): Generator<str
       continue;
     }
     const [name, member] = step;
-    yield `${prefix}${isList ? "-" : `${nameText(name)}:`}`;
+    yield `${prefix}${isList ? "-" : keyText(name, position.lineStart)}`;
     yield* yamlValuePieces(member, below);
     prefix = position.lineStart;
     isEmpty = false;
@@ -204,6 +204,12 @@ const reserved: ReadonlySet<string> = new Set(
     `${word.slice(0, 1).toUpperCase()}${word.slice(1)}`,
   ]),
 );
+
+/** YAML parsers read a key of more than 1024 characters only if `?` marks it. */
+function keyText(name: string, lineStart: string): string {
+  const text = nameText(name);
+  return text.length > 1_000 ? `? ${text}${lineStart}:` : `${text}:`;
+}
 
 function nameText(name: string): string {
   return /^[A-Za-z_][\w.-]*$/.test(name) && !reserved.has(name) ? name : scalar(name);

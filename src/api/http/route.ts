@@ -145,7 +145,7 @@ export function apiRoute({
     const respondTo = respond(deps);
     return async (request, reply) => {
       const isGetWithBody = request.method === "GET" && bodySchema !== undefined;
-      const received = isGetWithBody ? await bodyOfGet(request) : request;
+      const received = isGetWithBody ? await bodyOfGet(request, deps.clock) : request;
       if (bodySchema?.required === true && received.body === undefined) {
         throw parseError("request body is required");
       }

@@ -3,8 +3,10 @@
  * Each name or value starts with a token byte from the Smile specification, which gives its type
  * and, for short strings, its length.
  */
+import type { Steps } from "../../base/steps.js";
 import { httpBodyBytesMax } from "../limits.js";
-import { ByteReader, type BinaryEncoding } from "./binary-json.js";
+import { ByteReader, JsonWriter, type BinaryEncoding } from "./binary-json.js";
+import { magnitudeBytes } from "./binary-numbers.js";
 
 const header = Buffer.from(":)\n");
 /** Flags in the fourth byte of the header. */
@@ -61,10 +63,28 @@ function doubleBytes(value: number): Buffer {
   return joined(0x29, groupsOf(bits.readBigUInt64BE(), 10));
 }
 
-/** Integers with more than 64 bits are written as floating-point numbers. */
+/**
+ * Encodes the number of bytes, and then their bits in groups of 7. The last group can be shorter,
+ * and uses the low bits of its byte.
+ */
+function sevenBitBytes(bytes: Buffer): Buffer {
+  const bits = Array.from(bytes, (byte) => byte.toString(2).padStart(8, "0")).join("");
+  const groups = (bits.match(/.{1,7}/g) ?? []).map((group) => Number.parseInt(group, 2));
+  return Buffer.concat([variableBytes(BigInt(bytes.length)), Buffer.from(groups)]);
+}
+
+/** Encodes an integer in two's complement, with the fewest bytes. */
+function bigIntegerBytes(value: bigint): Buffer {
+  // The zigzag form has the same number of bits, including the one for the sign.
+  const bytes = Buffer.alloc(magnitudeBytes(toZigzag(value)).length);
+  const low = magnitudeBytes(BigInt.asUintN(bytes.length * 8, value));
+  low.copy(bytes, bytes.length - low.length);
+  return sevenBitBytes(bytes);
+}
+
 function integerBytes(value: bigint): Buffer {
-  if (BigInt.asIntN(64, value) !== value) return doubleBytes(Number(value));
-  const zigzag = value < 0n ? (-value << 1n) - 1n : value << 1n;
+  if (BigInt.asIntN(64, value) !== value) return joined(0x26, bigIntegerBytes(value));
+  const zigzag = toZigzag(value);
   if (zigzag < 32n) return Buffer.of(0xc0 + Number(zigzag));
   return joined(BigInt.asIntN(32, value) === value ? 0x24 : 0x25, variableBytes(zigzag));
 }
@@ -80,15 +100,18 @@ export const smileEncoding: BinaryEncoding = {
   text: textBytes,
   integer: integerBytes,
   double: doubleBytes,
+  decimal: ({ digits, exponent }) =>
+    joined(0x2a, Buffer.concat([variableBytes(toZigzag(-exponent)), bigIntegerBytes(digits)])),
 };
 
 /** @throws RestError `parse_exception` */
-export function smileToJson(bytes: Uint8Array): string {
+export function smileToJson(bytes: Uint8Array): Steps<string> {
   return new SmileReader(bytes).document();
 }
 
 class SmileReader {
   readonly #input: ByteReader;
+  readonly #output = new JsonWriter();
   /**
    * Tables of the field names and short string values read so far, so that a later token (a back
    * reference) can repeat one by its position. A table is undefined if the header disables it.
@@ -105,49 +128,48 @@ class SmileReader {
     this.#input = new ByteReader(bytes, "Smile");
   }
 
-  document(): string {
+  *document(): Steps<string> {
     const start = this.#input.take(header.length);
     if (!start.equals(header)) throw this.#input.fault("the header is missing");
     const options = this.#input.byte();
     if ((options & flags.sharedNames) !== 0) this.#names = [];
     if ((options & flags.sharedTexts) !== 0) this.#texts = [];
-    const text = this.#value(this.#input.byte(), 0);
+    yield* this.#value(0);
     // Some clients add a mark for the end of the document.
     if (this.#input.peek() === 0xff) this.#input.byte();
     if (!this.#input.isAtEnd) throw this.#input.fault("there is more than one value");
-    return text;
+    return this.#output.text();
   }
 
-  #value(token: number, level: number): string {
+  *#value(level: number): Steps<void> {
+    const token = this.#input.byte();
     this.#input.checkLevel(level);
-    if (token === objectStart) return `{${this.#members(level + 1).join(",")}}`;
-    if (token === listStart) return `[${this.#items(level + 1).join(",")}]`;
+    if (token === objectStart || token === listStart) {
+      yield* this.#collection(token === objectStart, level + 1);
+      return;
+    }
     const text = this.#text(token);
-    return text === undefined ? this.#literal(token) : JSON.stringify(text);
+    this.#output.write(text === undefined ? this.#literal(token) : this.#input.quoted(text));
   }
 
-  #members(level: number): readonly string[] {
-    const members: string[] = [];
-    for (let token = this.#input.byte(); token !== objectEnd; token = this.#input.byte()) {
-      const name = JSON.stringify(this.#name(token));
-      members.push(`${name}:${this.#value(this.#input.byte(), level)}`);
+  *#collection(isObject: boolean, level: number): Steps<void> {
+    const end = isObject ? objectEnd : listEnd;
+    this.#output.write(isObject ? "{" : "[");
+    for (let isFirst = true; this.#input.peek() !== end; isFirst = false) {
+      if (!isFirst) this.#output.write(",");
+      if (isObject) this.#output.write(`${this.#input.quoted(this.#name(this.#input.byte()))}:`);
+      yield* this.#value(level);
+      if (this.#output.endsStep()) yield;
     }
-    return members;
-  }
-
-  #items(level: number): readonly string[] {
-    const items: string[] = [];
-    for (let token = this.#input.byte(); token !== listEnd; token = this.#input.byte()) {
-      items.push(this.#value(token, level));
-    }
-    return items;
+    this.#input.byte();
+    this.#output.write(isObject ? "}" : "]");
   }
 
   #name(token: number): string {
     if (token === 0x20) return "";
     if (token >= 0x30 && token <= 0x33)
       return this.#backReference(this.#names, this.#longReferenceIndex(token));
-    if (token === 0x34) return remember(this.#names, this.#input.takeUntil(textEnd).toString());
+    if (token === 0x34) return remember(this.#names, this.#longString());
     if (token >= 0x40 && token <= 0x7f) return this.#backReference(this.#names, token - 0x40);
     if (token >= 0x80 && token <= 0xbf) return this.#shortString(this.#names, token - 0x80 + 1);
     if (token >= 0xc0 && token <= 0xf7) return this.#shortString(this.#names, token - 0xc0 + 2);
@@ -161,7 +183,9 @@ class SmileReader {
       return this.#backReference(this.#texts, this.#longReferenceIndex(token));
     if (token >= 0x40 && token <= 0x7f) return this.#shortString(this.#texts, token - 0x40 + 1);
     if (token >= 0x80 && token <= 0xbf) return this.#shortString(this.#texts, token - 0x80 + 2);
-    if (token === 0xe0 || token === 0xe4) return this.#input.takeUntil(textEnd).toString();
+    if (token === 0xe0 || token === 0xe4) return this.#longString();
+    if (token === 0xe8) return this.#sevenBitData().toString("base64");
+    if (token === 0xfd) return this.#input.take(Number(this.#variableInteger())).toString("base64");
     return undefined;
   }
 
@@ -170,7 +194,11 @@ class SmileReader {
   }
 
   #shortString(known: string[] | undefined, bytesCount: number): string {
-    return remember(known, this.#input.take(bytesCount).toString());
+    return remember(known, this.#input.decode(this.#input.take(bytesCount)));
+  }
+
+  #longString(): string {
+    return this.#input.decode(this.#input.takeUntil(textEnd));
   }
 
   #backReference(known: readonly string[] | undefined, number: number): string {
@@ -187,10 +215,36 @@ class SmileReader {
     if (token === 0x22) return "false";
     if (token === 0x23) return "true";
     if (token === 0x24 || token === 0x25) return String(fromZigzag(this.#variableInteger()));
-    if (token === 0x28) return this.#input.doubleText(this.#bits(5, 4).readFloatBE());
-    if (token === 0x29) return this.#input.doubleText(this.#bits(10, 8).readDoubleBE());
+    if (token === 0x28) return this.#input.floatText(this.#bits(5, 4).readFloatBE(), 32);
+    if (token === 0x29) return this.#input.floatText(this.#bits(10, 8).readDoubleBE(), 64);
+    if (token === 0x26) return this.#decimal(0n);
+    if (token === 0x2a) return this.#decimal(-fromZigzag(this.#variableInteger()));
     if (token >= 0xc0 && token <= 0xdf) return String(fromZigzag(BigInt(token - 0xc0)));
     throw this.#input.fault("unknown value type");
+  }
+
+  /** Reads the digits of a big number, which are an integer in two's complement. */
+  #decimal(exponent: bigint): string {
+    const bytes = this.#sevenBitData();
+    const digits = BigInt.asIntN(bytes.length * 8, this.#input.magnitudeOf(bytes));
+    return this.#input.decimalText({ digits, exponent });
+  }
+
+  /** Reads the format of {@link sevenBitBytes}. */
+  #sevenBitData(): Buffer {
+    const bitsCount = Number(this.#variableInteger()) * 8;
+    const groups = this.#input.take(Math.ceil(bitsCount / 7));
+    const bytes = Buffer.alloc(bitsCount / 8);
+    for (let at = 0, written = 0, bits = 0, heldCount = 0; at < groups.length; at += 1) {
+      const width = Math.min(7, bitsCount - at * 7);
+      bits = (bits << width) | ((groups[at] ?? 0) & ((1 << width) - 1));
+      heldCount += width;
+      if (heldCount < 8) continue;
+      heldCount -= 8;
+      bytes[written] = bits >> heldCount;
+      written += 1;
+    }
+    return bytes;
   }
 
   #variableInteger(): bigint {
@@ -211,6 +265,10 @@ class SmileReader {
     bytes.writeBigUInt64BE(BigInt.asUintN(64, value));
     return bytes.subarray(8 - bytesCount);
   }
+}
+
+function toZigzag(value: bigint): bigint {
+  return value < 0n ? (-value << 1n) - 1n : value << 1n;
 }
 
 function fromZigzag(zigzag: bigint): bigint {

@@ -2,10 +2,14 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
+import { runToEnd } from "../../../src/base/steps.js";
 import { parseJson } from "../../../src/base/exact-number.js";
-import { cborToJson } from "../../../src/api/http/cbor.js";
+import * as cbor from "../../../src/api/http/cbor.js";
 import { encodedWhole } from "../../../src/api/http/response-format.js";
-import { smileToJson } from "../../../src/api/http/smile.js";
+import * as smile from "../../../src/api/http/smile.js";
+
+const cborToJson = (bytes: Uint8Array): string => runToEnd(cbor.cborToJson(bytes));
+const smileToJson = (bytes: Uint8Array): string => runToEnd(smile.smileToJson(bytes));
 
 const formats = [
   ["cbor", cborToJson],
@@ -32,6 +36,8 @@ describe.each(formats)("%s", (format, toJson) => {
       "-0.5",
       "1e+300",
       "1524753829371840599",
+      ...["18446744073709551615", "-18446744073709551617", "9".repeat(1_000), "-0.0"],
+      ...["3.14159265358979323846", "-1.5E+400", "1E-400"],
     ],
   ])("keeps the digits of %s", (number) => {
     expect(toJson(encodedWhole([parseJson(number)], format, false))).toBe(`[${number}]`);
@@ -90,5 +96,70 @@ describe("a document of OpenSearch", () => {
     ],
   ])("in %s is read", (_format, toJson, hex, value) => {
     expect(JSON.parse(toJson(Buffer.from(hex, "hex")))).toEqual(value);
+  });
+});
+
+/** The expected texts and bytes come from the parsers and generators of OpenSearch 2.19. */
+describe("a number or binary value", () => {
+  const inSmile = (hex: string): Buffer => Buffer.from(`3a290a00${hex}`, "hex");
+
+  it.each([
+    ["c48221196ab3", "273.15"],
+    ["c4820203", "3E+2"],
+    ["c4820003", "3"],
+    ["c4822903", "3E-10"],
+    ["c4822103", "0.03"],
+    ["c48221386c", "-1.09"],
+    ["c48221c249010000000000000000", "184467440737095516.16"],
+    ["fa3dcccccd", "0.1"],
+    ["f92e66", "0.099975586"],
+    ["f98000", "-0.0"],
+    ["a301022003416104", '{"1":2,"-1":3,"a":4}'],
+    ["fb8000000000000000", "-0.0"],
+  ])("%s in CBOR is %s", (hex, text) => {
+    expect(cborToJson(Buffer.from(hex, "hex"))).toBe(text);
+  });
+
+  it.each([
+    ["2a8482352c03", "273.15"],
+    ["2a98817a00", "-1.2E-11"],
+    ["28036e33194d", "0.1"],
+    ["fd826869", '"aGk="'],
+    ["e882341a01", '"aGk="'],
+  ])("%s in Smile is %s", (hex, text) => {
+    expect(smileToJson(inSmile(hex))).toBe(text);
+  });
+
+  it.each([
+    ["2689003f7f7f7f7f7f7f7f7f03", "18446744073709551615"],
+    ["26897f40000000000000000000", "-18446744073709551616"],
+    ["2a0c9f810001", "1E+400"],
+  ])("%s in Smile is read and written as %s", (hex, text) => {
+    expect(smileToJson(inSmile(hex))).toBe(text);
+    expect(encodedWhole(parseJson(text), "smile", false)).toEqual(inSmile(hex));
+  });
+
+  it.each([
+    ["64636166e9", "not UTF-8"],
+    ["a161e901", "not UTF-8"],
+    ["7f61e9ff", "not UTF-8"],
+    ["c49f2103ff", "a list of two integers"],
+    ["c482216161", "a list of two integers"],
+  ])("%s in CBOR is rejected: %s", (hex, reason) => {
+    expect(() => cborToJson(Buffer.from(hex, "hex"))).toThrow(reason);
+  });
+
+  it.each(["8061e9", "e461e9fc", "fac061e921fb", "fa3461e9fc21fb"])(
+    "%s in Smile is rejected because it is not UTF-8",
+    (hex) => {
+      expect(() => smileToJson(inSmile(hex))).toThrow("not UTF-8");
+    },
+  );
+
+  it("is rejected if it has more than 1000 digits", () => {
+    const bignum = Buffer.concat([Buffer.from("c25a000f0000", "hex"), Buffer.alloc(0xf0000, 1)]);
+    expect(() => cborToJson(bignum)).toThrow("more than 1000 characters");
+    const long = encodedWhole(parseJson("9".repeat(1_001)), "smile", false);
+    expect(() => smileToJson(long)).toThrow("more than 1000 characters");
   });
 });

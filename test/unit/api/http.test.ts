@@ -1,5 +1,6 @@
 /** The HTTP server over a fake control plane, asked with fetch on loopback. */
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { runToEnd } from "../../../src/base/steps.js";
 import { parse } from "yaml";
 
 import type { Finding } from "../../../src/base/finding.js";
@@ -652,7 +653,7 @@ describe("a format", () => {
       const joint = path.includes("?") ? "&" : "?";
       const response = await fetch(`${urlOf(path)}${joint}format=${format}`);
       expect(response.headers.get("content-type")).toBe(`application/${format}`);
-      const text = toJson(new Uint8Array(await response.arrayBuffer()));
+      const text = runToEnd(toJson(new Uint8Array(await response.arrayBuffer())));
       expect(JSON.parse(text)).toEqual((await get(`${path}${joint}format=json`)).json);
     }
   });

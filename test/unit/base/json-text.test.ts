@@ -126,3 +126,14 @@ function isJson(text: string): boolean {
     return false;
   }
 }
+
+it("a text with exact numbers has the same other values as in JSON.parse", () => {
+  const special = '{"__proto__":{"a":1},"b":1,"2":[],"b":{"":"\\\\"}}';
+  fc.assert(
+    fc.property(fc.json({ stringUnit: "binary" }), (text) => {
+      const [, value] = parseJson(`[1.0, ${text}]`) as unknown[];
+      expect(JSON.stringify(value)).toBe(JSON.stringify(JSON.parse(text)));
+    }),
+    { seed: 1, examples: [[special]] },
+  );
+});

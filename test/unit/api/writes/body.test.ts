@@ -1,14 +1,19 @@
 /** Bodies as people and their tools really send them. */
+import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { parse as parseYaml, stringify } from "yaml";
 
+import { runToEnd } from "../../../../src/base/steps.js";
 import { RestError } from "../../../../src/api/http/errors.js";
-import { parsedBody } from "../../../../src/api/http/body.js";
+import { bodySteps } from "../../../../src/api/http/body.js";
+import { encodedWhole } from "../../../../src/api/http/response-format.js";
 
+const yaml = "application/yaml";
 const json = "application/json";
 const asked = { settings: { number_of_shards: 2 } };
 
 function parse(text: string | Uint8Array, type?: string): unknown {
-  return parsedBody(typeof text === "string" ? Buffer.from(text) : text, type);
+  return runToEnd(bodySteps(typeof text === "string" ? Buffer.from(text) : text, type));
 }
 
 /** Status and text of the refusal. */
@@ -72,5 +77,148 @@ describe("a body", () => {
     ["YAML of any size", `a: ${"x".repeat(70_000)}`, "application/yaml", /^400 .*send JSON/],
   ])("with %s is refused", (_what, text, type, reason) => {
     expect(refusal(text, type)).toMatch(reason);
+  });
+});
+
+describe("comments in JSON", () => {
+  it.each([
+    '{/**/"a"/*x*/:/***/1//x\n}//',
+    '/* "b": 2, { */{"a":1/**/}',
+    '// first line\r\n{"a":1 // "\r}',
+  ])("are skipped in %j", (text) => {
+    expect(parse(text, json)).toEqual({ a: 1 });
+  });
+
+  it("do not start inside a string", () => {
+    expect(parse('{"//":"/* \\" */"}', json)).toEqual({ "//": '/* " */' });
+  });
+
+  it.each([
+    ['{"a":1/*', "line 1, column 7: a comment has no end"],
+    ['{"a":1/2}', "line 1, column 7: unexpected `/`; start a comment with"],
+    ['{"a":1 # x\n}', "line 1, column 8: unexpected `#`; remove the comment"],
+    ['{"a":1, /*\n*/ }', "line 2, column 4: unexpected `}`; remove the comma before it"],
+  ])("keep the position of the error in %j", (text, reason) => {
+    expect(refusal(text, json)).toContain(reason);
+  });
+});
+
+describe("YAML", () => {
+  // The expected values come from the parser of OpenSearch 2.19.
+  it.each([
+    [
+      "[yes, No, ON, off, TRUE, y, n, yEs, 'yes']",
+      '[true,false,true,false,true,"y","n","yEs","yes"]',
+    ],
+    ["[~, Null, {a}, [a: 1]]", '[null,null,{"a":null},[{"a":1}]]'],
+    ["", "null"],
+    ["[010, -010, 00, 08, 0o17, -0x1f, 0b101, 0x_]", '[8,-8,0,"08","0o17",-31,5,"0x_"]'],
+    ["[1_000, 0_7, _1, 1_0.5, 09.5, +5, -.5, 5., .]", '[1000,7,"_1",10.5,9.5,5,-0.5,5.0,"."]'],
+    ["0xFFFFFFFFFFFFFFFFFF", "4722366482869645213695"],
+    ["[190:20:30, 2024-01-15]", '["190:20:30","2024-01-15"]'],
+    ["[!!timestamp 2024-01-15, !!binary aGk=, !foo 5]", '["2024-01-15","aGk=","5"]'],
+    ["!!set {a, b}", '{"a":null,"b":null}'],
+    ["!!omap [a: 1, b: 2]", '[{"a":1},{"b":2}]'],
+    ["[!!str 5, !!int '5', !!int x, !!float 5, ! 5]", '["5",5,"x",5.0,5]'],
+    ["[!!bool 'y', !!bool x, !!null x]", '[true,"x",null]'],
+    ["{yes: 1, 010: 2, ~: 3, <<: {a: 1}}", '{"yes":1,"010":2,"~":3,"<<":{"a":1}}'],
+  ])("%j is %s", (value, expected) => {
+    expect(JSON.stringify(parse(`v: ${value}`, yaml))).toBe(`{"v":${expected}}`);
+  });
+
+  it.each(["block", "flow"] as const)("in %s style keeps collections of any length", (style) => {
+    const item = fc.jsonValue({ maxDepth: 1 });
+    const list = fc.array(item, { maxLength: 200, size: "max" });
+    fc.assert(
+      fc.property(list, (items) => {
+        const map = Object.fromEntries(items.map((one, at) => [`k${String(at)}`, one]));
+        const value: unknown = JSON.parse(JSON.stringify({ items, map }));
+        const text = stringify(value, {
+          collectionStyle: style,
+          defaultStringType: "QUOTE_DOUBLE",
+        });
+        expect(parse(text, yaml)).toEqual(value);
+      }),
+      { seed: 1, numRuns: 20, endOnFailure: true },
+    );
+  });
+
+  it.each([1, 62, 63, 64, 65, 128])("checks the syntax after %i items", (count) => {
+    const start = `v: [${"1,".repeat(count)}`;
+    expect(parse(`${start}]`, yaml)).toEqual({ v: Array.from({ length: count }, () => 1) });
+    for (const end of [",1]", '"a" "b"]', "1", ".inf]", "{[a]: 1}]", "]]", "]\n---\nb: 1"]) {
+      expect([end, refusal(start + end, yaml)]).toEqual([end, expect.stringMatching(/YAML: line/)]);
+    }
+    const keys = Array.from({ length: count }, (_, at) => `k${String(at)}: 1\n`).join("");
+    expect(refusal(`${keys}k0: 2`, yaml)).toContain("the key [k0] appears twice");
+  });
+
+  it.each([
+    ["lists in brackets", (count: number) => `${"[".repeat(count)}1${"]".repeat(count)}`],
+    ["lists with dashes", (count: number) => `${"- ".repeat(count)}1`],
+    ["maps", (count: number) => `${"{a: ".repeat(count)}1${"}".repeat(count)}`],
+  ])("with %s nests at most 100 levels", (_kind, nested) => {
+    expect(refusal(`v:\n ${nested(99)}`, yaml)).toBe("taken");
+    for (const count of [100, 3_000]) {
+      const reason = refusal(`v:\n ${nested(count)}`, yaml);
+      expect(reason).toBe("400 the request body nests deeper than 100 levels");
+    }
+  });
+
+  it("has one position in an error", () => {
+    expect(refusal("a:\n  b: [1,,2]", yaml)).toMatch(/^400 [^:]*: line 2, column 9: [^:]*$/);
+  });
+
+  it("skips comments and unknown directives around the document", () => {
+    const text = "# first\n\n%YAML 1.1\n%OTHER x\n--- # second\na: on\n...\n# last\n";
+    expect(parse(text, yaml)).toEqual({ a: true });
+  });
+
+  it("in a response can have long keys", () => {
+    const key = "k".repeat(1_100);
+    const value = { [key]: [{ [key]: { a: 1 }, b: 2 }, { [key]: [] }], c: { [key]: "d" } };
+    const text = encodedWhole(value, "yaml", false);
+    expect(parseYaml(text.toString())).toEqual(value);
+    expect(parse(text, yaml)).toEqual(value);
+  });
+});
+
+describe("a large body", () => {
+  const count = 10_000;
+  const list = { v: Array.from({ length: count }, () => 1) };
+  const map = Object.fromEntries(list.v.map((one, at) => [at.toString(36), one]));
+
+  it.each(["json", "cbor", "smile", "yaml"] as const)("in %s is parsed in many steps", (format) => {
+    for (const value of [list, map]) {
+      const bytes =
+        format === "yaml"
+          ? Buffer.from(JSON.stringify(value).replace(/"|:1/g, ""))
+          : encodedWhole(value, format, false);
+      expect([...bodySteps(bytes, `application/${format}`)].length).toBeGreaterThan(count / 200);
+    }
+  });
+
+  it.each(["json", "cbor", "smile"] as const)("in %s can have many escapes", (format) => {
+    const value = { v: "\n😀".repeat(150_000) };
+    expect(parse(encodedWhole(value, format, false), `application/${format}`)).toEqual(value);
+  });
+
+  it.each(["cbor", "smile"] as const)(
+    "in %s cannot expand through control characters",
+    (format) => {
+      const text = "\u0001".repeat(1_000_000);
+      for (const value of [{ v: text }, { [text]: 1 }]) {
+        const reason = refusal(encodedWhole(value, format, false), `application/${format}`);
+        expect(reason).toMatch(/^413 .* when written as JSON/);
+      }
+    },
+  );
+
+  it.each([json, yaml])("in %s has numbers of at most 1000 characters", (type) => {
+    const text = `{"v":${"9".repeat(1_000)}}`;
+    expect(JSON.stringify(parse(text, type))).toBe(text);
+    expect(refusal(text.replace("9", "99"), type)).toContain(
+      "column 6: a number has more than 1000",
+    );
   });
 });

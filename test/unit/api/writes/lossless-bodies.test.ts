@@ -183,6 +183,11 @@ it("the body of a GET request counts", async () => {
   expect(await explained("x".repeat(2 * httpBodyBytesMax))).toMatchObject({ status: 413 });
 });
 
+it("the error for a large body names the limit", async () => {
+  const reason = await refusal("PUT /docs", " ".repeat(httpBodyBytesMax + 1));
+  expect(reason).toMatch(/^413 .*more than 1048576 bytes; split it/);
+});
+
 describe("a compressed body", () => {
   const body = '{"settings":{"number_of_shards":2}}';
   const encoded = (encoding: string): Record<string, string> => ({ "content-encoding": encoding });
