@@ -1,6 +1,6 @@
 /** Checks and normalizes the top-level parameters of a mapping, such as `dynamic` and `_source`. */
 import { isJsonObject, type JsonObject } from "../base/canonical-json.js";
-import { unknownDateLetter } from "./date-formats.js";
+import { dateFormatProblem } from "./date-formats.js";
 import { booleanOf, mappingError, unsupported } from "./field-types.js";
 import { MasterError } from "../base/errors.js";
 
@@ -47,11 +47,8 @@ export function checkedRootParameters(given: JsonObject): JsonObject {
 function dateFormatsOf(value: unknown): readonly unknown[] {
   const formats: readonly unknown[] = Array.isArray(value) ? value : [value];
   for (const format of formats) {
-    const letter = unknownDateLetter(String(format));
-    if (letter === undefined) continue;
-    const cause = `Unknown pattern letter: ${letter}`;
-    const text = `Invalid format: [${String(format)}]: ${cause}`;
-    throw mappingError(text, "illegal_argument_exception", cause);
+    const [text, cause] = dateFormatProblem(String(format)) ?? [];
+    if (text !== undefined) throw mappingError(text, "illegal_argument_exception", cause);
   }
   return formats;
 }

@@ -6,7 +6,7 @@
 import { isJsonObject, type JsonObject } from "../base/canonical-json.js";
 import { MasterError } from "../base/errors.js";
 import { isJsonNumber, parseJson } from "../base/exact-number.js";
-import { unknownDateLetter } from "./date-formats.js";
+import { dateFormatProblem } from "./date-formats.js";
 
 /**
  * Parameters of a type: `NAME:KIND`, followed by `=DEFAULT` if responses omit the parameter while
@@ -253,14 +253,13 @@ const kinds: Readonly<Record<string, (value: unknown, ref: ParameterRef) => unkn
   text: String,
   word: String,
   date_format: (value, ref) => {
-    const letter = unknownDateLetter(String(value));
-    if (letter === undefined) return String(value);
-    const cause = `Unknown pattern letter: ${letter}`;
-    const invalid = `Invalid format: [${String(value)}]: ${cause}`;
+    const problem = dateFormatProblem(String(value));
+    if (problem === undefined) return String(value);
+    const [invalid = "", cause] = problem;
     const type = "illegal_argument_exception";
     if (ref.type === "date_range") throw mappingError(invalid, type, cause);
     const text = `Error parsing [format] on field [${ref.name}]: ${invalid}`;
-    throw mappingError(text, type, `${invalid}\n${cause}`);
+    throw mappingError(text, type, problem.join("\n"));
   },
   similarity: String,
   bool: booleanOf,

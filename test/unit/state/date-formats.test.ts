@@ -1,0 +1,33 @@
+/** Date formats in mappings are accepted and rejected as in OpenSearch. */
+import { describe, expect, it } from "vitest";
+
+import { mappingOfTemplate, parseMapping } from "../../../src/state/requested-mapping.js";
+import { recordedDates } from "../../opensearch/recorded-dates.js";
+
+function mappingsWith(format: string): readonly object[] {
+  const fields = ["date", "date_nanos", "date_range"].map((type) => ({ type, format }));
+  return [{ dynamic_date_formats: [format] }, ...fields.map((d) => ({ properties: { d } }))];
+}
+
+describe("a date format", () => {
+  const rows = recordedDates("date-formats").map(([text = "", result = ""]) => {
+    return [JSON.parse(text) as string, result] as const;
+  });
+
+  it.each(rows.filter(([, result]) => result === "ok"))("%j is stored unchanged", (format) => {
+    for (const mapping of mappingsWith(format)) {
+      expect(JSON.parse(parseMapping(mapping))).toEqual(mapping);
+    }
+  });
+
+  it.each(rows.filter(([, result]) => result !== "ok"))("%j is rejected", (format, result) => {
+    for (const mapping of mappingsWith(format)) {
+      expect(() => parseMapping(mapping)).toThrow(result.slice(1));
+    }
+  });
+
+  it("that an earlier release accepted in a template still applies", () => {
+    const mapping = { properties: { d: { type: "date", format: "yyyy-MM-ddd" } } };
+    expect(mappingOfTemplate(mapping)).toEqual(mapping);
+  });
+});
