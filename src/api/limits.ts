@@ -229,6 +229,8 @@ export const httpBodyBytesMax: number = 1024 * 1024;
 export const bodyLevelsCountMax = 100;
 /** Maximum characters of a number in a body. Converting a longer number to binary is slow. */
 export const bodyNumberLengthMax = 1_000;
+/** Total length of the names with date math in one list. They are resolved without a pause. */
+export const dateMathLengthMax = 16_384;
 /** Lower than `httpBodyBytesMax`, because YAML takes much longer to parse than JSON. */
 export const yamlBodyBytesMax: number = 64 * 1024;
 /** Maximum number of indices that one request changes at the same time. */

@@ -1,7 +1,10 @@
 /** Date math in names of indices gives the same names as in OpenSearch. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 
 import { resolveNames } from "../../../src/api/http/date-math.js";
+import { RestError } from "../../../src/api/http/errors.js";
+import { MasterError } from "../../../src/base/errors.js";
+import { recordedDates } from "../../opensearch/recorded-dates.js";
 
 /** A Tuesday. */
 const nowMs = Date.parse("2026-12-22T01:36:51.014Z");
@@ -76,5 +79,48 @@ describe("date math", () => {
     ["<a-{now-273000y{epoch_millis|Europe/Berlin}}>", "out of range"],
   ])("%s is refused with the reason", (given, reason) => {
     expect(() => resolveNames(given, nowMs)).toThrow(reason);
+  });
+});
+
+describe("date math as recorded from OpenSearch", () => {
+  function resultOf(given: string, time: string): string {
+    try {
+      return resolveNames(given, Date.parse(time));
+    } catch (error) {
+      if (error instanceof RestError || error instanceof MasterError) return "!";
+      throw error;
+    }
+  }
+
+  it.each(recordedDates("date-math"))("at %s, %s is %s", (time, given, name) => {
+    expect(resultOf(given, time)).toBe(name);
+  });
+});
+
+describe("long date math", () => {
+  it("creates one formatter for a zone, however its name is written", () => {
+    const constructor = vi.spyOn(Intl, "DateTimeFormat");
+    try {
+      for (const zone of ["Europe/Vienna", "europe/vienna"]) {
+        const given = `<a-{now${"-1h".repeat(5_000)}{MM.dd.HH|${zone}}}>`;
+        expect(resolveNames(given, nowMs)).toBe("a-05.27.19");
+      }
+      expect(constructor).toHaveBeenCalledTimes(1);
+    } finally {
+      constructor.mockRestore();
+    }
+  });
+
+  it.each([
+    ["steps", `<{now${"-d".repeat(9_000)}}>`],
+    ["dates", `<${"{now}".repeat(4_000)}>`],
+    ["names", "<{now}>,".repeat(3_000)],
+  ])("is rejected with too many %s", (_kind, given) => {
+    expect(() => resolveNames(given, nowMs)).toThrow("at most 16384 characters");
+  });
+
+  it("does not count names without date math", () => {
+    const plain = "a,".repeat(20_000);
+    expect(resolveNames(`${plain}<{now}>`, nowMs)).toBe(`${plain}2026.12.22`);
   });
 });
