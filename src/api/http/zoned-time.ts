@@ -14,17 +14,16 @@ const dateMsMax = 8.5e15;
 export class ZonedTime {
   readonly #zone: TimeZone;
   readonly epochMs: number;
-  readonly offsetMs: number;
+  #offsetMs: number | undefined;
 
-  private constructor(zone: TimeZone, epochMs: number, offsetMs: number) {
+  private constructor(zone: TimeZone, epochMs: number) {
     this.#zone = zone;
     this.epochMs = epochMs;
-    this.offsetMs = offsetMs;
   }
 
   static at(instantMs: number, zone: TimeZone): ZonedTime {
     requireInRange(instantMs);
-    return new ZonedTime(zone, instantMs, zone(instantMs));
+    return new ZonedTime(zone, instantMs);
   }
 
   /**
@@ -38,6 +37,12 @@ export class ZonedTime {
     if (earlier.offsetMs === beforeMs) return earlier;
     const later = ZonedTime.at(localMs - earlier.offsetMs, zone);
     return later.offsetMs === earlier.offsetMs ? later : earlier;
+  }
+
+  /** The lookup is slow, and steps with a fixed length do not need it. */
+  get offsetMs(): number {
+    this.#offsetMs ??= this.#zone(this.epochMs);
+    return this.#offsetMs;
   }
 
   /** Local date and time, stored as if the zone were UTC, so read it with the `getUTC` methods. */
