@@ -257,6 +257,10 @@ function* requireValidDependents(component: Template, state: ClusterState): Step
   const { name } = component;
   const templates = state.templates.set(templateKey("component", name), component);
   const composer = new TemplateComposer();
+  function* requireValid(dependent: Template, within: ClusterState): Steps {
+    const composed = yield* composition(dependent, within, composer);
+    yield* requireIndicesWithinLimits(dependent, composed, within);
+  }
   for (const dependent of state.templates.sortedValues()) {
     yield;
     if (!outlineOf(dependent).composedOf.includes(name)) continue;
@@ -264,9 +268,9 @@ function* requireValidDependents(component: Template, state: ClusterState): Step
       `updating component template [${name}] results in invalid composable template ` +
       `[${dependent.name}] after templates are merged`;
     try {
-      yield* inErrorContext(what, composition(dependent, { ...state, templates }, composer));
+      yield* inErrorContext(what, requireValid(dependent, { ...state, templates }));
     } catch (thrown) {
-      if (yield* succeeds(composition(dependent, state, composer))) throw thrown;
+      if (yield* succeeds(requireValid(dependent, state))) throw thrown;
     }
   }
 }
