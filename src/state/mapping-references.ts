@@ -12,9 +12,9 @@ type Settings = Readonly<Record<string, string>>;
  */
 const builtIn: Readonly<Record<"analyzer" | "normalizer" | "similarity", ReadonlySet<string>>> = {
   analyzer: new Set(
-    `arabic armenian basque bengali brazilian bulgarian catalan chinese cjk czech danish default
-    default_search dutch english estonian fingerprint finnish french galician german greek hindi
-    hungarian icu_analyzer indonesian irish italian jieba keyword kuromoji latvian lithuanian
+    `arabic armenian basque bengali brazilian bulgarian catalan chinese cjk classic czech danish
+    default default_search dutch english estonian fingerprint finnish french galician german greek
+    hindi hungarian icu_analyzer indonesian irish italian jieba keyword kuromoji latvian lithuanian
     multilingual nori norwegian pattern persian polish portuguese romanian russian search simple
     smartcn snowball sorani spanish standard stop swedish thai turkish ukrainian whitespace`.split(
       /\s+/,

@@ -120,12 +120,15 @@ function checkedProperty(name: string, given: unknown): JsonObject {
   if (!isFieldType(type)) {
     throw mappingError(`No handler for type [${type}] declared on field [${name}]`);
   }
-  const field = checkedField(
-    name,
-    type,
-    fields === undefined ? given : { type, ...others, fields },
-  );
-  return fields === undefined ? field : { ...field, fields: checkedMultiFields(name, fields) };
+  if (fields === undefined) return checkedField(name, type, given);
+  if (isEmptyCollection(fields)) return checkedField(name, type, { type, ...others });
+  const field = checkedField(name, type, { type, ...others, fields });
+  return { ...field, fields: checkedMultiFields(name, fields) };
+}
+
+/** PHP writes an empty object as an empty list. */
+function isEmptyCollection(value: unknown): boolean {
+  return (Array.isArray(value) || isJsonObject(value)) && Object.keys(value).length === 0;
 }
 
 interface FieldHead {

@@ -1,6 +1,5 @@
 /** Checks the mapping of a new index together with the mappings and settings of its templates. */
 import type { JsonObject } from "../../base/canonical-json.js";
-import { MasterError } from "../../base/errors.js";
 import {
   bestTemplate,
   bodyOf,
@@ -14,16 +13,21 @@ import { isGroup, propertiesOf, toMappingTree, typeOf } from "../../state/mappin
 import type { ClusterState } from "../../state/model.js";
 import { fieldAt, mappingOfTemplate, overlaid } from "../../state/requested-mapping.js";
 import { listOf } from "../../state/setting-values.js";
+import { analysisWarnings } from "./analysis-warnings.js";
+import { illegalArgument } from "./object-parser.js";
 import {
   requireValidReferences,
   withMappingErrorAsCause,
   withRestErrors,
 } from "./requested-mappings.js";
+import { requireSortable } from "./sort-fields.js";
 import type { Steps } from "./template-composer.js";
+
+const sortKey = "index.sort.field";
 
 /**
  * Checks only the references in the request's own fields, because earlier releases stored templates
- * without checking theirs, and these templates must still apply.
+ * without checking theirs, and these templates must still apply. Returns warnings.
  *
  * @throws MasterError or RestError
  */
@@ -31,7 +35,7 @@ export function* requireValidMergedMapping(
   name: string,
   requested: RequestedIndex,
   state: ClusterState,
-): Steps {
+): Steps<readonly string[]> {
   const merged = withTemplates(name, requested, state);
   yield;
   const own = toMappingTree(requested.mappings);
@@ -42,12 +46,16 @@ export function* requireValidMergedMapping(
   withRestErrors(() => {
     requireWithinLimits(all, settings);
   });
-  const sortFields = listOf(settings["index.sort.field"] ?? "");
-  const missing = sortFields.find((field) => fieldAt(all, field.split(".")) === undefined);
-  if (missing !== undefined) {
-    throw new MasterError("invalid_argument", `unknown index sort field:[${missing}]`);
+  for (const path of listOf(settings[sortKey] ?? "")) {
+    const field = fieldAt(all, path.split("."));
+    if (field === undefined) throw illegalArgument(`unknown index sort field:[${path}]`);
+    const isOwn =
+      sortKey in requested.settings.named || fieldAt(own, path.split(".")) !== undefined;
+    if (isOwn) requireSortable(path, field);
   }
-  if (bestTemplate(name, state) !== undefined) return;
+  yield;
+  const warnings = analysisWarnings(requested.settings.named, settings);
+  if (bestTemplate(name, state) !== undefined) return warnings;
   let above = own;
   for (const template of legacyTemplates(name, state).toReversed()) {
     yield;
@@ -59,6 +67,7 @@ export function* requireValidMergedMapping(
     });
     above = overlaid(below, above);
   }
+  return warnings;
 }
 
 /**

@@ -145,7 +145,9 @@ export async function addIndex(
   deps: HttpDeps,
 ): Promise<boolean> {
   const { state: local } = deps.controlPlane.local();
-  await change.slicer.runAll(requireValidMergedMapping(index.name, index.asked, local));
+  const warnings = await change.slicer.runAll(
+    requireValidMergedMapping(index.name, index.asked, local),
+  );
   const checkAliases: NewIndex["checkAliases"] = ({ aliases, mappings }, state) => {
     const mapping = (): JsonObject => toMappingTree(mappings);
     // Checks only the filters in the request, not those from templates, because earlier releases
@@ -156,7 +158,7 @@ export async function addIndex(
   };
   try {
     const created = await makeIndex({ ...index, checkAliases }, change.context, deps);
-    change.warn(created.warnings);
+    change.warn([...created.warnings, ...warnings]);
     return created.shards_acknowledged === true;
   } catch (thrown) {
     throw aliasConflictOf(thrown) ?? thrown;

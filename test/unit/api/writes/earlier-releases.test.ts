@@ -60,6 +60,17 @@ describe("a stored template with an invalid part", () => {
     await accepted("GET /_template/legacy");
   });
 
+  it("can sort its indices by a text field", async () => {
+    await http.start();
+    const mappings = { properties: { a: { type: "text" } } };
+    store("legacy", "sorted", {
+      index_patterns: ["a*"],
+      settings: { "index.sort.field": "a" },
+      mappings,
+    });
+    await accepted("PUT /a?wait_for_active_shards=0");
+  });
+
   it("does not prevent changes of its components", async () => {
     await http.start();
     store("component", "part", { template: {} });

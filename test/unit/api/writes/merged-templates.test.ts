@@ -1,0 +1,51 @@
+/** Checks that concern a request together with the stored templates. */
+import { afterEach, beforeEach, expect, it } from "vitest";
+
+import { HttpWrites } from "../../../support/api/http-writes.js";
+
+let http: HttpWrites;
+
+beforeEach(async () => {
+  http = new HttpWrites();
+  await http.start();
+});
+
+afterEach(() => http.stop());
+
+function filters(prefix: string, count: number): object {
+  const keys = Array.from(
+    { length: count },
+    (_, at) => `analysis.filter.${prefix}${String(at)}.type`,
+  );
+  return { settings: Object.fromEntries(keys.map((key) => [key, "stop"])) };
+}
+
+it("a component cannot make a template that uses it exceed a limit", async () => {
+  const path = "PUT /_component_template/part";
+  await http.ask(path, { template: {} });
+  const user = { index_patterns: ["a*"], composed_of: ["part"], template: filters("a", 600) };
+  expect((await http.ask("PUT /_index_template/user", user)).status).toBe(200);
+  expect((await http.ask(path, { template: filters("b", 300) })).status).toBe(200);
+  const { status, json } = await http.ask(path, { template: filters("b", 600) });
+  expect(status).toBe(400);
+  expect(JSON.stringify(json)).toMatch(/invalid composable template \[user\].*1000/);
+});
+
+it.each([
+  [{ tokenizer: "standart" }, "tokenizer [standart]"],
+  [{ tokenizer: "standard", filter: ["lowercase", "x", "y"] }, "filter [x], filter [y]"],
+  [{ tokenizer: "standard", char_filter: "stored" }, "char_filter [stored]"],
+  [
+    { tokenizer: "icu_tokenizer", filter: ["own", "stored"], char_filter: ["html_strip"] },
+    undefined,
+  ],
+])("the analyzer %j gets a warning for %s", async (analyzer, missing) => {
+  const settings = { "analysis.filter.stored.type": "stop" };
+  await http.ask("PUT /_template/t", { index_patterns: ["a"], settings });
+  const analysis = { analyzer: { analyzer }, filter: { own: { type: "stop" } } };
+  const { status, headers } = await http.ask("PUT /a?wait_for_active_shards=0", {
+    settings: { analysis },
+  });
+  expect(status).toBe(200);
+  expect(/no definition of ([^;]*)/.exec(headers.get("warning") ?? "")?.[1]).toBe(missing);
+});
