@@ -1,7 +1,8 @@
 /**
  * `npm run bench -- NAME`: real masters on loopback, measured, and a plain report on stdout. A bar
  * that is missed does not fail the run, because the machine may be at fault; a call that never
- * succeeds does. Only `plan` and `work` fail by their bars: they need neither a peer nor a disk.
+ * succeeds does. Only `plan`, `stalls` and `work` fail by their bars: they depend on neither a peer
+ * nor a disk.
  * Whatever was started ends with it, on Ctrl-C and on an error too.
  */
 import { constants } from "node:os";
@@ -26,6 +27,7 @@ import { benchReady } from "./ready/ready.js";
 import { formatVerdicts, type Part } from "./report.js";
 import { benchScale } from "./scale.js";
 import { benchSearchReads } from "./search-reads.js";
+import { benchStalls } from "./stalls/stalls.js";
 import { benchSurfaces } from "./surfaces/surfaces.js";
 import { benchTls } from "./tls.js";
 import { benchWork } from "./work/work.js";
@@ -56,6 +58,7 @@ const benchmarks: ReadonlyMap<string, Benchmark> = new Map([
   ["surfaces", { run: benchSurfaces, defaultRounds: 6 }],
   ["idle", { run: benchIdle, defaultRounds: 5 }],
   ["work", { run: benchWork, defaultRounds: 1, failsBelowBars: true }],
+  ["stalls", { run: benchStalls, defaultRounds: 1, failsBelowBars: true }],
   ["plan", { run: benchPlan, defaultRounds: 1, failsBelowBars: true }],
 ]);
 /** Each build runs so often when it is compared with another one. */
@@ -79,17 +82,19 @@ async function main(args: readonly string[]): Promise<number> {
   const chosen = choose(args);
   if (chosen === undefined) {
     const names = [...benchmarks.keys()].join("|");
-    console.error(`usage: npm run bench -- ${names} [--rounds N] [--quick] [--update]`);
+    console.error(
+      `usage: npm run bench -- ${names} [--rounds N] [--quick] [--update] [--only TEXT]`,
+    );
     return usageExitCode;
   }
-  const { name, benchmark, rounds, isQuick, isUpdate } = chosen;
+  const { name, benchmark, rounds, isQuick, isUpdate, only } = chosen;
   const startMs = performance.now();
   const say = (text: string): void => {
     console.error(`bench ${name}: ${text}`);
   };
   try {
     const facts = machineFacts();
-    const run: Run = { rounds, isQuick, isUpdate, lifetime, say };
+    const run: Run = { rounds, isQuick, isUpdate, only, lifetime, say };
     const { lines, verdicts } = await measure(benchmark, run);
     const seconds = ((performance.now() - startMs) / 1000).toFixed(0);
     const counted = rounds === 1 ? "one round" : `${String(rounds)} rounds`;
@@ -120,6 +125,7 @@ interface Choice {
   readonly rounds: number;
   readonly isQuick: boolean;
   readonly isUpdate: boolean;
+  readonly only: string | undefined;
 }
 
 function choose(args: readonly string[]): Choice | undefined {
@@ -131,16 +137,17 @@ function choose(args: readonly string[]): Choice | undefined {
         rounds: { type: "string" },
         quick: { type: "boolean", default: false },
         update: { type: "boolean", default: false },
+        only: { type: "string" },
       },
     });
     const [name = "", ...rest] = positionals;
     const benchmark = benchmarks.get(name);
     if (benchmark === undefined || rest.length > 0) return undefined;
-    const { quick: isQuick, update: isUpdate } = values;
+    const { quick: isQuick, update: isUpdate, only } = values;
     const usualRounds = baselineFolder === undefined ? benchmark.defaultRounds : baselineTurnsCount;
     const rounds = Number(values.rounds ?? (isQuick ? 1 : usualRounds));
     const valid = Number.isInteger(rounds) && rounds >= 1 && rounds <= roundsMax;
-    return valid ? { name, benchmark, rounds, isQuick, isUpdate } : undefined;
+    return valid ? { name, benchmark, rounds, isQuick, isUpdate, only } : undefined;
   } catch (thrown) {
     console.error(String(thrown));
     return undefined;

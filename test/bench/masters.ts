@@ -21,6 +21,8 @@ export interface MastersOptions {
   /** In place of the list of peers. */
   readonly membership?: readonly string[];
   readonly flags?: readonly string[];
+  /** Starts a master in place of the launcher. */
+  readonly program?: string;
   /** Of the clients; absent = plain text. */
   readonly security?: OutgoingSecurity;
 }
@@ -50,13 +52,14 @@ export class Masters implements Cluster<MasterClient> {
   /** Starts three masters and waits until they have a leader; see {@link TestCluster.create}. */
   static async start(
     { lifetime, build }: Start,
-    { membership, flags, security }: MastersOptions = {},
+    { membership, flags, program, security }: MastersOptions = {},
   ): Promise<Masters> {
     const cluster = await TestCluster.create(3, undefined, membership);
     if (build !== undefined) {
       cluster.nodeProgram = join(build, "dist/quidditch-devnode");
       for (const master of cluster.masters) master.program = join(build, "dist/quidditch-master");
     }
+    for (const master of cluster.masters) master.program = program ?? master.program;
     const masters = new Masters(cluster, security);
     lifetime.add({
       close: () => masters.#close(),

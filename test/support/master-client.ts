@@ -81,6 +81,15 @@ export class MasterClient {
     return state.master_node?.node_id;
   }
 
+  /** Returns the Raft term of the leader. */
+  async term(): Promise<number> {
+    const request = { consistency: "CONSISTENCY_LINEARIZABLE" } as const;
+    const state = await unary<ClusterStateResponse__Output>((deadline, callback) => {
+      this.raw.GetClusterState(request, { deadline }, callback);
+    });
+    return state.master_node?.term ?? 0;
+  }
+
   close(): void {
     this.raw.close();
   }

@@ -1,0 +1,57 @@
+import { describe, expect, it } from "vitest";
+
+import { httpBodyBytesMax, requestBytesMax } from "../../../src/api/limits.js";
+import { EncodedBody, type Request } from "../../bench/stalls/input.js";
+import { allInputs, targets, targetsWithoutInput, titleOf } from "../../bench/stalls/inputs.js";
+import { limitInputs } from "../../bench/stalls/limit-inputs.js";
+import { routeInputs } from "../../bench/stalls/route-inputs.js";
+
+const inputs = allInputs(1);
+
+function requestOf(title: string): Request | undefined {
+  return inputs.find((input) => titleOf(input) === title)?.requests()[0];
+}
+
+describe("inputs of the stalls benchmark", () => {
+  it("cover each route and each gRPC method", () => {
+    expect(targets).toEqual(expect.arrayContaining(["PUT /:index", "GET /_dashboard", "Reroute"]));
+    expect(targetsWithoutInput(inputs)).toEqual([]);
+    const others = inputs.filter(({ target }) => target !== "Reroute");
+    expect(targetsWithoutInput(others)).toEqual(["Reroute"]);
+  });
+
+  it("name only routes and methods that exist", () => {
+    const named = limitInputs().map(({ target }) => target);
+    expect(named.filter((target) => !targets.includes(target))).toEqual([]);
+  });
+
+  it("include the path, the parameters and the body of a new route", () => {
+    const schema = { type: "object", properties: { tags: { type: "array" } } };
+    const body = { schema, required: true };
+    const route = { paths: ["/_new/:id"], parameters: ["owner"], body };
+    const names = routeInputs([{ ...route, methods: ["PUT"], permission: "index" }]).map(
+      ({ name }) => name,
+    );
+    expect(names).toEqual(
+      expect.arrayContaining([":id: many patterns", "?owner: long text", "body.tags: many items"]),
+    );
+  });
+
+  it("fill a body up to its limit", () => {
+    const request = requestOf("PUT /:index (body.settings: many keys)");
+    const body = request !== undefined && "body" in request ? request.body : undefined;
+    const length = body instanceof EncodedBody ? body.bytes.length : 0;
+    expect(length).toBeGreaterThan(httpBodyBytesMax * 0.99);
+    expect(length).toBeLessThanOrEqual(httpBodyBytesMax);
+  });
+
+  it.each(["settings.custom: many keys", "mappings.value.properties.value: deep nesting"])(
+    "fill a gRPC request up to its limit with %s",
+    (name) => {
+      const request = requestOf(`CreateIndex (${name})`);
+      const length = request !== undefined && "message" in request ? request.message.length : 0;
+      expect(length).toBeGreaterThan(requestBytesMax * 0.99);
+      expect(length).toBeLessThanOrEqual(requestBytesMax);
+    },
+  );
+});
