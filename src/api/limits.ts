@@ -22,6 +22,11 @@ export const indexNamesPerRequestMax = 10_000;
  * one field, and the extra 32 leave space for the other fields and for detecting too many names.
  */
 export const fieldsOfNamesMax: number = indexNamesPerRequestMax + 32;
+/**
+ * Maximum number of items in all lists and maps of a gRPC request. The largest valid request is an
+ * index with the maximum number of fields, aliases, settings and shards.
+ */
+export const itemsPerRequestCountMax = 24_000;
 /** A page token contains a version and an index name in base64url. */
 export const pageTokenLengthMax = 1024;
 /**

@@ -36,6 +36,7 @@ import {
 import { adminService, adminServiceName } from "./admin-service.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import { allocationService, allocationServiceName } from "./allocation-service.js";
+import { withBoundedRequests } from "./bounded-requests.js";
 import { type Gate, statusName, toStatus, tokenExpiryGuard, withReadyBytes } from "./call.js";
 import { Fragments } from "./encoded-records.js";
 import { HeartbeatForwarder } from "./leader-calls.js";
@@ -114,9 +115,10 @@ export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDep
     advertiseHost: options.advertiseHost,
   };
   server.addService(masterServiceDefinition(), masterService(serviceDeps, gate));
-  server.addService(wire.AdminService.service, adminService(deps, gate));
+  server.addService(withBoundedRequests(wire.AdminService.service), adminService(deps, gate));
   const allocation = allocationService(serviceDeps, gate);
-  server.addService(withReadyBytes(wire.AllocationAdmin.service), allocation.implementation);
+  const allocationDefinition = withReadyBytes(withBoundedRequests(wire.AllocationAdmin.service));
+  server.addService(allocationDefinition, allocation.implementation);
   const health = new HealthImplementation();
   const setServing = (serving: boolean): void => {
     const status = serving && !gate.stopping ? "SERVING" : "NOT_SERVING";

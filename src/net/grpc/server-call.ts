@@ -27,6 +27,7 @@ import {
 export interface Method {
   readonly path: string;
   readonly decode: (bytes: Buffer) => unknown;
+  readonly requestProblem?: ((bytes: Buffer) => string | undefined) | undefined;
   readonly encode: (message: unknown) => Buffer;
   /**
    * True if the client sends one message. Then `begin`, which starts the handler, is called after
@@ -295,11 +296,14 @@ export class Call implements StreamListener, ServedCall {
   }
 
   #decode(bytes: Buffer): unknown {
+    let problem: string | undefined;
     try {
-      return this.#method.decode(bytes);
+      problem = this.#method.requestProblem?.(bytes);
+      if (problem === undefined) return this.#method.decode(bytes);
     } catch {
       throw new MessageError(grpcCodes.INTERNAL, "Error deserializing request");
     }
+    throw new MessageError(grpcCodes.INVALID_ARGUMENT, problem);
   }
   #encode(message: unknown): Buffer | CallStatus {
     let bytes: Buffer;

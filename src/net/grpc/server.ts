@@ -54,6 +54,12 @@ export interface SharedAnswers {
   readonly isShared?: boolean;
 }
 
+/** Check on a method definition that runs before a request is decoded. */
+export interface RequestCheck {
+  /** Returns the message with which the request is rejected, or undefined. */
+  readonly requestProblem?: (bytes: Buffer) => string | undefined;
+}
+
 const notGrpc = Buffer.from("This port speaks gRPC.\n");
 const notGrpcHead = encodeHeaders([
   [":status", "415"],
@@ -100,6 +106,7 @@ export class NativeServer {
       this.#methods.set(path, {
         path,
         decode: method.requestDeserialize,
+        requestProblem: (method as RequestCheck).requestProblem,
         encode: method.responseSerialize,
         hasOneRequest: !requestStream,
         isShared: isShared && !requestStream && !responseStream,

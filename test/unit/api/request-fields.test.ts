@@ -1,7 +1,10 @@
 import { expect, it } from "vitest";
 
-import { firstFields } from "../../../src/api/grpc/master-service.js";
+import { firstFields } from "../../../src/api/grpc/bounded-requests.js";
+import { itemsPerRequestCountMax } from "../../../src/api/limits.js";
 import { messages } from "../../../src/net/protocol/load.js";
+import { limits } from "../../../src/state/limits.js";
+import { GrpcHarness } from "../../support/api/grpc-harness.js";
 
 it("leaves a message as it is that has few fields, or is none", () => {
   for (const bytes of [
@@ -28,4 +31,29 @@ it("cuts after so many fields of any kind", () => {
     const head = Buffer.from(fields.slice(0, count).flat());
     expect(firstFields(whole, count)).toEqual(head);
   }
+});
+
+it("rejects a request with too many items at any level, and accepts the largest index", async () => {
+  const harness = new GrpcHarness();
+  await harness.start();
+  const fields = (count: number): Record<string, { type: string }> =>
+    Object.fromEntries(
+      Array.from({ length: count }, (_, at) => [`f${String(at)}`, { type: "long" }]),
+    );
+  const index = { index_name: "logs", settings: {}, wait_for_active_shards: 0 };
+  try {
+    const mappings = { a: { properties: fields(itemsPerRequestCountMax) } };
+    expect(await harness.refused("CreateIndex", { ...index, mappings })).toMatchObject({
+      code: 3,
+      text: "the lists and maps of a request can have at most 24000 items together",
+    });
+    await harness.ok("CreateIndex", { ...index, mappings: fields(limits.mappingFieldsCountMax) });
+  } finally {
+    await harness.stop();
+  }
+  const { mappingFieldsCountMax, aliasesPerIndexCountMax, settingsCountMax } = limits;
+  const others = settingsCountMax + limits.tierRulesCountMax + limits.shardsPerIndexCountMax;
+  expect(mappingFieldsCountMax + aliasesPerIndexCountMax + others).toBeLessThan(
+    itemsPerRequestCountMax,
+  );
 });
