@@ -12,6 +12,9 @@ import type { ClusterState } from "../../../state/model.js";
 import {
   exclusionKey,
   type ExclusionKind,
+  isExclusionKey,
+  leavingNames,
+  requestKey,
   votingExclusions,
 } from "../../../state/voting-exclusions.js";
 import type { CallContext } from "../../grpc/call.js";
@@ -27,6 +30,8 @@ import {
   type HttpDeps,
 } from "../route.js";
 import { emptyResponse } from "../schema.js";
+
+const memberKind: ExclusionKind = "member";
 
 export const votingExclusionRoutes: readonly ApiRoute[] = [
   changeRoute({
@@ -49,7 +54,8 @@ export const votingExclusionRoutes: readonly ApiRoute[] = [
       (deps) =>
       async ({ query, context }) => {
         flagOf(query, "wait_for_removal");
-        await store(await excludedNames(context, deps), null, context, deps);
+        const keys = Object.keys(await newestSettings(context, deps)).filter(isExclusionKey);
+        await store(Object.fromEntries(keys.map((key) => [key, null])), context, deps);
         return { body: noBody };
       },
   }),
@@ -74,24 +80,29 @@ async function exclude(request: ChangeRequest, deps: HttpDeps): Promise<unknown>
   // masters that join later.
   const isPath = part("node_name") !== "";
   if (leaving.length === 0 && isPath && memberAdmin !== undefined) throw unmatched(names, members);
-  const earlier = await excludedNames(context, deps);
-  const isNew = (name: string): boolean => !earlier.includes(name);
   const absent = names.filter((name) => !isPath && !leaving.some((one) => isNamed(one, [name])));
-  const kind = query["node_ids"] === undefined ? "name" : "id";
-  const added = leaving.map(({ nodeId }) => nodeId).filter(isNew);
-  if (leaving.length > 0) stayingVoters(members, [...earlier, ...added]);
-  await store(absent.filter(isNew), kind, context, deps);
-  if (memberAdmin === undefined || leaving.length === 0) return noBody;
-  await store(added, "member", context, deps);
+  const kind: ExclusionKind = query["node_ids"] === undefined ? "name" : "id";
+  const ofAbsent = Object.fromEntries(absent.map((name) => [exclusionKey(name), kind]));
+  if (memberAdmin === undefined || leaving.length === 0) {
+    await store(ofAbsent, context, deps);
+    return noBody;
+  }
+  const added = leaving.map(({ nodeId }) => nodeId);
+  stayingVoters(members, [...leavingNames(await newestSettings(context, deps)), ...added]);
+  // Each request has its own entry, so that a failure removes nothing that another has accepted.
+  const key = requestKey(deps.newId());
   try {
-    // Of two concurrent calls, at least one reads the exclusions of both here.
-    const staying = stayingVoters(members, await excludedNames(context, deps));
+    await store({ [key]: added.join(",") }, context, deps);
+    // Of two concurrent requests, at least one reads the entries of both here.
+    const staying = stayingVoters(members, leavingNames(await newestSettings(context, deps)));
     if (leaving.some(({ isLeader }) => isLeader))
       await transferLeadership(staying, memberAdmin, context);
   } catch (thrown) {
-    await store(added, null, context, deps);
+    await store({ [key]: null }, context, deps);
     throw thrown;
   }
+  const ofMembers = Object.fromEntries(added.map((name) => [exclusionKey(name), memberKind]));
+  await store({ ...ofAbsent, ...ofMembers, [key]: null }, context, deps);
   return noBody;
 }
 
@@ -99,19 +110,19 @@ function isNamed({ nodeId, memberId }: MemberView, names: readonly string[]): bo
   return names.includes(nodeId) || names.includes(String(memberId));
 }
 
-async function excludedNames(context: CallContext, { reader }: HttpDeps): Promise<string[]> {
-  const { state } = await reader.read("linearizable", context);
-  return votingExclusions(state.settings).map(({ name }) => name);
+async function newestSettings(
+  context: CallContext,
+  { reader }: HttpDeps,
+): Promise<ClusterState["settings"]> {
+  return (await reader.read("linearizable", context)).state.settings;
 }
 
 async function store(
-  names: readonly string[],
-  kind: ExclusionKind | null,
+  changes: Readonly<Record<string, string | null>>,
   context: CallContext,
   { writer }: HttpDeps,
 ): Promise<void> {
-  if (names.length === 0) return;
-  const changes = Object.fromEntries(names.map((name) => [exclusionKey(name), kind]));
+  if (Object.keys(changes).length === 0) return;
   await writer.write({ kind: "cluster.settings", changes }, writeOptions(context));
 }
 
