@@ -1,4 +1,5 @@
 /** Each dynamic setting of OpenSearch is accepted, and has an effect or a warning. */
+import { readFileSync } from "node:fs";
 import { afterEach, beforeEach, expect, it } from "vitest";
 
 import { knownSettingsOf } from "../../../../src/state/opensearch/known-settings.js";
@@ -45,6 +46,25 @@ it.each(scopes)(
   },
   60_000,
 );
+
+/**
+ * Each line has a scope, a name and a value that a running OpenSearch 2.19 has accepted.
+ * The names are those of its registry of settings, and those that it lists with `include_defaults`.
+ */
+it("accepts each change of a setting that the real OpenSearch has accepted", async () => {
+  const file = new URL("../../../opensearch/dynamic-settings.jsonl", import.meta.url);
+  const lines = readFileSync(file, "utf8").trim().split("\n");
+  const problems: string[] = [];
+  for (const line of lines) {
+    const [scope, key, value] = JSON.parse(line) as [(typeof scopes)[number], string, unknown];
+    for (const one of [value, null]) {
+      const { status, json } = await change(scope, { [key]: one });
+      if (status !== 200) problems.push(JSON.stringify([key, one, json]).slice(0, 300));
+    }
+  }
+  expect(problems).toEqual([]);
+  expect(lines.length).toBeGreaterThan(350);
+}, 60_000);
 
 function exampleOf(kind: string): string {
   const [type = "", range = ""] = kind.split(":");
