@@ -484,7 +484,7 @@ function costOfChange(state: ClusterState): {
     const { state: after, changes } = apply(state, command, context);
     const delta = { before: state, after, changes };
     const { puts, deletes } = itemDelta(delta);
-    const events = eventsOf(delta, () => false) ?? [];
+    const events = [...(eventsOf(delta, () => false) ?? [])];
     if (round < 2_000) continue;
     const { user, system } = process.threadCpuUsage(started);
     view.apply(delta, 0);

@@ -175,9 +175,9 @@ export interface ServerDeps {
    */
   readonly certificateLeftMs?: () => number;
   /** Size of the largest state that this master can hold. */
-  readonly capacityBytes?: number;
-  /** The same for this master and for each other one that responds. */
-  readonly capacities?: () => Promise<readonly Capacity[]>;
+  readonly capacityBytes?: () => number;
+  /** The same for each master that responds. Empty if `neededBytes` fit into any master. */
+  readonly capacities?: (neededBytes: number) => Promise<readonly Capacity[]>;
   readonly logLevels?: LogLevels;
   readonly newRequestId?: () => string;
   readonly newId: () => string;

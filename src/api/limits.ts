@@ -284,6 +284,12 @@ export const longAnswersWaitingCountMax: number = 64;
 export const longAnswerMs: number = 60_000;
 /** Total size, in bytes, of the cached parts of long HTTP responses. */
 export const keptTextsLengthMax: number = 64 * 1024 * 1024;
+/** Number of encoded mappings that are kept for further indices with the same mapping. */
+export const keptMappingsCount = 8;
+/** Watch events with a larger mapping are encoded for each watcher, and are not kept. */
+export const watchedMappingBytesMax = 2048;
+/** Total size of the cached responses of GetIndexMetadata, at which all are dropped. */
+export const keptMetadataBytesMax: number = 16 * 1024 * 1024;
 /**
  * Minimum time for which an unused part of a long HTTP response stays cached. The maximum is twice
  * as long.

@@ -3,35 +3,27 @@
  * hold the same state, so the smallest one that responds sets the limit. The check runs before the
  * proposal, because applying an entry must not depend on the memory of a member.
  */
-import { Cache } from "../base/cache.js";
 import { MasterError } from "../base/errors.js";
 import type { Finding } from "../base/finding.js";
 import type { Command } from "../state/commands.js";
 import type { ClusterState } from "../state/model.js";
 import { growthBytes } from "../state/state-growth.js";
-import { restorableBytes, stateBytes } from "../state/state-size.js";
+import { purgedBytes, stateBytes } from "../state/state-size.js";
 import { isEnabled } from "../state/versions.js";
 import type { Capacity, ServerDeps } from "./deps.js";
-import {
-  capacitiesKeptMs,
-  memoryPurgesCountMax,
-  memoryWarningPercent,
-  smallStateBytes,
-} from "./limits.js";
+import { memoryPurgesCountMax, memoryWarningPercent } from "./limits.js";
 
-type Deps = Pick<ServerDeps, "controlPlane" | "clock" | "capacities">;
+type Deps = Pick<ServerDeps, "controlPlane" | "capacities">;
 
 const remedy = "delete indices or templates, or give all masters more memory";
 
 export class MemoryGuard {
   readonly #deps: Deps;
-  readonly #capacities: Cache<readonly Capacity[]>;
   /** Growth of the admitted commands that are not applied yet. */
   #pendingBytes = 0;
 
   constructor(deps: Deps) {
     this.#deps = deps;
-    this.#capacities = new Cache(deps.clock, { ttlMs: capacitiesKeptMs });
   }
 
   /**
@@ -46,10 +38,8 @@ export class MemoryGuard {
     if (capacities === undefined || addedBytes === 0) return propose(command);
     this.#pendingBytes += addedBytes;
     try {
-      if (stateBytes(state) + this.#pendingBytes > smallStateBytes) {
-        const purge = this.#purgeFor(await this.#capacities.get("", capacities));
-        if (purge !== undefined) await propose(purge);
-      }
+      const purge = this.#purgeFor(await capacities(stateBytes(state) + this.#pendingBytes));
+      if (purge !== undefined) await propose(purge);
       return await propose(command);
     } finally {
       this.#pendingBytes -= addedBytes;
@@ -76,16 +66,16 @@ export class MemoryGuard {
 }
 
 /** Returns undefined if all deleted indices together do not free enough. */
-function oldestDeleted({ tombstones }: ClusterState, missingBytes: number): string[] | undefined {
-  const restorable = [...tombstones.values()]
+function oldestDeleted(state: ClusterState, missingBytes: number): string[] | undefined {
+  const restorable = [...state.tombstones.values()]
     .filter(({ kept }) => kept !== undefined)
     .sort((a, b) => a.deletedAtMs - b.deletedAtMs);
   let freedBytes = 0;
-  for (const [at, tombstone] of restorable.entries()) {
-    freedBytes += restorableBytes(tombstone);
-    if (freedBytes < missingBytes) continue;
-    const count = Math.min(at + 1, memoryPurgesCountMax);
-    return restorable.slice(0, count).map(({ indexUuid }) => indexUuid);
+  let count = 0;
+  for (const bytes of purgedBytes(state, restorable)) {
+    freedBytes += bytes;
+    count = Math.min(count + 1, memoryPurgesCountMax);
+    if (freedBytes >= missingBytes) return restorable.slice(0, count).map((one) => one.indexUuid);
   }
   return undefined;
 }

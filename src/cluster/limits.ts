@@ -201,6 +201,19 @@ export const historyBytesMax: number = 64 * 1024 * 1024;
  * it, and passes the changed records to the state store. Such an update takes a few ms.
  */
 export const unhashedChangesMax = 500;
+/** Characters of items that are hashed in one iteration of the event loop, in about 5 ms. */
+export const hashSliceLength: number = 1024 * 1024;
+/** The fixed cost of hashing an item, in the units of `hashSliceLength`. */
+export const hashedItemLength = 256;
+/** A longer item is encoded again for the state store, and does not wait for it in memory. */
+export const keptItemLengthMax = 4096;
+/** A stored item counts once for each of this many characters. */
+export const collectedItemLength = 2048;
+/**
+ * The log in memory may exceed the estimated size of the state by this much before a snapshot is
+ * due. The file of a snapshot can be far larger than the state, because it repeats shared mappings.
+ */
+export const logBeyondStateBytes: number = 8 * 1024 * 1024;
 /** Number of stored items that are decoded before other work continues. */
 export const collectedItemsPerIterationCount = 500;
 /** Target size of a snapshot chunk. Encoding one takes about 2 ms. */

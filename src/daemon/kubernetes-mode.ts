@@ -3,6 +3,8 @@
  * in the Kubernetes API and Raft is not used. In both modes (Raft and Kubernetes), this file also
  * publishes the custom resources that show the cluster in `kubectl`.
  */
+import type { ServerDeps } from "../api/deps.js";
+import { MemoryGuard } from "../api/memory-guard.js";
 import { hostPortText } from "../base/host-port.js";
 import type { MasterConfig } from "../config/model.js";
 import { programVersion } from "../config/environment.js";
@@ -25,7 +27,6 @@ import {
 } from "./mode.js";
 import type { Audit } from "../security/audit/audit-log.js";
 import type { Controller } from "../data-nodes/controller.js";
-import type { ControlPlane } from "../cluster/control-plane.js";
 import { startCustomResources } from "../kubernetes/objects/custom-resources.js";
 import type { ProcessLogger } from "../host/logger.js";
 
@@ -97,8 +98,7 @@ function statusOf(member: KubernetesMember): MemberStatus {
   };
 }
 
-interface KubectlDeps {
-  readonly controlPlane: ControlPlane;
+interface KubectlDeps extends Pick<ServerDeps, "controlPlane" | "capacities"> {
   readonly controller: Controller;
   readonly audit: Audit | undefined;
   readonly log: ProcessLogger;
@@ -118,8 +118,10 @@ export function openKubectl(
   const { access, namespace, cluster } = placeOf(config, ownPod());
   if (access.server === "") return { close: () => undefined };
   const kube = new KubeClient(access, systemClock);
+  const memory = new MemoryGuard(deps);
   const resources = startCustomResources({
     controlPlane,
+    admit: (command, propose) => memory.admit(command, propose),
     kube,
     namespace,
     clusterName: cluster,

@@ -1,29 +1,40 @@
 /** Connects the memory guard of the API to this process and to the other masters. */
 import type { Capacity, ServerDeps } from "../api/deps.js";
 import type { MemberLink } from "../api/findings/member-link.js";
-import { capacityTimeoutMs } from "../api/limits.js";
+import { capacitiesKeptMs, capacityTimeoutMs, smallStateBytes } from "../api/limits.js";
 import { memoryFindings } from "../api/memory-guard.js";
-import { memoryLimits, stateCapacityBytes } from "../host/memory-capacity.js";
+import { Cache } from "../base/cache.js";
+import { MeasuredCapacity, memoryLimits, onLiveHeap } from "../host/memory-capacity.js";
+import { stateBytes } from "../state/state-size.js";
 
 export function withMemoryLimits<Deps extends ServerDeps>(deps: Deps, link: MemberLink): Deps {
-  const { self, memberAdmin, controlPlane, ownFindings } = deps;
-  const capacityBytes = stateCapacityBytes(memoryLimits());
+  const { self, memberAdmin, controlPlane, ownFindings, clock } = deps;
+  const own = new MeasuredCapacity(memoryLimits());
+  onLiveHeap((liveBytes) => {
+    own.note(liveBytes, () => stateBytes(controlPlane.local().state));
+  });
   const capacityOf = async (nodeId: string, address: string): Promise<Capacity> => {
     const report = await link.report(address, capacityTimeoutMs);
     return { nodeId, bytes: ("findings" in report ? report.capacityBytes : undefined) ?? Infinity };
   };
+  const askOthers = (): Promise<Capacity[]> =>
+    Promise.all(
+      (memberAdmin?.known()?.members ?? [])
+        .filter(({ nodeId, grpcAddress }) => nodeId !== self.nodeId && grpcAddress !== "")
+        .map(({ nodeId, grpcAddress }) => capacityOf(nodeId, grpcAddress)),
+    );
+  const known = new Cache<readonly Capacity[]>(clock, { ttlMs: capacitiesKeptMs });
   return {
     ...deps,
-    capacityBytes,
-    capacities: async () => {
-      const others = (memberAdmin?.known()?.members ?? [])
-        .filter(({ nodeId, grpcAddress }) => nodeId !== self.nodeId && grpcAddress !== "")
-        .map(({ nodeId, grpcAddress }) => capacityOf(nodeId, grpcAddress));
-      return [{ nodeId: self.nodeId, bytes: capacityBytes }, ...(await Promise.all(others))];
+    capacityBytes: () => own.bytes,
+    capacities: async (neededBytes) => {
+      if (neededBytes <= smallStateBytes) return [];
+      const others = await known.get("", askOthers);
+      return [{ nodeId: self.nodeId, bytes: own.bytes }, ...others];
     },
     ownFindings: () => [
       ...(ownFindings?.() ?? []),
-      ...memoryFindings(controlPlane.local().state, capacityBytes),
+      ...memoryFindings(controlPlane.local().state, own.bytes),
     ],
   };
 }

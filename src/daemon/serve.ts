@@ -265,11 +265,11 @@ async function startDaemon(
   tls.expose(metrics.registry);
   audit?.expose(metrics.registry);
   const onBug = modeDeps.onFatal;
-  const kubectl = openKubectl(config, { controlPlane, controller, audit, log, soon, onBug });
   const self = selfOf(config, advertiseHost, options.mode);
   const parts = { self, running, tls, controller, metrics, audit, log, arrivals };
   const link = new GrpcMemberLink(clock, tls.toLeader());
   const ofServers = withMemoryLimits(depsOfServers(opened, parts), link);
+  const kubectl = openKubectl(config, { ...ofServers, controller, audit, log, soon, onBug });
   const deps = withFindings(withSharedCalls(ofServers, tls.toLeader()), link);
   const { bindAddr: host, grpcPort, httpPort } = config;
   const server = { networkClock: clock, advertiseHost, descriptorSetFile, host, port: grpcPort };

@@ -1,9 +1,12 @@
 /** The largest cluster state that this process can hold, by the estimate of state/state-size.ts. */
+import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from "node:perf_hooks";
 import { getHeapStatistics } from "node:v8";
 
 const mebibyte = 1024 * 1024;
 /** The rest of the heap is for garbage, and for the history that watchers resume from. */
 const heapShare = 0.7;
+/** A heap that stays fuller than this after collections is about to end the process. */
+const liveHeapShare = 0.8;
 const emptyHeapBytes = 40 * mebibyte;
 /** Code, threads and buffers of a master without a state. */
 const emptyProcessBytes = 168 * mebibyte;
@@ -27,4 +30,40 @@ export function stateCapacityBytes({ heapBytes, cgroupBytes }: MemoryLimits): nu
   // Garbage can fill the heap. The log is outside the heap, and can be as large as the state.
   const inProcess = (cgroupBytes || Infinity) - heapBytes - emptyProcessBytes;
   return Math.floor(Math.max(capacityBytesMin, Math.min(inHeap, inProcess)));
+}
+
+/** Lowers the calculated capacity if the heap is fuller than the estimate of the state explains. */
+export class MeasuredCapacity {
+  readonly #limits: MemoryLimits;
+  /** The larger of the last two results counts, so that one large response changes nothing. */
+  #measured: readonly number[] = [Infinity, Infinity];
+
+  constructor(limits: MemoryLimits) {
+    this.#limits = limits;
+  }
+
+  get bytes(): number {
+    const least = Math.min(stateCapacityBytes(this.#limits), Math.max(...this.#measured));
+    return Math.floor(Math.max(capacityBytesMin, least));
+  }
+
+  /** `liveBytes` is the size of the heap after a full collection. */
+  note(liveBytes: number, stateBytes: () => number): void {
+    const freeBytes = liveHeapShare * this.#limits.heapBytes - liveBytes;
+    // The size of the state is not computed while the heap is mostly empty.
+    const bytes = freeBytes > liveBytes ? Infinity : stateBytes() + freeBytes;
+    this.#measured = [...this.#measured.slice(1), bytes];
+  }
+}
+
+/** Calls `listener` with the used bytes of the heap after each full garbage collection. */
+export function onLiveHeap(listener: (liveBytes: number) => void): void {
+  const observer = new PerformanceObserver((list) => {
+    // The types of Node.js do not include the detail.
+    const entries = list.getEntries() as unknown as { detail: NodeGCPerformanceDetail }[];
+    if (entries.some(({ detail }) => detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR)) {
+      listener(getHeapStatistics().used_heap_size);
+    }
+  });
+  observer.observe({ entryTypes: ["gc"] });
 }

@@ -9,6 +9,7 @@ import { isJsonObject, type JsonObject } from "../base/canonical-json.js";
 import { MasterError } from "../base/errors.js";
 import { parseJson } from "../base/exact-number.js";
 import { globOf } from "../base/glob.js";
+import { lastResult } from "../base/last-result.js";
 import { sortedBy } from "../base/sorted.js";
 import { fullName, type RequestedSettings } from "./requested-settings.js";
 import { indexSettingsOf } from "./setting-values.js";
@@ -41,6 +42,10 @@ export interface TemplatePart {
 
 export const emptyTemplate: ResolvedTemplate = { settings: new Map(), mapping: {}, aliases: {} };
 
+/** Indices are often created in series from the same templates, which are then merged once. */
+const lastResolved = lastResult<ResolvedTemplate>();
+const lastMerged = lastResult<string | undefined>();
+
 /**
  * Adds the settings, mappings and aliases of the templates that match the index name to a request.
  *
@@ -70,25 +75,26 @@ export function withTemplates(
  */
 export function templateFor(name: string, state: ClusterState): ResolvedTemplate {
   const best = bestTemplate(name, state);
-  if (best === undefined) {
-    return withIndexName(resolved(legacyTemplates(name, state).map(bodyOf)), name);
-  }
-  const body = bodyOf(best);
-  if (body["data_stream"] !== undefined) {
-    const text =
-      `cannot create index with name [${name}], because it matches with template ` +
-      `[${best.name}] that creates data streams only`;
-    throw new MasterError("invalid_argument", text, { template: best.name });
-  }
-  return withIndexName(resolved(partsOf(body, state)), name);
+  const applying = best === undefined ? legacyTemplates(name, state) : [best];
+  const sources = [state.templates, ...applying];
+  const template = lastResolved(sources, () =>
+    resolved(best === undefined ? applying.map(bodyOf) : partsOf(best, name, state)),
+  );
+  return withIndexName(template, name);
 }
 
 /**
  * Returns the `template` field of each component template, followed by that of the index template
  * itself.
  */
-function partsOf(body: JsonObject, state: ClusterState): readonly TemplatePart[] {
-  const { composed_of: composedOf, template } = body;
+function partsOf(best: Template, indexName: string, state: ClusterState): readonly TemplatePart[] {
+  const { composed_of: composedOf, template, data_stream: dataStream } = bodyOf(best);
+  if (dataStream !== undefined) {
+    const text =
+      `cannot create index with name [${indexName}], because it matches with template ` +
+      `[${best.name}] that creates data streams only`;
+    throw new MasterError("invalid_argument", text, { template: best.name });
+  }
   const names: readonly string[] = Array.isArray(composedOf) ? composedOf : [];
   const components = names.flatMap((name) => {
     const component = state.templates.get(templateKey("component", name));
@@ -147,8 +153,15 @@ export function legacyTemplates(name: string, { templates }: ClusterState): read
   const all = [...templates.values()].filter(
     (one) => one.kind === "legacy" && matchesName(one, name),
   );
-  const orderOf = (template: Template): number => Number(bodyOf(template)["order"] ?? 0);
   return sortedBy(all, (one) => one.name).sort((a, b) => orderOf(a) - orderOf(b));
+}
+
+const orders = new WeakMap<Template, number>();
+
+function orderOf(template: Template): number {
+  const order = orders.get(template) ?? Number(bodyOf(template)["order"] ?? 0);
+  orders.set(template, order);
+  return order;
 }
 
 export function bodyOf({ body }: Template): JsonObject {
@@ -180,7 +193,10 @@ function mappingOver(
   below: MappingTree,
   requested: IndexCreate["mappings"],
 ): IndexCreate["mappings"] {
-  const text = mappingText(overlaid(below, toMappingTree(requested)));
+  const own = typeof requested !== "string" && isEmpty(requested) ? "" : requested;
+  const text = lastMerged([below, own], () =>
+    mappingText(overlaid(below, toMappingTree(requested))),
+  );
   if (text !== undefined) return text;
   throw new MasterError("invalid_argument", "the merged template mappings nest too deep");
 }

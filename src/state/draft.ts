@@ -43,6 +43,7 @@ import {
 import type { SettingsHistory } from "./settings-history.js";
 import { indexSettings } from "./settings-table.js";
 import type { History } from "./shard-copies.js";
+import { sharedMappings } from "./state-size.js";
 import type { Template } from "./template.js";
 import { isEnabled } from "./versions.js";
 
@@ -233,7 +234,8 @@ export class Draft {
       const lastMoveSeq = moves.at(-1)?.seq ?? shard.lastMoveSeq;
       return { ...this.#withoutRemovedNodes(shard), version: this.version, lastMoveSeq };
     });
-    const after = { ...record, shards, version: this.version };
+    const mappings = sharedMappings(this.before, record.mappings);
+    const after = { ...record, mappings, shards, version: this.version };
     this.#indices = this.#indices.set(record.name, after);
     this.#changes.set(`index/${record.name}`, {
       kind: "index",

@@ -31,10 +31,15 @@ export function hashItems(
 
 export class ItemSum {
   readonly #hashText: TextHash;
-  #sum = 0n;
+  #sum: bigint;
 
-  constructor(hashText: TextHash) {
+  constructor(hashText: TextHash, start: StateHash = "0") {
     this.#hashText = hashText;
+    this.#sum = BigInt(`0x${start}`);
+  }
+
+  subtract(key: string, value: string): void {
+    this.#sum -= itemHash(key, value, this.#hashText);
   }
 
   add(key: string, value: string): void {
@@ -47,10 +52,10 @@ export class ItemSum {
 }
 
 export function updateHash(hash: StateHash, delta: ItemDelta, hashText: TextHash): StateHash {
-  let sum = BigInt(`0x${hash}`);
-  for (const [key, value] of delta.previous) sum -= itemHash(key, value, hashText);
-  for (const [key, value] of delta.puts) sum += itemHash(key, value, hashText);
-  return toHex(sum);
+  const sum = new ItemSum(hashText, hash);
+  for (const [key, value] of delta.previous) sum.subtract(key, value);
+  for (const [key, value] of delta.puts) sum.add(key, value);
+  return sum.hash;
 }
 
 /** Keys contain no control characters, so the separator cannot occur in a key. */

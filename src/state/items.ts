@@ -34,13 +34,14 @@ import {
 import { type Absence, absenceCodec } from "./node-facts.js";
 import { purgesCodec } from "./purge-record.js";
 import { noSettingsHistory, settingsHistoryCodec } from "./settings-history.js";
+import { MappingPool } from "./shared-mappings.js";
 import { type Template, templateCodec, templateKey } from "./template.js";
 import { featureVersionProblem } from "./versions.js";
 
 /** The key is `meta` or `node/n1`, for example. Node IDs and index names contain no slash. */
 export type Item = readonly [key: string, value: string];
 
-type ValueText = () => string;
+export type ValueText = () => string;
 type LazyItem = readonly [key: string, text: ValueText];
 
 export interface ItemDelta {
@@ -65,7 +66,18 @@ export function* itemsOf(state: ClusterState): Generator<Item, undefined> {
   return undefined;
 }
 
-function* lazyItemsOf(state: ClusterState): Generator<LazyItem, undefined> {
+/** The items of a state without the long texts, which placement does not read. */
+export function* placementItemsOf(state: ClusterState): Generator<Item, undefined> {
+  const withoutTemplates = { ...state, templates: PersistentMap.empty<Template>() };
+  const short = (index: IndexRecord): IndexRecord => ({ ...index, mappings: {} });
+  for (const [key, text] of lazyItemsOf(withoutTemplates, short)) yield [key, text()];
+  return undefined;
+}
+
+function* lazyItemsOf(
+  state: ClusterState,
+  shown: (index: IndexRecord) => IndexRecord = (index) => index,
+): Generator<LazyItem, undefined> {
   yield metaItem(state);
   yield* settingsItems(state);
   yield* backupsItems(state);
@@ -73,10 +85,13 @@ function* lazyItemsOf(state: ClusterState): Generator<LazyItem, undefined> {
   for (const absence of state.absences.values()) yield absenceItem(absence);
   for (const node of state.nodes.values()) yield nodeItem(node);
   for (const index of state.indices.values()) {
-    yield indexItem(index);
+    yield indexItem(shown(index));
     for (const shard of index.shards) yield shardItem(index.name, shard);
   }
-  for (const tombstone of state.tombstones.values()) yield tombstoneItem(tombstone);
+  for (const tombstone of state.tombstones.values()) {
+    const { kept } = tombstone;
+    yield tombstoneItem(kept === undefined ? tombstone : { ...tombstone, kept: shown(kept) });
+  }
   for (const intent of state.intents.values()) yield intentItem(intent);
   for (const token of state.tokens.values()) yield tokenItem(token);
   for (const template of state.templates.values()) yield templateItem(template);
@@ -84,43 +99,55 @@ function* lazyItemsOf(state: ClusterState): Generator<LazyItem, undefined> {
   return undefined;
 }
 
-/**
- * Combines the changes of consecutive state versions into the items to write and to delete. For an
- * item that changed several times, the result has only the value before the first change and the
- * value after the last.
- */
-export function itemDelta(...deltas: readonly PastDelta[]): ItemDelta {
-  const first = new Map<string, ValueText | undefined>();
-  const last = new Map<string, ValueText | undefined>();
-  const noteBefore = ([key, text]: LazyItem): void => {
-    if (!first.has(key)) first.set(key, text);
-    last.set(key, undefined);
-  };
-  const noteAfter = ([key, text]: LazyItem): void => {
-    if (!first.has(key)) first.set(key, undefined);
-    last.set(key, text);
-  };
-  for (const { before, after, changes } of deltas) {
-    if (before !== after) {
-      noteBefore(metaItem(before));
-      noteAfter(metaItem(after));
-    }
-    for (const change of changes) {
-      itemsOfSide(change, before, "before").forEach(noteBefore);
-      itemsOfSide(change, after, "after").forEach(noteAfter);
-    }
-  }
-  const deletes: string[] = [];
-  for (const [key, text] of last) {
-    if (text === undefined && first.get(key) !== undefined) deletes.push(key);
-  }
-  return { puts: encodeItems(last), deletes, previous: encodeItems(first) };
+/** Undefined on the side on which the item does not exist. */
+interface ChangedItem {
+  readonly before: ValueText | undefined;
+  after: ValueText | undefined;
 }
 
-function encodeItems(texts: ReadonlyMap<string, ValueText | undefined>): readonly Item[] {
-  const items: Item[] = [];
-  for (const [key, text] of texts) if (text !== undefined) items.push([key, text()]);
-  return items;
+/**
+ * Combines the changes of consecutive state versions. For an item that changed several times, it
+ * keeps only the value before the first change and the value after the last.
+ */
+export class ChangedItems {
+  readonly #items = new Map<string, ChangedItem>();
+
+  get items(): ReadonlyMap<string, Readonly<ChangedItem>> {
+    return this.#items;
+  }
+
+  add({ before, after, changes }: PastDelta): void {
+    if (before !== after) this.#note([metaItem(before)], [metaItem(after)]);
+    for (const change of changes) {
+      this.#note(itemsOfSide(change, before, "before"), itemsOfSide(change, after, "after"));
+    }
+  }
+
+  #note(before: readonly LazyItem[], after: readonly LazyItem[]): void {
+    for (const [key, text] of before) {
+      const known = this.#items.get(key);
+      if (known === undefined) this.#items.set(key, { before: text, after: undefined });
+      else known.after = undefined;
+    }
+    for (const [key, text] of after) {
+      const known = this.#items.get(key);
+      if (known === undefined) this.#items.set(key, { before: undefined, after: text });
+      else known.after = text;
+    }
+  }
+}
+
+/** The items to write and to delete after consecutive state versions. */
+export function itemDelta(...deltas: readonly PastDelta[]): ItemDelta {
+  const changed = new ChangedItems();
+  for (const delta of deltas) changed.add(delta);
+  const delta = { puts: [] as Item[], deletes: [] as string[], previous: [] as Item[] };
+  for (const [key, { before, after }] of changed.items) {
+    if (before !== undefined) delta.previous.push([key, before()]);
+    if (after !== undefined) delta.puts.push([key, after()]);
+    else if (before !== undefined) delta.deletes.push(key);
+  }
+  return delta;
 }
 
 export function stateFromItems(items: Iterable<Item>): DecodedState {
@@ -258,6 +285,7 @@ export class StateParts {
   #meta: ClusterMeta | undefined;
   #settings: ClusterState["settings"] | undefined;
   #settingsHistory = noSettingsHistory;
+  #mappings = MappingPool.empty;
   #backups: ClusterState["backups"] = [];
   #purges: ClusterState["purges"] = [];
   readonly #absences = new Map<string, Absence>();
@@ -334,19 +362,19 @@ export class StateParts {
     switch (key.slice(0, slash)) {
       case "node":
         return addRecord(this.#nodes, name, nodeCodec.parse(value), (node) => node.nodeId);
-      case "index":
-        return addRecord(
-          this.#indices,
-          name,
-          indexMetadataCodec.parse(value),
-          (index) => index.name,
-        );
+      case "index": {
+        const index = indexMetadataCodec.parse(value);
+        return addRecord(this.#indices, name, index && this.#shared(index), (one) => one.name);
+      }
       case "shard":
         return this.#addShard(name, parseSettledShard(value) ?? shardCodec.parse(value));
       case "absence":
         return addRecord(this.#absences, name, absenceCodec.parse(value), (one) => one.nodeId);
-      case "tombstone":
-        return addRecord(this.#tombstones, name, tombstoneCodec.parse(value), (t) => t.indexUuid);
+      case "tombstone": {
+        const read = tombstoneCodec.parse(value);
+        const tombstone = read?.kept ? { ...read, kept: this.#shared(read.kept) } : read;
+        return addRecord(this.#tombstones, name, tombstone, (one) => one.indexUuid);
+      }
       case "intent":
         return addRecord(this.#intents, name, intentCodec.parse(value), keyOfIntent);
       case "token":
@@ -358,6 +386,13 @@ export class StateParts {
       default:
         return false;
     }
+  }
+
+  #shared<Index extends IndexMetadata>(index: Index): Index {
+    const known = this.#mappings.find(index.mappings);
+    if (known !== undefined) return { ...index, mappings: known.mappings };
+    this.#mappings = this.#mappings.with(index.mappings, index.name);
+    return index;
   }
 
   #acceptSingleton(key: string, value: string): boolean {

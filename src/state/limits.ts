@@ -11,15 +11,20 @@ export const limits = {
   replicasPerShardCountMax: 32,
   /** Includes unassigned copies. */
   shardCopiesCountMax: 2_000_000,
-  aliasesPerIndexCountMax: 256,
+  aliasesPerIndexCountMax: 10_000,
   aliasFilterLengthMax: 262_144,
   aliasRoutingLengthMax: 1_024,
   /**
    * Total length of all aliases of an index, limited because each response about the index contains
    * them.
    */
-  aliasesLengthMax: 262_144,
-  aliasActionsCountMax: 1_000,
+  aliasesLengthMax: 1_048_576,
+  /** In one command. An action counts once for each of its indices. */
+  aliasActionsCountMax: 20_000,
+  aliasDeletionsCountMax: 1_000,
+  /** Limits for a command beyond `fewAliasLimits`, so that it is applied quickly. */
+  aliasedIndicesCountMax: 10_000,
+  rewrittenAliasesCountMax: 50_000,
   /** For each index. */
   rolloverRecordsCountMax: 256,
   mappingDepthMax: 20,

@@ -1,49 +1,133 @@
 /**
- * Keeps equal mappings once in memory. Thousands of indices can come from one template, and each
- * entry of the log contains the whole mapping. Sharing changes no value, so the hash of the state
- * stays the same.
+ * The large mappings of a state, each with the number of indices that use it. Thousands of indices
+ * can come from one template, and then share one mapping in memory. Sharing changes no value, so
+ * the hash of the state stays the same.
  */
+import { assertDefined } from "../base/assert.js";
+import { lastResult } from "../base/last-result.js";
+import { PersistentMap } from "../base/persistent-map.js";
+import type { FieldMapping, Mappings } from "./model.js";
 
-/** A shorter mapping needs less memory than the other fields of its index. */
-const lengthMin = 256;
-/** Bounds the memory that mappings of deleted indices can occupy here. */
-const totalLengthMax = 8 * 1024 * 1024;
-/** Bounds the comparisons for one mapping. */
-const perLengthCountMax = 16;
+type Fields = Readonly<Record<string, FieldMapping>>;
 
-interface Known {
-  readonly text: string;
-  readonly value: unknown;
+/** A smaller mapping needs less memory than the other fields of its index. */
+const sharedBytesMin = 512;
+/**
+ * Bound the comparisons for one mapping: with this many different mappings of exactly the same
+ * size, further ones are not shared.
+ */
+const comparedBytesMax = 1024 * 1024;
+const comparedCountMin = 4;
+/**
+ * Each further use of a shared mapping counts with this fraction of its size. It needs no memory,
+ * but snapshots repeat it, and take longer.
+ */
+const repeatedShare = 1 / 32;
+/** For a field in gRPC's format, in addition to its texts. */
+const fieldBytes = 96;
+
+export interface SharedMapping {
+  readonly mappings: Mappings;
+  readonly usesCount: number;
+  /** The index that got this mapping last. It may have lost it since. */
+  readonly indexName: string;
 }
 
-/** Recent mappings by the length of their text. The least recently used come first. */
-const recent = new Map<number, Known[]>();
-let totalLength = 0;
+export class MappingPool {
+  static readonly empty: MappingPool = new MappingPool(PersistentMap.empty(), 0);
 
-/** Returns a recent value with the same `text`, or else `value`. */
-export function sharedMapping<T>(text: string, value: T): T {
-  const { length } = text;
-  if (length < lengthMin) return value;
-  const others = take(length);
-  const at = others.findIndex((one) => one.text === text && typeof one.value === typeof value);
-  const [known = { text, value }] = at < 0 ? [] : others.splice(at, 1);
-  const kept = [...others, known].slice(-perLengthCountMax);
-  recent.set(length, kept);
-  totalLength += length * kept.length;
-  for (const oldest of recent.keys()) {
-    if (totalLength <= totalLengthMax) break;
-    const rest = take(oldest);
-    if (oldest !== length) continue;
-    recent.set(length, rest.slice(-1));
-    totalLength += length;
-    break;
+  readonly #bySize: PersistentMap<readonly SharedMapping[]>;
+  /** Estimate for all mappings that were added, including those that are not shared. */
+  readonly bytes: number;
+
+  private constructor(bySize: PersistentMap<readonly SharedMapping[]>, bytes: number) {
+    this.#bySize = bySize;
+    this.bytes = bytes;
   }
-  return known.value as T;
+
+  find(mappings: Mappings): SharedMapping | undefined {
+    const size = bytesOfMappings(mappings);
+    if (size < sharedBytesMin) return undefined;
+    return this.#bySize.get(String(size))?.find((one) => areEqual(one.mappings, mappings));
+  }
+
+  /** The bytes that one more use of `mappings` adds. */
+  addedBytes(mappings: Mappings): number {
+    return countedBytes(mappings, this.find(mappings) !== undefined);
+  }
+
+  with(mappings: Mappings, indexName: string): MappingPool {
+    if (bytesOfMappings(mappings) === 0) return this;
+    const known = this.find(mappings);
+    const usesCount = (known?.usesCount ?? 0) + 1;
+    const next = { mappings: known?.mappings ?? mappings, usesCount, indexName };
+    return this.#replace(known, next, countedBytes(mappings, known !== undefined));
+  }
+
+  without(mappings: Mappings): MappingPool {
+    const known = this.find(mappings);
+    const next = { indexName: "", mappings, ...known, usesCount: (known?.usesCount ?? 1) - 1 };
+    return this.#replace(known, next, -countedBytes(mappings, next.usesCount > 0));
+  }
+
+  #replace(known: SharedMapping | undefined, next: SharedMapping, addedBytes: number): MappingPool {
+    const bytes = this.bytes + addedBytes;
+    const size = bytesOfMappings(next.mappings);
+    if (size < sharedBytesMin)
+      return addedBytes === 0 ? this : new MappingPool(this.#bySize, bytes);
+    const key = String(size);
+    const all = (this.#bySize.get(key) ?? []).filter((one) => one !== known);
+    const hasRoom = all.length < Math.max(comparedCountMin, comparedBytesMax / size);
+    // The last used comes first, because it is the likeliest to be searched again.
+    if (next.usesCount > 0 && hasRoom) all.unshift(next);
+    const bySize = all.length === 0 ? this.#bySize.delete(key) : this.#bySize.set(key, all);
+    return new MappingPool(bySize, bytes);
+  }
 }
 
-function take(length: number): Known[] {
-  const found = recent.get(length) ?? [];
-  recent.delete(length);
-  totalLength -= length * found.length;
-  return found;
+function countedBytes(mappings: Mappings, isRepeated: boolean): number {
+  const bytes = bytesOfMappings(mappings);
+  return isRepeated ? Math.ceil(bytes * repeatedShare) : bytes;
+}
+
+/** V8 stores the whole text with two bytes for each character if one of them needs that. */
+export function bytesOfText(text: string): number {
+  return /[\u0100-\uffff]/.test(text) ? 2 * text.length : text.length;
+}
+
+const lastTextBytes = lastResult<number>();
+const sizes = new WeakMap<Fields, number>();
+
+export function bytesOfMappings(mappings: Mappings): number {
+  if (typeof mappings === "string") return lastTextBytes([mappings], () => bytesOfText(mappings));
+  const bytes = sizes.get(mappings) ?? bytesOfFields(mappings);
+  if (bytes >= sharedBytesMin) sizes.set(mappings, bytes);
+  return bytes;
+}
+
+function bytesOfFields(fields: Fields): number {
+  let bytes = 0;
+  for (const name of Object.keys(fields)) {
+    const { type, analyzer, properties } = assertDefined(fields[name], "the name is a key");
+    bytes +=
+      fieldBytes + bytesOfText(name) + type.length + analyzer.length + bytesOfFields(properties);
+  }
+  return bytes;
+}
+
+function areEqual(a: Mappings, b: Mappings): boolean {
+  if (a === b) return true;
+  if (typeof a === "string" || typeof b === "string") return false;
+  const fields = Object.entries(a);
+  if (fields.length !== Object.keys(b).length) return false;
+  return fields.every(([name, one]) => {
+    const other = Object.hasOwn(b, name) ? b[name] : undefined;
+    return (
+      other?.type === one.type &&
+      other.index === one.index &&
+      other.store === one.store &&
+      other.analyzer === one.analyzer &&
+      areEqual(one.properties, other.properties)
+    );
+  });
 }

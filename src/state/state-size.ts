@@ -1,26 +1,50 @@
 /**
- * Estimates the memory that a state needs. A shared mapping counts for each of its indices, because
- * snapshots and the log repeat it. No command reads the estimate, so releases may differ in it.
+ * Estimates the memory that a state needs, and knows the mappings that its indices share. No result
+ * of a command depends on either, so releases may differ in them.
  */
 import type { Change } from "./changes.js";
 import type { ClusterState, IndexRecord, Mappings, Tombstone } from "./model.js";
+import { bytesOfMappings, bytesOfText, MappingPool } from "./shared-mappings.js";
 
 const indexBytes = 1024;
 const copyBytes = 256;
-/** For a field in gRPC's format, a setting or an alias, in addition to its texts. */
+/** For a setting or an alias, in addition to its texts. */
 const entryBytes = 96;
 
-const sizes = new WeakMap<ClusterState, number>();
+interface Size {
+  /** Without the mappings. */
+  readonly bytes: number;
+  readonly pool: MappingPool;
+}
+
+type Metadata = Pick<IndexRecord, "settings" | "aliases">;
+
+const sizes = new WeakMap<ClusterState, Size>();
 
 export function stateBytes(state: ClusterState): number {
-  let bytes = sizes.get(state);
-  if (bytes !== undefined) return bytes;
-  bytes = 0;
-  for (const index of state.indices.values()) bytes += bytesOfIndex(index);
-  for (const tombstone of state.tombstones.values()) bytes += restorableBytes(tombstone);
-  for (const { body } of state.templates.values()) bytes += body.length;
-  sizes.set(state, bytes);
-  return bytes;
+  const { bytes, pool } = sizeOf(state);
+  return bytes + pool.bytes;
+}
+
+export function mappingPoolOf(state: ClusterState): MappingPool {
+  return sizeOf(state).pool;
+}
+
+/** Returns an equal mapping that `state` already has, or else `mappings`. */
+export function sharedMappings(state: ClusterState, mappings: Mappings): Mappings {
+  return mappingPoolOf(state).find(mappings)?.mappings ?? mappings;
+}
+
+function sizeOf(state: ClusterState): Size {
+  let size = sizes.get(state);
+  if (size !== undefined) return size;
+  let bytes = 0;
+  for (const { body } of state.templates.values()) bytes += bytesOfText(body);
+  size = { bytes, pool: MappingPool.empty };
+  for (const { kept } of state.tombstones.values()) size = withIndex(size, undefined, kept);
+  for (const index of state.indices.values()) size = withIndex(size, undefined, index);
+  sizes.set(state, size);
+  return size;
 }
 
 /** Derives the size of `after` from that of `before`, if that size is known. */
@@ -30,50 +54,73 @@ export function carrySize(
   changes: readonly Change[],
 ): void {
   const known = sizes.get(before);
-  if (known === undefined) return;
-  sizes.set(
-    after,
-    changes.reduce((bytes, change) => bytes + addedBy(change), known),
-  );
+  if (known !== undefined) sizes.set(after, changes.reduce(withChange, known));
 }
 
-function addedBy(change: Change): number {
-  if (change.kind === "index") return bytesOfIndex(change.after) - bytesOfIndex(change.before);
-  if (change.kind === "tombstone")
-    return restorableBytes(change.after) - restorableBytes(change.before);
-  if (change.kind !== "template") return 0;
-  return (change.after?.body.length ?? 0) - (change.before?.body.length ?? 0);
+function withChange(size: Size, change: Change): Size {
+  if (change.kind === "index") return withIndex(size, change.before, change.after);
+  if (change.kind === "tombstone") return withIndex(size, change.before?.kept, change.after?.kept);
+  if (change.kind !== "template") return size;
+  const addedBytes = bytesOfText(change.after?.body ?? "") - bytesOfText(change.before?.body ?? "");
+  return { ...size, bytes: size.bytes + addedBytes };
 }
 
-/** The bytes that a purge frees. */
-export function restorableBytes(tombstone: Tombstone | undefined): number {
-  return bytesOfIndex(tombstone?.kept);
+function withIndex(
+  size: Size,
+  before: IndexRecord | undefined,
+  after: IndexRecord | undefined,
+): Size {
+  if (before === after) return size;
+  let { pool } = size;
+  if (before?.mappings !== after?.mappings) {
+    if (before !== undefined) pool = pool.without(before.mappings);
+    if (after !== undefined) pool = pool.with(after.mappings, after.name);
+  }
+  return { bytes: size.bytes + bytesOfMetadata(after) - bytesOfMetadata(before), pool };
 }
 
-export function bytesOfIndex(
-  index: Pick<IndexRecord, "settings" | "mappings" | "aliases"> | undefined,
-): number {
+/** Yields the bytes that each purge frees, if the tombstones are purged in this order. */
+export function* purgedBytes(
+  state: ClusterState,
+  tombstones: readonly Tombstone[],
+): Generator<number, undefined> {
+  let pool = mappingPoolOf(state);
+  for (const { kept } of tombstones) {
+    const { bytes } = pool;
+    if (kept !== undefined) pool = pool.without(kept.mappings);
+    yield bytesOfMetadata(kept) + bytes - pool.bytes;
+  }
+  return undefined;
+}
+
+/** The bytes of an index without its mapping. */
+export function bytesOfMetadata(index: Metadata | undefined): number {
   if (index === undefined) return 0;
   const { numberOfShards, numberOfReplicas, custom } = index.settings;
   const copies = numberOfShards * (1 + numberOfReplicas) * copyBytes;
-  const texts = bytesOfRecord(custom) + bytesOfRecord(index.aliases);
-  return indexBytes + copies + texts + bytesOfMappings(index.mappings);
+  return indexBytes + copies + bytesOfRecord(custom) + bytesOfRecord(index.aliases);
 }
 
 /** Null removes an entry, and adds nothing. */
 export function bytesOfRecord(record: Readonly<Record<string, string | null>>): number {
   let bytes = 0;
-  for (const [key, value] of Object.entries(record)) {
-    if (value !== null) bytes += entryBytes + key.length + value.length;
+  for (const key of Object.keys(record)) {
+    const value = record[key];
+    if (typeof value === "string") bytes += entryBytes + key.length + bytesOfText(value);
   }
   return bytes;
 }
 
-function bytesOfMappings(mappings: Mappings): number {
-  if (typeof mappings === "string") return mappings.length;
-  let bytes = 0;
-  for (const [name, { type, analyzer, properties }] of Object.entries(mappings)) {
-    bytes += entryBytes + name.length + type.length + analyzer.length + bytesOfMappings(properties);
+/** Estimates the characters of the items before and after a change, apart from small records. */
+export function encodedLength(change: Change): number {
+  if (change.kind === "index") return lengthOfIndex(change.before) + lengthOfIndex(change.after);
+  if (change.kind === "tombstone") {
+    return lengthOfIndex(change.before?.kept) + lengthOfIndex(change.after?.kept);
   }
-  return bytes;
+  if (change.kind !== "template") return 0;
+  return (change.before?.body.length ?? 0) + (change.after?.body.length ?? 0);
+}
+
+function lengthOfIndex(index: IndexRecord | undefined): number {
+  return index === undefined ? 0 : bytesOfMetadata(index) + bytesOfMappings(index.mappings);
 }

@@ -8,8 +8,21 @@ export const shortValueLimits = {
   aliasFilterLengthMax: 16_384,
 } as const;
 
+/** Lower limits that apply before the feature `manyAliases`. */
+export const fewAliasLimits = {
+  aliasesPerIndexCountMax: 256,
+  aliasesLengthMax: 262_144,
+  aliasActionsCountMax: 1_000,
+} as const;
+
 export function valueLimits(
   featureVersion: number,
 ): Readonly<Record<keyof typeof shortValueLimits, number>> {
   return isEnabled({ featureVersion }, "longValues") ? limits : shortValueLimits;
+}
+
+export function aliasLimits(
+  featureVersion: number,
+): Readonly<Record<keyof typeof fewAliasLimits, number>> {
+  return isEnabled({ featureVersion }, "manyAliases") ? limits : fewAliasLimits;
 }

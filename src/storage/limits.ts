@@ -70,6 +70,9 @@ export const smallFileBytesMax: number = 1024 * 1024;
  */
 export const stateBatchOperationsCountMax = 2000;
 
+/** Characters in the values of one write to the state store. */
+export const stateBatchLengthMax: number = 1024 * 1024;
+
 /** Number of operations that are passed to LevelDB in one iteration of the event loop. */
 export const stateOperationsPerTurnCount = 500;
 

@@ -1,6 +1,6 @@
 /**
  * Keeps the applied state of a Raft member in a key-value store, so that a restart need not replay
- * the log. Each write is one batch with the changed items (key-value pairs of the state) and the
+ * the log. Each write has the changed items (key-value pairs of the state), and ends with the
  * applied log position.
  *
  * LevelDB may not notice damage, so each value has a checksum, the number of items is stored, and
@@ -17,6 +17,7 @@ import { type Disk, systemCode } from "./disk.js";
 import type { KeyValuePair, KeyValueStore, OpenKeyValue } from "./key-value.js";
 import {
   largeStateBytes,
+  stateBatchLengthMax,
   stateBatchOperationsCountMax,
   stateOperationsPerTurnCount,
 } from "./limits.js";
@@ -35,7 +36,8 @@ import { isRecord, readSmallFile, replaceSmallFile, type SmallFileKind } from ".
 
 /** Each key is in at most one of the two lists. */
 export interface StateChange {
-  readonly puts: ReadonlyMap<string, string>;
+  /** A function encodes a long value only when it is written. */
+  readonly puts: ReadonlyMap<string, string | (() => string)>;
   readonly deletes: readonly string[];
   readonly applied: AppliedState;
 }
@@ -64,6 +66,8 @@ export interface StateStoreOptions extends StatePlace {
   readonly openKeyValue: OpenKeyValue;
   /** Reads a large store in another thread. */
   readonly readLarge?: ((path: string) => ItemPass) | undefined;
+  /** Overrides {@link stateBatchLengthMax}. */
+  readonly partLength?: number | undefined;
 }
 
 const nothingApplied: AppliedState = { logIndex: 0, term: 0, hash: "", meta: "" };
@@ -208,7 +212,8 @@ export class StateStore {
   }
 
   /**
-   * Keep each change below {@link stateBatchOperationsCountMax} operations if possible.
+   * A change with more than {@link stateBatchLengthMax} characters is written in parts, to bound
+   * the memory. After a crash between them, the hash differs, and the state is rebuilt.
    *
    * @throws FatalError (temporary) if the disk has failed. The process must exit.
    */
@@ -222,7 +227,12 @@ export class StateStore {
       const store = assertDefined(this.#store, "a trusted store is open");
       try {
         const count = this.#itemCount + (await countDelta(store, change));
-        const puts = sealedChange(change, count);
+        let puts: KeyValuePair[] = [];
+        for (const part of sealedParts(change.puts, this.#options.partLength)) {
+          puts = part.puts;
+          if (!part.isLast) await store.write({ puts, deletes: [] }, { sync: options.sync });
+        }
+        puts.push([appliedKey, sealedApplied(change.applied, count)]);
         const deletes = change.deletes.map((key) => itemPrefix + key);
         await store.write({ puts, deletes }, { sync: options.sync });
         this.#itemCount = count;
@@ -440,13 +450,16 @@ async function fillGeneration(
 ): Promise<number> {
   try {
     let count = 0;
+    let length = 0;
     let puts: KeyValuePair[] = [];
     for await (const item of items) {
       puts.push(sealedItem(item));
       count += 1;
-      if (puts.length < stateBatchOperationsCountMax) continue;
+      length += item[1].length;
+      if (puts.length < stateBatchOperationsCountMax && length < stateBatchLengthMax) continue;
       await store.write({ puts, deletes: [] }, { sync: false });
       puts = [];
+      length = 0;
     }
     puts.push([appliedKey, sealedApplied(applied, count)]);
     await store.write({ puts, deletes: [] }, { sync: true });
@@ -484,9 +497,23 @@ async function countPresent(store: KeyValueStore, keys: Iterable<string>): Promi
   return count;
 }
 
-function* sealedChange({ puts, applied }: StateChange, count: number): Generator<KeyValuePair> {
-  for (const item of puts) yield sealedItem(item);
-  yield [appliedKey, sealedApplied(applied, count)];
+function* sealedParts(
+  items: StateChange["puts"],
+  partLength = stateBatchLengthMax,
+): Generator<{ readonly puts: KeyValuePair[]; readonly isLast: boolean }> {
+  let puts: KeyValuePair[] = [];
+  let length = 0;
+  for (const [key, value] of items) {
+    if (length >= partLength) {
+      yield { puts, isLast: false };
+      puts = [];
+      length = 0;
+    }
+    const text = typeof value === "string" ? value : value();
+    puts.push(sealedItem([key, text]));
+    length += text.length;
+  }
+  yield { puts, isLast: true };
 }
 
 function generationPath(directory: string, generation: number): string {

@@ -4,6 +4,7 @@
  * which everything else here that knows the right answer is one more copy.
  */
 import type { Command } from "../../src/state/commands.js";
+import { needsWholeMapping } from "../../src/state/mapping-source.js";
 import type { CommandResult } from "../../src/state/outcome.js";
 import type { ClusterState, IndexRecord } from "../../src/state/model.js";
 import {
@@ -30,7 +31,7 @@ export class CatalogueChecker {
   /** A client's request was applied, and `state` came of it. */
   applied(command: Command, result: CommandResult, state: ClusterState): void {
     const input = inputOf(command);
-    if (input === undefined) return;
+    if (input === undefined || needsWholeMapping(result)) return;
     const { name } = input;
     const output = outputOf(input, result, state.version);
     const view = viewOf(state.indices.get(name));

@@ -7,7 +7,8 @@ import type { ControlPlane } from "../../src/cluster/control-plane.js";
 import { budgetedPlane, type BudgetedPlane } from "../support/cluster/budgeted.js";
 import { readRetryMs } from "../../src/cluster/limits.js";
 import type { Command } from "../../src/state/commands.js";
-import { indexCreate, tokenSet } from "../support/state/commands.js";
+import { withMappingSource } from "../../src/state/mapping-source.js";
+import { indexCreate, keywordFields, tokenSet } from "../support/state/commands.js";
 import { markSetting } from "./catalogue-checker.js";
 import type { ClientChecker } from "./client-checker.js";
 import type { Documents } from "./documents.js";
@@ -129,7 +130,8 @@ export class Clients {
         this.#watch(request, place, plane);
         return;
       default: {
-        const command = this.#commandOf(request);
+        const command = withMappingSource(plane.local().state, this.#commandOf(request));
+        if ("mappingsOf" in command) coverage.count("mapping by reference");
         coverage.count(`asked: ${command.kind}`);
         this.#write(request, plane, command);
       }
@@ -208,13 +210,16 @@ export class Clients {
       case "clusterSettings":
         return clusterCommand(key, value, long);
       default:
-        return indexCreate(name, {
-          numberOfShards: 1 + Math.floor(amount * 3),
-          numberOfReplicas: Math.floor(amount * 10) % 3,
-          delayedTimeoutMs: 500,
-          tiering: { defaultTier: "", tierRules: {} },
-          custom,
-        });
+        return {
+          ...indexCreate(name, {
+            numberOfShards: 1 + Math.floor(amount * 3),
+            numberOfReplicas: Math.floor(amount * 10) % 3,
+            delayedTimeoutMs: 500,
+            tiering: { defaultTier: "", tierRules: {} },
+            custom,
+          }),
+          mappings: keywordFields(valueLengthMax >= 4000 ? 6 : 0),
+        };
     }
   }
 }

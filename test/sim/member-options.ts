@@ -32,6 +32,8 @@ export function memberOptionsAt(place: number, config: Tuning): MemberOptions {
     appendEntriesCountMax,
     walSegmentBytes,
     snapshot,
+    // In half of the runs, most changes are hashed in several slices, and stored in several parts.
+    sliceLength: appendEntriesCountMax <= 3 ? 600 : undefined,
     diskLowBytes: 2 * walSegmentBytes,
   };
 }

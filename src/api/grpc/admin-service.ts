@@ -66,7 +66,7 @@ function reportAboutSelf(
     own_findings: { findings: ownFindings(deps).map(toMessage) },
     release,
     http_address: httpAddress,
-    ...(deps.capacityBytes !== undefined && { capacity_bytes: deps.capacityBytes }),
+    ...(deps.capacityBytes !== undefined && { capacity_bytes: deps.capacityBytes() }),
   };
 }
 

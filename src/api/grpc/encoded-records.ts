@@ -14,6 +14,8 @@ import {
 } from "./convert.js";
 import { assert } from "../../base/assert.js";
 import type { Clock } from "../../base/clock.js";
+import { keptMetadataBytesMax } from "../limits.js";
+import { mappingBytes } from "./encoded-mappings.js";
 import { Slicer } from "./slicer.js";
 
 /** Protobuf tag of field number 2: RoutingTable.indices, and the value of a map entry. */
@@ -26,7 +28,8 @@ const metadataTag = 0x0a;
 /** Cache of the encoded records that responses are assembled from, needed once per process. */
 export class Fragments {
   readonly #metadata = new WeakMap<IndexRecord, Buffer>();
-  readonly #fullMetadata = new WeakMap<IndexRecord, Buffer>();
+  #fullMetadata = new WeakMap<IndexRecord, Buffer>();
+  #fullBytes = 0;
   readonly #routing = new WeakMap<IndexRecord, Buffer>();
   readonly #copies = new WeakMap<IndexRecord, Buffer>();
   readonly #nodes = new WeakMap<NodeRecord, { seenMs: number | undefined; bytes: Buffer }>();
@@ -40,7 +43,14 @@ export class Fragments {
 
   fullIndex(record: IndexRecord): Buffer {
     return cached(this.#fullMetadata, record, () => {
-      const bytes = messages.IndexMetadata.serialize(toIndexMetadata(record, true));
+      const others = messages.IndexMetadata.serialize(toIndexMetadata(record, false));
+      const bytes = Buffer.concat([others, mappingBytes(record.mappings)]);
+      // Indices that share a mapping in the state each have their own copy of it here.
+      this.#fullBytes += bytes.length;
+      if (this.#fullBytes > keptMetadataBytesMax) {
+        this.#fullMetadata = new WeakMap();
+        this.#fullBytes = 0;
+      }
       return Buffer.concat([fieldHead(metadataTag, bytes.length), bytes]);
     });
   }

@@ -38,6 +38,7 @@ import type { Answer, CallContext } from "./call.js";
 import { type Command, requireValid } from "../../state/commands.js";
 import type { IndexSettingsPatch } from "../../state/commands/indices.js";
 import type { Rollover } from "../../state/commands/rollover.js";
+import { needsWholeMapping, withMappingSource } from "../../state/mapping-source.js";
 import type { ItemResult, Rejection } from "../../state/outcome.js";
 import {
   hasEligibleNode,
@@ -298,10 +299,10 @@ export class Writer {
   async write(command: Command, options: WriteOptions, check?: StateCheck): Promise<Committed> {
     requireValid(command);
     if (check !== undefined) await this.#check(check, options);
-    const { controlPlane, metrics, clock } = this.#deps;
+    const { metrics, clock } = this.#deps;
     const startedMs = clock.monotonicMs();
     const { version, result } = await this.#memory.admit(command, (one) =>
-      prioritizeWrite(controlPlane.propose(one, options)),
+      prioritizeWrite(this.#propose(one, options)),
     );
     metrics.commit((clock.monotonicMs() - startedMs) / 1000);
     if (!result.ok) throw toError(result);
@@ -319,6 +320,16 @@ export class Writer {
       if (!item.ok) throw toError(item);
     }
     return committed;
+  }
+
+  #propose(command: Command, options: WriteOptions): ReturnType<ControlPlane["propose"]> {
+    const { controlPlane } = this.#deps;
+    const short = withMappingSource(controlPlane.local().state, command);
+    const first = controlPlane.propose(short, options);
+    if (short === command) return first;
+    return first.then((proposed) =>
+      needsWholeMapping(proposed.result) ? controlPlane.propose(command, options) : proposed,
+    );
   }
 
   /**

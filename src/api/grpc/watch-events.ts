@@ -15,7 +15,15 @@ import {
 import type { ClusterStateChange } from "../../net/protocol/gen/quidditch/master/ClusterStateChange.js";
 import type { _quidditch_master_ClusterStateEvent_EventType__Output as EventType } from "../../net/protocol/gen/quidditch/master/ClusterStateEvent.js";
 import { messages } from "../../net/protocol/load.js";
-import { differenceLengthMax, differencesCountMax, eventBytesTarget } from "../limits.js";
+import {
+  differenceLengthMax,
+  differencesCountMax,
+  eventBytesTarget,
+  watchedMappingBytesMax,
+} from "../limits.js";
+import { mappingBytes } from "./encoded-mappings.js";
+import { fieldHead } from "./encoded-records.js";
+import { bytesOfMappings } from "../../state/shared-mappings.js";
 import { toIndexMetadata, toIndexRouting, toNodeInfo, toShardRouting } from "./convert.js";
 import { isJsonObject } from "../../base/canonical-json.js";
 import { parseJson } from "../../base/exact-number.js";
@@ -26,15 +34,21 @@ import type { Template } from "../../state/template.js";
 import { settingsInEffect } from "../../state/transient-settings.js";
 import { flatSettingsOf } from "../http/settings.js";
 
+/** A piece with a large mapping is encoded again when it is sent, so that it needs no memory. */
+type Piece = Buffer | { readonly length: number; readonly encode: () => Buffer };
+
 interface TypedPiece {
   readonly type: EventType;
-  readonly piece: Buffer;
+  readonly piece: Piece;
 }
+
+/** Protobuf tag of field number 3: ClusterStateChange.indices. */
+const indicesTag = 0x1a;
 
 /** Partial encoding of a version, shared by all watchers that wait for it. */
 interface Progress {
   changesDone: number;
-  readonly groups: Map<EventType, Buffer[]>;
+  readonly groups: Map<EventType, Piece[]>;
   events: readonly Buffer[] | undefined;
 }
 
@@ -45,9 +59,12 @@ const progressOf = new WeakMap<readonly Change[], Progress>();
  * Returns the events for one version of the cluster state: one for each event type, or several if
  * one would exceed `eventBytesTarget`. A version without visible changes gets one empty BOOKMARK
  * event, so that clients learn its version number. Returns undefined as soon as `isTimeUp` returns
- * true. The next call then continues the work.
+ * true. The next call then continues the work. Events with large mappings come from a generator.
  */
-export function eventsOf(delta: PastDelta, isTimeUp: () => boolean): readonly Buffer[] | undefined {
+export function eventsOf(
+  delta: PastDelta,
+  isTimeUp: () => boolean,
+): readonly Buffer[] | Generator<Buffer, undefined> | undefined {
   let progress = progressOf.get(delta.changes);
   if (progress === undefined) {
     progress = { changesDone: 0, groups: new Map(), events: undefined };
@@ -59,7 +76,9 @@ export function eventsOf(delta: PastDelta, isTimeUp: () => boolean): readonly Bu
     addChange(progress.groups, change, delta);
     progress.changesDone += 1;
   }
-  progress.events = encodeGroups(progress.groups, delta.after.version);
+  const events = encodeGroups(progress.groups, delta.after.version);
+  if ([...progress.groups.values()].flat().some((piece) => "encode" in piece)) return events;
+  progress.events = [...events];
   progress.groups.clear();
   return progress.events;
 }
@@ -70,7 +89,7 @@ export function eventsOf(delta: PastDelta, isTimeUp: () => boolean): readonly Bu
  */
 export function* snapshotEvents(state: ClusterState): Generator<Buffer, undefined> {
   const version = state.version;
-  let pieces: Buffer[] = [encodeChange(clusterChange(state))];
+  let pieces: Piece[] = [encodeChange(clusterChange(state))];
   let bytes = pieces[0]?.length ?? 0;
   for (const piece of snapshotPieces(state)) {
     if (bytes > 0 && bytes + piece.length > eventBytesTarget) {
@@ -85,7 +104,7 @@ export function* snapshotEvents(state: ClusterState): Generator<Buffer, undefine
   return undefined;
 }
 
-function* snapshotPieces(state: ClusterState): Generator<Buffer, undefined> {
+function* snapshotPieces(state: ClusterState): Generator<Piece, undefined> {
   for (const node of state.nodes.sortedValues()) yield nodePiece(node);
   for (const name of state.indices.sortedKeys()) {
     const record = state.indices.get(name);
@@ -96,7 +115,7 @@ function* snapshotPieces(state: ClusterState): Generator<Buffer, undefined> {
   return undefined;
 }
 
-function addChange(groups: Map<EventType, Buffer[]>, change: Change, delta: PastDelta): void {
+function addChange(groups: Map<EventType, Piece[]>, change: Change, delta: PastDelta): void {
   for (const { type, piece } of piecesOf(change, delta)) {
     const group = groups.get(type);
     if (group === undefined) groups.set(type, [piece]);
@@ -104,16 +123,17 @@ function addChange(groups: Map<EventType, Buffer[]>, change: Change, delta: Past
   }
 }
 
-function encodeGroups(
-  groups: ReadonlyMap<EventType, readonly Buffer[]>,
+function* encodeGroups(
+  groups: ReadonlyMap<EventType, readonly Piece[]>,
   version: number,
-): readonly Buffer[] {
-  const parts: { type: EventType; pieces: Buffer[] }[] = [];
+): Generator<Buffer, undefined> {
+  const parts: { type: EventType; pieces: Piece[] }[] = [];
   for (const [type, pieces] of groups) {
     for (const chunk of splitBySize(pieces)) parts.push({ type, pieces: chunk });
   }
   if (parts.length === 0) parts.push({ type: "EVENT_TYPE_BOOKMARK", pieces: [] });
-  return parts.map((part, at) => encodeEvent({ version, ...part, last: at === parts.length - 1 }));
+  for (const part of parts) yield encodeEvent({ version, ...part, last: part === parts.at(-1) });
+  return undefined;
 }
 
 /** Returns the pieces with the new state, and one with readable differences if there are any. */
@@ -237,18 +257,27 @@ function nodePiece(node: NodeRecord): Buffer {
  * Omits the mappings if the metadata would exceed `eventBytesTarget` with them. GetIndexMetadata
  * returns them.
  */
-function metadataPiece(record: IndexRecord): Buffer {
-  const piece = encodeChange({ indices: [toIndexMetadata(record, true)] });
-  if (piece.length <= eventBytesTarget) return piece;
-  return encodeChange({ indices: [toIndexMetadata(record, false)] });
+function metadataPiece(record: IndexRecord): Piece {
+  if (bytesOfMappings(record.mappings) <= watchedMappingBytesMax) {
+    const piece = encodeChange({ indices: [toIndexMetadata(record, true)] });
+    if (piece.length <= eventBytesTarget) return piece;
+    return encodeChange({ indices: [toIndexMetadata(record, false)] });
+  }
+  const others = messages.IndexMetadata.serialize(toIndexMetadata(record, false));
+  const bodyLength = others.length + mappingBytes(record.mappings).length;
+  const head = fieldHead(indicesTag, bodyLength);
+  const length = head.length + bodyLength;
+  if (length > eventBytesTarget)
+    return Buffer.concat([fieldHead(indicesTag, others.length), others]);
+  return { length, encode: () => Buffer.concat([head, others, mappingBytes(record.mappings)]) };
 }
 
 function routingPiece(record: IndexRecord): Buffer {
   return encodeChange({ routing: [toIndexRouting(record)] });
 }
 
-function splitBySize(pieces: readonly Buffer[]): Buffer[][] {
-  const chunks: Buffer[][] = [];
+function splitBySize(pieces: readonly Piece[]): Piece[][] {
+  const chunks: Piece[][] = [];
   let bytes = 0;
   for (const piece of pieces) {
     const open = chunks.at(-1);
@@ -271,13 +300,13 @@ function encodeChange(change: ClusterStateChange): Buffer {
 function encodeEvent(event: {
   readonly version: number;
   readonly type: EventType;
-  readonly pieces: readonly Buffer[];
+  readonly pieces: readonly Piece[];
   readonly last: boolean;
 }): Buffer {
   return messages.ClusterStateEvent.serialize({
     version: event.version,
     type: event.type,
-    payload: Buffer.concat(event.pieces),
+    payload: Buffer.concat(event.pieces.map((one) => ("encode" in one ? one.encode() : one))),
     ...(event.last ? { last_of_version: true } : {}),
   });
 }

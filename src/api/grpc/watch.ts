@@ -175,7 +175,8 @@ class Watcher {
   /** Encoded events that are not sent yet, in order. */
   #ready: Buffer[] = [];
   #readyBytes = 0;
-  #snapshot: Generator<Buffer, undefined> | undefined;
+  /** Events of a snapshot or of a large version, which are encoded one by one when they are sent. */
+  #stream: Generator<Buffer, undefined> | undefined;
   #inFlightBytes = 0;
 
   constructor(
@@ -244,7 +245,7 @@ class Watcher {
     this.#subscription?.close();
     this.#waiting = [];
     this.#ready = [];
-    this.#snapshot = undefined;
+    this.#stream = undefined;
     this.#onEnd(status);
   }
 
@@ -288,30 +289,33 @@ class Watcher {
   }
 
   /**
-   * Encodes only as much as the connection can take soon. Versions that follow a snapshot wait
-   * until the whole snapshot was sent.
+   * Encodes only as much as the connection can take soon. Later versions wait until
+   * `#stream` has ended.
    */
   #encode(): void {
     const slicer = new Slicer(this.#deps.clock);
-    while (this.#snapshot === undefined && this.#readyBytes < eventBytesMax) {
+    while (this.#stream === undefined && this.#readyBytes < eventBytesMax) {
       const next = this.#waiting[0];
       if (next === undefined) return;
       if (next.kind === "snapshot") {
-        this.#snapshot = next.events;
+        this.#stream = next.events;
       } else {
         const events = eventsOf(next.delta, () => slicer.due());
         if (events === undefined) {
           this.#schedule();
           return;
         }
-        for (const event of events) {
-          this.#ready.push(event);
-          this.#readyBytes += event.length;
-        }
+        if ("next" in events) this.#stream = events;
+        else for (const event of events) this.#addReady(event);
       }
       this.#waiting.shift();
       this.#adjustWaitingTotals(next, -1);
     }
+  }
+
+  #addReady(event: Buffer): void {
+    this.#ready.push(event);
+    this.#readyBytes += event.length;
   }
 
   #isTooSlow(): boolean {
@@ -325,8 +329,8 @@ class Watcher {
   }
 
   /**
-   * Sends the events in `#ready`, then at most one event of the snapshot, because
-   * `#snapshot.next()` encodes that event and so blocks the event loop.
+   * Sends the events in `#ready`, then at most one event of `#stream`, because
+   * `#stream.next()` encodes that event and so blocks the event loop.
    */
   #write(): void {
     while (!this.#ended && this.#inFlightBytes < watcherInFlightBytesMax) {
@@ -336,9 +340,9 @@ class Watcher {
         this.#send(event);
         continue;
       }
-      const step = this.#snapshot?.next();
+      const step = this.#stream?.next();
       if (step === undefined) return;
-      if (step.value === undefined) this.#snapshot = undefined;
+      if (step.value === undefined) this.#stream = undefined;
       else this.#send(step.value);
       this.#schedule();
       return;

@@ -14,7 +14,7 @@ import type {
   RunningBackup,
 } from "../member.js";
 import { encodeMeta, itemLines, metaOf } from "../machine/machine-codec.js";
-import type { MachineState } from "../machine/machine.js";
+import { hashed, type MachineState } from "../machine/machine.js";
 import type { CallOptions, ControlPlane } from "../control-plane.js";
 import type { ClusterState } from "../../state/model.js";
 import { addFacts, type BackupMaster } from "./backup-reader.js";
@@ -47,6 +47,7 @@ export class StateBackups implements BackupAdmin {
       );
     }
     const takenAtMs = Math.round(controlPlane.nowMs());
+    await hashed(state);
     const meta = addFacts(encodeMeta(metaOf(state, clusterUuid)), { takenAtMs, masters });
     return {
       clusterUuid,

@@ -137,6 +137,11 @@ export class CommandBytes {
     return data;
   }
 
+  /** An applied entry stays in the log, but its command is not needed again. */
+  forget(data: Uint8Array): void {
+    this.#cache.delete(data);
+  }
+
   /** Returns the command in the log entry `data`; `envelope` must be the decoded form of `data`. */
   ofEntry(data: Uint8Array, envelope: Envelope): Command | undefined {
     return this.#cache.get(data) ?? decodeCommand(payloadText(envelope));

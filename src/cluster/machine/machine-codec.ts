@@ -27,7 +27,11 @@ import {
   noEpochLeader,
   readEpochLeader,
 } from "./machine.js";
-import { collectedItemsPerIterationCount, snapshotChunkBytes } from "../limits.js";
+import {
+  collectedItemLength,
+  collectedItemsPerIterationCount,
+  snapshotChunkBytes,
+} from "../limits.js";
 import { indexHealth } from "../../state/health.js";
 import { Holdings } from "../../state/holdings.js";
 
@@ -71,12 +75,18 @@ export function comparableHash({
 export interface ComparablePosition {
   readonly logIndex: number;
   readonly readHash: () => string;
+  /** False while `readHash` would block the event loop. */
+  readonly isQuick: () => boolean;
 }
 
 export function comparablePosition(machine: Machine): ComparablePosition {
   const { logIndex, directory } = machine.state;
-  const readHash = machine.hashReader();
-  return { logIndex, readHash: () => comparableHash({ hash: readHash(), directory }) };
+  const reader = machine.hashReader();
+  return {
+    logIndex,
+    readHash: () => comparableHash({ hash: reader.read(), directory }),
+    isQuick: () => reader.isQuick(),
+  };
 }
 
 /**
@@ -295,7 +305,7 @@ export async function collectState(items: ItemSource, pause: Pause): Promise<Col
     for (const [key, value] of page) {
       sum?.add(key, value);
       problem ??= parts.add(key, value);
-      sincePause += 1;
+      sincePause += weightOf(value);
       if (sincePause < collectedItemsPerIterationCount) continue;
       sincePause = 0;
       await pause();
@@ -311,12 +321,17 @@ export async function hashGradually(state: ClusterState, pause: Pause): Promise<
   let sincePause = 0;
   for (const [key, value] of itemsOf(state)) {
     sum.add(key, value);
-    sincePause += 1;
+    sincePause += weightOf(value);
     if (sincePause < collectedItemsPerIterationCount) continue;
     sincePause = 0;
     await pause();
   }
   return sum.hash;
+}
+
+/** A long item counts as several. */
+function weightOf(value: string): number {
+  return Math.ceil(value.length / collectedItemLength);
 }
 
 async function warmCaches(state: ClusterState, pause: Pause): Promise<void> {

@@ -10,8 +10,8 @@ import { type CommandResult, clusterMovedRejection } from "../../state/outcome.j
 import { assert } from "../../base/assert.js";
 import { exitCode, FatalError, MasterError } from "../../base/errors.js";
 import type { Entry, MemberId } from "../../raft/types.js";
-import { type PastDelta, pastOf, type StateDelta } from "../../state/changes.js";
-import { type StateHash, type TextHash, updateHash } from "../../state/hash.js";
+import type { StateDelta } from "../../state/changes.js";
+import type { StateHash, TextHash } from "../../state/hash.js";
 import { Holdings } from "../../state/holdings.js";
 import { type ClusterState, type Home, homeOf, type WithHome } from "../../state/model.js";
 import type { ProposalTag } from "../../net/peers/types.js";
@@ -23,8 +23,8 @@ import {
   payloadText,
 } from "./log-entry.js";
 import { applyMembershipEntry, type Directory } from "./member-directory.js";
-import { paceAheadPercent, preparedBytesMax, unhashedChangesMax } from "../limits.js";
-import { itemDelta, type ItemDelta } from "../../state/items.js";
+import { paceAheadPercent, preparedBytesMax } from "../limits.js";
+import { type HashReader, type ItemSink, RollingHash, type Slicing } from "./rolling-hash.js";
 import type { Clock } from "../../base/clock.js";
 
 /** Leader of an epoch (like a Raft term), as the first entry of that epoch records it. */
@@ -98,21 +98,19 @@ export class Machine {
   #holdings: Holdings;
   #prepared: Prepared | undefined;
 
-  constructor(state: MachineState, hashText: TextHash) {
+  /** Without `slicing`, all hashing is done at once. */
+  constructor(state: MachineState, hashText: TextHash, slicing?: Slicing) {
     this.#state = state;
     this.#holdings = Holdings.of(state.cluster);
-    this.#hash = new RollingHash(state.hash, hashText);
+    this.#hash = new RollingHash(state.hash, hashText, slicing);
   }
 
   get state(): MachineState {
     return this.#state;
   }
 
-  /**
-   * Returns a function that computes the hash of the state as it is now, even if the function is
-   * called after later changes. The function does not keep the state in memory.
-   */
-  hashReader(): () => StateHash {
+  /** The reader returns the hash of the state as it is now, even after later changes. */
+  hashReader(): HashReader {
     return this.#hash.reader();
   }
 
@@ -208,6 +206,7 @@ export class Machine {
   }
 
   #adopt(entry: Entry, { applied, timeMs, tag }: Outcome): AppliedEntry {
+    this.commands.forget(entry.data);
     const before = this.#state.cluster;
     this.#holdings.follow(applied.changes);
     const isChanged = applied.state !== before;
@@ -242,25 +241,45 @@ class LazyHashState implements MachineState {
   readonly timeMs: number;
   readonly directory: Directory;
   declare readonly hash: string;
-  readonly #readHash: () => StateHash;
+  readonly #reader: HashReader;
 
   static readonly #hashField: PropertyDescriptor = {
     enumerable: true,
     get(this: LazyHashState): StateHash {
-      return this.#readHash();
+      return this.#reader.read();
     },
   };
 
-  constructor(state: Omit<MachineState, "hash">, readHash: () => StateHash) {
+  constructor(state: Omit<MachineState, "hash">, reader: HashReader) {
     this.logIndex = state.logIndex;
     this.term = state.term;
     this.cluster = state.cluster;
     this.leader = state.leader;
     this.timeMs = state.timeMs;
     this.directory = state.directory;
-    this.#readHash = readHash;
+    this.#reader = reader;
     Object.defineProperty(this, "hash", LazyHashState.#hashField);
   }
+
+  afterHashing(use: () => void): void {
+    this.#reader.afterHashing(use);
+  }
+}
+
+/**
+ * Calls `use` as soon as the hash of the newest state can be read without a long pause, which is
+ * usually at once. The sink of the machine has then received exactly the changes up to `state`.
+ */
+export function afterHashing(state: MachineState, use: () => void): void {
+  if (state instanceof LazyHashState) state.afterHashing(use);
+  else use();
+}
+
+/** Like {@link afterHashing}. */
+export function hashed(state: MachineState): Promise<void> {
+  return new Promise((resolve) => {
+    afterHashing(state, resolve);
+  });
 }
 
 export function encodeLeader(leader: EpochLeader): Uint8Array {
@@ -303,84 +322,6 @@ function notUnderstood(entry: Entry, why: string): FatalError {
   const where = `log position ${String(entry.logIndex)}, term ${String(entry.term)}`;
   const text = `cannot apply the entry at ${where}: ${why}; start the release that wrote it`;
   return new FatalError(exitCode.dataRefused, text, { logIndex: entry.logIndex });
-}
-
-type ItemSink = (items: ItemDelta) => void;
-
-/** Consecutive changes of the state, starting from a state with a known hash. */
-interface Segment {
-  readonly hashBefore: StateHash;
-  readonly deltas: PastDelta[];
-  /** Undefined until all deltas are hashed. No delta is added afterwards. */
-  hashAfter: StateHash | undefined;
-}
-
-/**
- * Hash over all items of the state. It is computed on demand instead of after each entry, so that
- * an item that changes often is encoded and hashed once. Each computation also passes the changed
- * items to the sink, which writes them to the state store. A function returned by `reader` yields
- * the hash of the version at which it was created, even after later changes.
- */
-class RollingHash {
-  readonly #hashText: TextHash;
-  #segment: Segment;
-  #changesCount = 0;
-  #sink: ItemSink = () => undefined;
-
-  constructor(hash: StateHash, hashText: TextHash) {
-    this.#hashText = hashText;
-    this.#segment = beginAt(hash);
-  }
-
-  /** Call it once, before the first change. */
-  onItems(sink: ItemSink): void {
-    this.#sink = sink;
-  }
-
-  /**
-   * Starts over with the hash of another state. The sink does not receive the items of that state,
-   * so the caller must store them.
-   */
-  restart(hash: StateHash): void {
-    this.#segment = beginAt(hash);
-    this.#changesCount = 0;
-  }
-
-  add(delta: StateDelta): void {
-    const { deltas } = this.#segment;
-    deltas.push(pastOf(delta, deltas.at(-1)));
-    this.#changesCount += delta.changes.length;
-    if (this.#changesCount >= unhashedChangesMax) this.#hashPendingDeltas();
-  }
-
-  reader(): () => StateHash {
-    const segment = this.#segment;
-    const count = segment.deltas.length;
-    return () => {
-      if (segment === this.#segment && count === segment.deltas.length) this.#hashPendingDeltas();
-      return this.#hashAt(segment, count);
-    };
-  }
-
-  #hashPendingDeltas(): void {
-    const segment = this.#segment;
-    if (segment.deltas.length === 0) return;
-    const items = itemDelta(...segment.deltas);
-    const hash = updateHash(segment.hashBefore, items, this.#hashText);
-    segment.hashAfter = hash;
-    this.restart(hash);
-    this.#sink(items);
-  }
-
-  #hashAt({ hashBefore, deltas, hashAfter }: Segment, count: number): StateHash {
-    if (count === 0) return hashBefore;
-    if (count === deltas.length && hashAfter !== undefined) return hashAfter;
-    return updateHash(hashBefore, itemDelta(...deltas.slice(0, count)), this.#hashText);
-  }
-}
-
-function beginAt(hash: StateHash): Segment {
-  return { hashBefore: hash, deltas: [], hashAfter: undefined };
 }
 
 /**

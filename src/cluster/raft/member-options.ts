@@ -61,6 +61,8 @@ export interface MemberOptions {
    * member reports as supported.
    */
   readonly featureVersion?: number;
+  /** Overrides the number of characters that are hashed, or written to the state store, at once. */
+  readonly sliceLength?: number | undefined;
 }
 
 export interface OpenDeps {

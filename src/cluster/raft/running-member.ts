@@ -172,9 +172,10 @@ async function openInto(
 ): Promise<RunningMember> {
   const { identity, options, deps, paths } = parts;
   const { logger } = deps;
+  const { sliceLength } = options;
   const openKeyValue = deps.openKeyValue ?? openLevel;
   if (!parts.isCopy) refuseLostLog(deps.disk, paths.directory);
-  const stores = await openStores(paths, formation, { ...deps, openKeyValue });
+  const stores = await openStores(paths, formation, { ...deps, openKeyValue, sliceLength });
   opened.push(stores);
   const saved = await stores.load();
   const { wal, recovered } = await (deps.openWal ?? openWal)({
@@ -203,7 +204,7 @@ async function openInto(
     electionTimeoutTicks: options.electionTimeoutTicks,
     appendEntriesCountMax: options.appendEntriesCountMax,
   };
-  const machine = new Machine(restored.machine, hashText);
+  const machine = new Machine(restored.machine, hashText, { soon: deps.soon, sliceLength });
   const node = new RaftNode(config, restored.raft);
   const { logIndex } = restored.machine;
   const applied = entries.filter((entry) => entry.logIndex <= logIndex);

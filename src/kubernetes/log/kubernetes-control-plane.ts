@@ -72,7 +72,11 @@ export interface ControlPlaneDeps {
 }
 
 export class KubernetesControlPlane implements ControlPlane {
-  readonly machine: Machine = new Machine(emptyMachineState([]), hashText);
+  readonly machine: Machine = new Machine(emptyMachineState([]), hashText, {
+    soon: (callback) => {
+      this.#deps.soon(callback);
+    },
+  });
   readonly follower: LogFollower;
   /** See `OutageWatch.witnessedAtMs`. */
   readonly witnessedAtMs: () => number;

@@ -10,7 +10,7 @@ import { MasterError } from "../../base/errors.js";
 import { customGroup, customPath } from "../client/paths.js";
 import type { KubeApi, KubeMetadata, KubeResponse } from "../client/types.js";
 import { type Item, itemsOf } from "../../state/items.js";
-import type { Machine, MachineState } from "../../cluster/machine/machine.js";
+import { hashed, type Machine, type MachineState } from "../../cluster/machine/machine.js";
 import {
   buildMachineState,
   collectState,
@@ -165,8 +165,9 @@ export class Snapshots {
     const { position, base, checksum, state } = snapshot;
     const { logIndex, term } = state;
     const { writer, pause, beforeBytes } = this.#deps;
-    // `metaOf` reads the hash of the state. This happens before the first `await`, because after
-    // newer entries have been applied, reading the hash of this state would need a recomputation.
+    // This is the first `await`, because after newer entries have been applied, reading the hash of
+    // this state would need a recomputation.
+    await hashed(state);
     const head: Head = {
       logIndex,
       term,

@@ -15,7 +15,7 @@ import { type Change, isBookkeeping, type StateDelta } from "../../state/changes
 import type { ShardRecord } from "../../state/model.js";
 import { clusterStatusOf, nodeSpecOf, nodeStatusOf, ViewReconciler } from "./views.js";
 import { IndexClaims, type IndexObject, isView } from "./index-object.js";
-import { IndexReconciler } from "./index-reconciler.js";
+import { type Admit, IndexReconciler } from "./index-reconciler.js";
 import { lastResultOf } from "./index-spec.js";
 import { KindWriter, PacedWriter } from "./object-writer.js";
 import { type KubeObject, retryDelayMs, viewNameOf } from "./kube-object.js";
@@ -110,6 +110,7 @@ class ResourceController {
       clusterName,
       mirror: index,
       audit: deps.audit,
+      admit: deps.admit,
       writer: writerOf("QuidditchIndex", "quidditchindices", index),
       claims: this.#objectsByIndex,
       areViewsShown: () => this.#areViewsShown,
@@ -430,6 +431,7 @@ interface CustomResourcesDeps {
   readonly controlPlane: ControlPlane;
   readonly kube: KubeApi;
   readonly audit?: Audit | undefined;
+  readonly admit?: Admit;
   readonly clock: Clock;
   readonly log: Logger;
   readonly namespace: string;

@@ -7,12 +7,14 @@
 import { dryRun } from "../../state/commands.js";
 import type { Audit } from "../../security/audit/audit-log.js";
 import type { Clock } from "../../base/clock.js";
+import { MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
-import type { ControlPlane } from "../../cluster/control-plane.js";
+import type { ControlPlane, Proposed, ProposeOptions } from "../../cluster/control-plane.js";
 import type { Command } from "../../state/commands.js";
 import { newIndexWarnings } from "../../state/index-outlook.js";
 import { deleteBlock } from "../../state/draft.js";
 import type { ClusterState, IndexRecord } from "../../state/model.js";
+import { rejected, rejection } from "../../state/outcome.js";
 import {
   type IndexClaims,
   indexFinalizer,
@@ -27,8 +29,12 @@ import { clusterLabel, type Fields, mergePatchOf, viewLabel, viewNameOf } from "
 import { limits } from "./limits.js";
 import type { ObjectMirror } from "./object-mirror.js";
 
+/** Calls `propose` if the masters have memory for the command. @throws MasterError otherwise */
+export type Admit = <T>(command: Command, propose: (command: Command) => Promise<T>) => Promise<T>;
+
 export interface IndexReconcilerDeps {
   readonly controlPlane: ControlPlane;
+  readonly admit: Admit | undefined;
   readonly audit: Audit | undefined;
   readonly epoch: number;
   readonly signal: AbortSignal;
@@ -204,18 +210,18 @@ export class IndexReconciler {
     command: Command,
     event: { readonly reason: string; readonly message: string },
   ): Promise<boolean> {
-    const { audit, controlPlane, epoch, signal, clock, log, queue, writer } = this.#deps;
+    const { audit, epoch, signal, clock, log, queue, writer } = this.#deps;
     const { object, indexName } = pair;
-    const rejection = this.#repeatedRejection(pair, command);
-    if (rejection !== undefined) {
-      await this.#reportSpec(pair, { reason: "Refused", message: rejection });
+    const repeated = this.#repeatedRejection(pair, command);
+    if (repeated !== undefined) {
+      await this.#reportSpec(pair, { reason: "Refused", message: repeated });
       return false;
     }
     const deadlineMs = clock.monotonicMs() + limits.proposeBudgetMs;
     const origin = `kubectl ${object.name}`;
     await audit?.beforeChange();
     const options = { deadlineMs, signal, epoch, origin };
-    const { result, version } = await controlPlane.propose(command, options);
+    const { result, version } = await this.#admit(command, options);
     audit?.write({
       caller: kubectl,
       from: origin,
@@ -235,6 +241,22 @@ export class IndexReconciler {
     queue(indexName);
     await writer.recordEvent(object, { type: "Normal", ...event });
     return true;
+  }
+
+  /** A lack of memory is reported like a rejection by the cluster. */
+  async #admit(
+    command: Command,
+    options: ProposeOptions,
+  ): Promise<Pick<Proposed, "result" | "version">> {
+    const { admit, controlPlane } = this.#deps;
+    if (admit === undefined) return controlPlane.propose(command, options);
+    try {
+      return await admit(command, (one) => controlPlane.propose(one, options));
+    } catch (thrown) {
+      if (!(thrown instanceof MasterError) || thrown.code !== "limit_exceeded") throw thrown;
+      const { version } = controlPlane.local().state;
+      return { result: rejected(rejection(thrown.code, thrown.message)), version };
+    }
   }
 
   /**

@@ -8,7 +8,7 @@ import { assert, assertDefined } from "../../base/assert.js";
 import type { DesiredMove, PlanRequest, PlanResult } from "../balancer/planner-port.js";
 import type { PackedItem } from "../balancer/cells.js";
 import type { NumberedResult } from "../balancer/planner.js";
-import { type Item, itemsOf, stateFromItems } from "../../state/items.js";
+import { type Item, placementItemsOf, stateFromItems } from "../../state/items.js";
 import type { ClusterState } from "../../state/model.js";
 import { ClusterView, shardKey } from "../view/cluster-view.js";
 import {
@@ -117,7 +117,7 @@ export function* encodePlacement(
   leaderStats: LeaderStats,
 ): Generator<SnapshotPortion, undefined> {
   let items: Item[] = [];
-  for (const item of itemsOf(state)) {
+  for (const item of placementItemsOf(state)) {
     items.push(item);
     if (items.length < limits.snapshotPortionItemsCountMax) continue;
     yield { items, nodes: [], sizes: [] };

@@ -3,7 +3,7 @@
  * of each index, then checks the rules that apply across indices, and only then changes the state.
  */
 import { counted } from "../../base/counted.js";
-import { boolean, list, object, oneOf, string, union, type Codec } from "../codec.js";
+import { boolean, list, object, oneOf, optional, string, union, type Codec } from "../codec.js";
 import { deleteBlock, sortedRecord, type Draft } from "../draft.js";
 import { indexNamesOfAlias } from "../health.js";
 import { limits } from "../limits.js";
@@ -23,8 +23,8 @@ import {
 } from "../outcome.js";
 import { changeBlock } from "../protections.js";
 import { firstOf, indexNameProblem, invalid, recordProblem, wordProblem } from "../validation.js";
-import { valueLimits } from "../value-limits.js";
-import { introducedBy, isEnabled } from "../versions.js";
+import { aliasLimits, fewAliasLimits, valueLimits } from "../value-limits.js";
+import { isEnabled, upgradeNeeded } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 
 /** Names contain no wildcards: callers have already resolved them. */
@@ -36,12 +36,15 @@ export type AliasAction =
       /** A query as JSON, or empty for no filter. */
       readonly filter: string;
       readonly options: AliasOptions;
+      /** The action also applies to these indices, which keeps a command for thousands small. */
+      readonly otherIndices?: readonly string[];
     }
   | {
       readonly action: "remove";
       readonly indexName: string;
       readonly alias: string;
       readonly mustExist: boolean;
+      readonly otherIndices?: readonly string[];
     }
   /** Deletes an index, so that its name can become an alias in the same command. */
   | { readonly action: "removeIndex"; readonly indexName: string };
@@ -60,12 +63,14 @@ const actionCodec: Codec<AliasAction> = union<AliasAction, "action">("action", {
     alias: string,
     filter: string,
     options: aliasOptionsCodec,
+    otherIndices: optional(list(string)),
   }),
   remove: object<ActionOf<"remove">>({
     action: oneOf("remove"),
     indexName: string,
     alias: string,
     mustExist: boolean,
+    otherIndices: optional(list(string)),
   }),
   removeIndex: object<ActionOf<"removeIndex">>({
     action: oneOf("removeIndex"),
@@ -78,26 +83,57 @@ export const aliasCommands: CommandTable<IndexAliases> = {
     block: changeBlock,
     codec: { actions: list(actionCodec) },
     validate: ({ actions }, featureVersion) => {
-      const max = limits.aliasActionsCountMax;
       if (actions.length === 0) return invalid("actions", "are missing; name at least one");
-      if (actions.length > max) {
-        return invalid(
-          "actions",
-          `have ${counted(actions.length, "item")}; use at most ${String(max)}`,
-        );
-      }
-      return firstOf(...actions.map((action) => () => actionProblem(action, featureVersion)));
+      const deletionsCount = actions.filter(({ action }) => action === "removeIndex").length;
+      return firstOf(
+        () => aliasChangesProblem(changesCountOf(actions), featureVersion),
+        () => countProblem("deletions of indices", deletionsCount, limits.aliasDeletionsCountMax),
+        ...actions.map((action) => () => actionProblem(action, featureVersion)),
+      );
     },
     apply: changeAliases,
-    since: introducedBy("aliases", "a change of aliases"),
+    since: (state, { actions }) =>
+      upgradeNeeded(state, "aliases", "a change of aliases") ??
+      (actions.some((one) => "otherIndices" in one)
+        ? upgradeNeeded(state, "manyAliases", "an alias action on several indices")
+        : undefined),
   },
 };
 
+function indexNamesOf(action: AliasAction): readonly string[] {
+  const others = action.action === "removeIndex" ? undefined : action.otherIndices;
+  return [action.indexName, ...(others ?? [])];
+}
+
+function changesCountOf(actions: readonly AliasAction[]): number {
+  return actions.reduce((count, action) => count + indexNamesOf(action).length, 0);
+}
+
+/** An action is one change for each of its aliases and indices. */
+export function aliasChangesProblem(count: number, featureVersion: number): Rejection | undefined {
+  const what = "changes, one for each alias and index";
+  const problem = countProblem(what, count, limits.aliasActionsCountMax);
+  if (problem !== undefined || count <= fewAliasLimits.aliasActionsCountMax) return problem;
+  return upgradeNeeded(
+    { featureVersion },
+    "manyAliases",
+    `a request with ${String(count)} ${what},`,
+  );
+}
+
+function countProblem(what: string, count: number, max: number): Rejection | undefined {
+  if (count <= max) return undefined;
+  return invalid("actions", `have ${String(count)} ${what}; use at most ${String(max)}`);
+}
+
+const noOptions: AliasOptions = {};
+
 export function optionsOf(
-  { aliasOptions = {} }: { readonly aliasOptions?: IndexRecord["aliasOptions"] },
+  { aliasOptions }: { readonly aliasOptions?: IndexRecord["aliasOptions"] },
   alias: string,
 ): AliasOptions {
-  return Object.hasOwn(aliasOptions, alias) ? (aliasOptions[alias] ?? {}) : {};
+  const isKnown = aliasOptions !== undefined && Object.hasOwn(aliasOptions, alias);
+  return (isKnown ? aliasOptions[alias] : undefined) ?? noOptions;
 }
 
 export function newAliasesProblem(
@@ -119,7 +155,7 @@ export function newAliasesProblem(
     if (problem !== undefined) return problem;
   }
   return recordProblem("aliases", aliases, {
-    count: limits.aliasesPerIndexCountMax,
+    count: aliasLimits(featureVersion).aliasesPerIndexCountMax,
     valueLength: valueLimits(featureVersion).aliasFilterLengthMax,
   });
 }
@@ -176,17 +212,43 @@ function changeAliases(draft: Draft, { actions }: IndexAliases): CommandResult {
     if (why !== undefined) return rejected(why);
     plan.set(action.indexName, undefined);
   }
+  const tooMuch = workProblem(before, actions);
+  if (tooMuch !== undefined) return rejected(tooMuch);
   const added = new Set<string>();
   for (const action of actions) {
     if (action.action === "removeIndex") continue;
-    const why = planAction(before, plan, action);
-    if (why !== undefined) return rejected(why);
+    for (const indexName of indexNamesOf(action)) {
+      const why = planAction(before, plan, indexName, action);
+      if (why !== undefined) return rejected(why);
+    }
     if (action.action === "add") added.add(action.alias);
   }
   const why = planProblem(before, plan, added);
   if (why !== undefined) return rejected(why);
   for (const [name, aliases] of plan) setAliases(draft, name, aliases);
   return done();
+}
+
+/**
+ * All aliases of each affected index are copied, without a pause. A command within the lower limits
+ * of older releases is always accepted.
+ */
+function workProblem(state: ClusterState, actions: readonly AliasAction[]): Rejection | undefined {
+  const names = new Set(actions.flatMap(indexNamesOf));
+  const problem = countProblem("indices", names.size, limits.aliasedIndicesCountMax);
+  if (problem !== undefined) return problem;
+  let isLarge = changesCountOf(actions) > fewAliasLimits.aliasActionsCountMax;
+  let totalCount = 0;
+  for (const name of names) {
+    const count = Object.keys(state.indices.get(name)?.aliases ?? {}).length;
+    isLarge ||= count > fewAliasLimits.aliasesPerIndexCountMax;
+    totalCount += count;
+    const limit = limits.rewrittenAliasesCountMax;
+    if (!isLarge || totalCount <= limit || !isEnabled(state, "manyAliases")) continue;
+    const text = `the indices of this request have more than ${counted(limit, "alias", "aliases")} together; change fewer indices at once`;
+    return rejection("limit_exceeded", text, { limit });
+  }
+  return undefined;
 }
 
 type NamedAliases = Pick<IndexRecord, "name" | "aliases" | "aliasOptions">;
@@ -202,8 +264,8 @@ export function newAliasesConflict(
 ): Rejection | undefined {
   const plan: Plan = new Map([[index.name, aliasesOf(index)]]);
   if (changed !== undefined) plan.set(changed.name, aliasesOf(changed));
-  for (const alias of Object.keys(index.aliases)) {
-    const why = crossIndexProblem(before, plan, alias);
+  for (const [alias, planned] of plannedUses(plan, Object.keys(index.aliases))) {
+    const why = crossIndexProblem(before, plan, alias, planned);
     if (why !== undefined) return why;
   }
   return undefined;
@@ -220,9 +282,10 @@ export function recordedOptions(
 function planAction(
   { indices }: ClusterState,
   plan: Plan,
+  indexName: string,
   action: Exclude<AliasAction, { readonly action: "removeIndex" }>,
 ): Rejection | undefined {
-  const { indexName, alias } = action;
+  const { alias } = action;
   const index = indices.get(indexName);
   if (index === undefined) return indexNotFound(indexName);
   if (!plan.has(indexName)) plan.set(indexName, aliasesOf(index));
@@ -242,28 +305,47 @@ function planProblem(
   plan: Plan,
   added: ReadonlySet<string>,
 ): Rejection | undefined {
-  for (const alias of added) {
+  for (const [alias, planned] of plannedUses(plan, added)) {
     const isDeleted = plan.has(alias) && plan.get(alias) === undefined;
     if (before.indices.has(alias) && !isDeleted) {
       const text = `alias [${alias}] is the name of an index; choose another alias`;
       return rejection("invalid_argument", text, { alias });
     }
-    const why = crossIndexProblem(before, plan, alias);
+    const why = crossIndexProblem(before, plan, alias, planned);
     if (why !== undefined) return why;
   }
   for (const [name, aliases] of plan) {
-    const why = aliases && sizeProblem(name, aliases);
+    const why = aliases && sizeProblem(name, aliases, before.featureVersion);
     if (why !== undefined) return why;
   }
   return undefined;
 }
 
+interface AliasUse {
+  readonly name: string;
+  readonly options: AliasOptions;
+}
+
+/** For each of `names`, the indices of the plan that have this alias. */
+function plannedUses(
+  plan: Plan,
+  names: Iterable<string>,
+): ReadonlyMap<string, readonly AliasUse[]> {
+  const uses = new Map<string, AliasUse[]>();
+  for (const alias of names) uses.set(alias, []);
+  for (const [name, aliases = []] of plan) {
+    for (const [alias, { options }] of aliases) uses.get(alias)?.push({ name, options });
+  }
+  return uses;
+}
+
 /** An alias has at most one write index, and is hidden on all of its indices or on none. */
-function crossIndexProblem(before: ClusterState, plan: Plan, alias: string): Rejection | undefined {
-  const planned = [...plan].flatMap(([name, aliases]) => {
-    const found = aliases?.get(alias);
-    return found === undefined ? [] : [{ name, options: found.options }];
-  });
+function crossIndexProblem(
+  before: ClusterState,
+  plan: Plan,
+  alias: string,
+  planned: readonly AliasUse[],
+): Rejection | undefined {
   const names = indexNamesOfAlias(before, alias);
   const isUnchanged = (name: string): boolean => !plan.has(name);
   const optionsIn = (name: string): AliasOptions =>
@@ -292,11 +374,19 @@ function crossIndexProblem(before: ClusterState, plan: Plan, alias: string): Rej
   return rejection("wrong_state", text, { alias });
 }
 
-function sizeProblem(name: string, aliases: AliasesOfIndex): Rejection | undefined {
-  const { aliasesPerIndexCountMax: countMax, aliasesLengthMax: lengthMax } = limits;
+function sizeProblem(
+  name: string,
+  aliases: AliasesOfIndex,
+  featureVersion: number,
+): Rejection | undefined {
+  const { aliasesPerIndexCountMax: countMax, aliasesLengthMax: lengthMax } =
+    aliasLimits(featureVersion);
+  const upgrade = isEnabled({ featureVersion }, "manyAliases")
+    ? ""
+    : "; `quidditch-admin upgrade finish` raises this limit";
   if (aliases.size > countMax) {
     const count = counted(aliases.size, "alias", "aliases");
-    const text = `index [${name}] would have ${count}, more than ${String(countMax)}`;
+    const text = `index [${name}] would have ${count}, more than ${String(countMax)}${upgrade}`;
     return rejection("limit_exceeded", text, { index: name, limit: countMax });
   }
   let length = 0;
@@ -307,7 +397,7 @@ function sizeProblem(name: string, aliases: AliasesOfIndex): Rejection | undefin
   if (length <= lengthMax) return undefined;
   const text =
     `the aliases of index [${name}] would have ${String(length)} characters, more than ` +
-    `${String(lengthMax)}; use shorter filters`;
+    `${String(lengthMax)}; use shorter filters${upgrade}`;
   return rejection("limit_exceeded", text, { index: name, limit: lengthMax });
 }
 
@@ -318,24 +408,38 @@ function setAliases(draft: Draft, name: string, aliases: AliasesOfIndex | undefi
     draft.deleteIndex(index);
     return;
   }
-  if (comparableText(aliases) === comparableText(aliasesOf(index))) return;
+  if (hasExactly(index, aliases)) return;
+  const filters: [string, string][] = [];
+  const options: [string, AliasOptions][] = [];
+  for (const [alias, one] of aliases) {
+    filters.push([alias, one.filter]);
+    if (one.options !== noOptions) options.push([alias, one.options]);
+  }
   draft.setMetadata(name, {
-    aliases: sortedRecord([...aliases].map(([alias, { filter }]) => [alias, filter])),
-    aliasOptions: recordedOptions([...aliases].map(([alias, { options }]) => [alias, options])),
+    aliases: sortedRecord(filters),
+    aliasOptions: recordedOptions(options),
   });
 }
 
 function aliasesOf(index: Pick<IndexRecord, "aliases" | "aliasOptions">): AliasesOfIndex {
-  const aliases = Object.entries(index.aliases).map(([alias, filter]) => {
-    return [alias, { filter, options: optionsOf(index, alias) }] as const;
-  });
-  return new Map(aliases);
+  const aliases: AliasesOfIndex = new Map();
+  for (const alias of Object.keys(index.aliases)) {
+    aliases.set(alias, { filter: index.aliases[alias] ?? "", options: optionsOf(index, alias) });
+  }
+  return aliases;
 }
 
-function comparableText(aliases: AliasesOfIndex): string {
-  const entries = [...aliases].map(([alias, { filter, options }]) => {
-    const { indexRouting, searchRouting, isWriteIndex, isHidden } = options;
-    return [alias, [filter, indexRouting, searchRouting, isWriteIndex, isHidden]] as const;
-  });
-  return JSON.stringify(sortedRecord(entries));
+function hasExactly(index: IndexRecord, aliases: AliasesOfIndex): boolean {
+  if (aliases.size !== Object.keys(index.aliases).length) return false;
+  for (const [alias, { filter, options }] of aliases) {
+    if (!Object.hasOwn(index.aliases, alias) || index.aliases[alias] !== filter) return false;
+    const known = optionsOf(index, alias);
+    const areSame =
+      known.indexRouting === options.indexRouting &&
+      known.searchRouting === options.searchRouting &&
+      known.isWriteIndex === options.isWriteIndex &&
+      known.isHidden === options.isHidden;
+    if (!areSame) return false;
+  }
+  return true;
 }

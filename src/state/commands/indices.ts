@@ -105,6 +105,8 @@ export interface IndexCreate extends NewIndex {
    */
   readonly places?: readonly NewCopyPlace[];
   readonly rollover?: Rollover;
+  /** An index whose mapping the new index gets instead of `mappings`, to keep the log small. */
+  readonly mappingsOf?: Required<IndexTarget>;
 }
 
 export interface IndexSettingsPatch {
@@ -163,12 +165,20 @@ export const indexCommands: CommandTable<IndexCreate | IndexSettingsUpdate | Ind
       ...newIndexFields,
       places: optional(list(newCopyPlaceCodec)),
       rollover: optional(rolloverCodec),
+      mappingsOf: optional(
+        object<Required<IndexTarget>>({
+          name: string,
+          expectedVersion: natural,
+          expectedUuid: string,
+        }),
+      ),
     },
     validate: (command, featureVersion) =>
       newIndexProblem(command, featureVersion) ??
       (command.rollover && rolloverProblem(command.rollover)),
-    apply: createIndex,
-    since: (state, { places, aliasOptions, mappings, rollover }) =>
+    apply: createWithSource,
+    since: (state, { places, aliasOptions, mappings, rollover, mappingsOf }) =>
+      (mappingsOf && upgradeNeeded(state, "mappingReferences", "a reference to a mapping")) ??
       (rollover && upgradeNeeded(state, "rollover", "a rollover")) ??
       (rollover?.metConditions && upgradeNeeded(state, "rolloverRecords", "a rollover record")) ??
       (places &&
@@ -280,7 +290,20 @@ function customProblem(
   return settingsProblem(custom, (key, value) => indexSettingProblem(key, value, featureVersion));
 }
 
+/** The proposer then sends the whole mapping (`mapping-source.ts`). */
+export const changedMappingSource: Rejection = rejection(
+  "version_conflict",
+  "the index whose mapping the new index should get has changed; try again",
+);
+
 const creationCause: Cause = { reason: "index created", plan: "", origin: "planner" };
+
+function createWithSource(draft: Draft, command: IndexCreate): CommandResult {
+  if (command.mappingsOf === undefined) return createIndex(draft, command);
+  const source = findIndex(draft, command.mappingsOf);
+  if (!source.found) return rejected(changedMappingSource);
+  return createIndex(draft, { ...command, mappings: source.index.mappings });
+}
 
 /** A copy stays unassigned if `places` has no node for it, or if that node is now unsuitable. */
 function createIndex(

@@ -3,6 +3,7 @@
  * either a record of fields from the gRPC API, or JSON text in OpenSearch's format.
  */
 import { isJsonObject, parseCanonical, type JsonObject } from "../../base/canonical-json.js";
+import { lastResult } from "../../base/last-result.js";
 import { natural, optional, string } from "../codec.js";
 import { findIndex, type Draft, type IndexTarget } from "../draft.js";
 import { limits } from "../limits.js";
@@ -10,7 +11,7 @@ import { mappingText, mergeMappings, toMappingTree } from "../mapping.js";
 import type { FieldMapping, Mappings } from "../model.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
 import { changeBlock } from "../protections.js";
-import { sharedMapping } from "../shared-mappings.js";
+import { sharedMappings } from "../state-size.js";
 import { firstOf, indexTargetProblem, invalid, textProblem, wordProblem } from "../validation.js";
 import { exactNumberProblem, introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
@@ -60,8 +61,9 @@ function extendMapping(draft: Draft, command: IndexMappings): CommandResult {
     const problem = `the mapping of index [${name}] would have more than ${String(limit)} characters`;
     return rejected(rejection("limit_exceeded", problem, { index: name, limit }));
   }
-  if (text !== mappingText(before))
-    draft.setMetadata(name, { mappings: sharedMapping(text, text) });
+  if (text !== mappingText(before)) {
+    draft.setMetadata(name, { mappings: sharedMappings(draft.before, text) });
+  }
   return done(uuid);
 }
 
@@ -70,8 +72,12 @@ interface Budget {
   fieldsLeft: number;
 }
 
+const lastProblem = lastResult<Rejection | undefined>();
+
 export function mappingsProblem(mappings: Mappings): Rejection | undefined {
-  if (typeof mappings === "string") return mappingTextProblem(mappings);
+  if (typeof mappings === "string") {
+    return lastProblem([mappings], () => mappingTextProblem(mappings));
+  }
   return grpcFieldsProblem(mappings, 1, { fieldsLeft: limits.mappingFieldsCountMax });
 }
 

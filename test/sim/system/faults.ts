@@ -4,7 +4,7 @@ import { danglingOn } from "../../../src/state/absence.js";
 import type { ClusterState } from "../../../src/state/model.js";
 import { pick } from "../seeded.js";
 import { gib } from "./machines.js";
-import { type Action, type Scene, shardsOf, type Step } from "./scene.js";
+import { type Action, indexNames, type Scene, shardsOf, type Step } from "./scene.js";
 
 const calmWeather = { delayMsMax: 2, lostOf1000: 0 };
 
@@ -119,6 +119,7 @@ export const faultActions: Readonly<Record<string, Action>> = {
     await scene.wait(durationMs);
     scene.cluster.weather = calmWeather;
   },
+  limitMemory: (scene, step) => scene.memory.limit(step, indexNames),
   newLeader: (scene, { amount }) => changeLeader(scene, amount * 2000),
   pauseLeader: (scene, { amount }) => {
     scene.note("the leader is paused");

@@ -12,6 +12,7 @@ import { SimulatedRollout } from "../../support/cli/simulated-rollout.js";
 import { aliasAdd, aliasRemove, indexAliases, tokenSet } from "../../support/state/commands.js";
 import { chance, pick, wholeBetween } from "../seeded.js";
 import { restoreBackup } from "./faults.js";
+import { mappingsOf } from "./memory.js";
 import { type Action, indexNames, type Scene, shardsCountOf, type Step } from "./scene.js";
 
 type AdminMethod = MethodName & NamesOf<typeof wire.AllocationAdmin.service>;
@@ -144,7 +145,7 @@ const indexRequests: Readonly<Partial<Record<MethodName, Request>>> = {
         ]),
       },
     };
-    return { index_name: name, settings, wait_for_active_shards: 0 };
+    return { index_name: name, settings, mappings: mappingsOf(name), wait_for_active_shards: 0 };
   },
   DeleteIndex: (scene, step) => (step.amount < 0.6 ? named(scene, step) : undefined),
 };
@@ -191,7 +192,10 @@ const commandActions: Readonly<Record<Command["kind"], Action | string>> = {
     }),
   "index.aliases": (scene, { random }) => {
     const change = pick(random, [aliasAdd, aliasRemove]);
-    return scene.propose(indexAliases(change(pick(random, indexNames), "all")));
+    const otherIndices = [...scene.state.indices.sortedKeys()].filter(() => chance(random, 0.5));
+    return scene.propose(
+      indexAliases({ ...change(pick(random, indexNames), "all"), otherIndices }),
+    );
   },
   "index.mappings": (scene, { random, no }) => {
     const mapping = JSON.stringify({ properties: { [`f${String(no)}`]: { type: "keyword" } } });

@@ -26,6 +26,7 @@ import type { SystemConfig } from "./config.js";
 import { Delays } from "./delays.js";
 import { Machines } from "./machines.js";
 import { Masters } from "./masters.js";
+import { Memory } from "./memory.js";
 
 /** Longest time for which a primary that is cut off can still acknowledge writes. */
 const outdatedPrimaryMs = 200_000;
@@ -51,6 +52,7 @@ export class Scene {
   readonly timeline: string[] = [];
   readonly machines: Machines;
   readonly masters: Masters = new Masters(this);
+  readonly memory: Memory = new Memory(this);
   readonly delays: Delays = new Delays(this);
   /** By shard, as `uuid/number`: documents that are written until this time may be lost. */
   readonly #excusedUntilMs = new Map<string, number>();
@@ -74,7 +76,9 @@ export class Scene {
       () => undefined,
     );
     this.machines = new Machines(this);
-    this.#service = serviceOf(cluster);
+    this.#service = serviceOf(cluster, {
+      capacities: () => Promise.resolve(this.memory.capacities),
+    });
   }
 
   get state(): ClusterState {
@@ -123,6 +127,7 @@ export class Scene {
       const { code, message } = thrown as { readonly code: status; readonly message: string };
       const isBug = code === status.INTERNAL || code === status.UNKNOWN;
       this.findings.expect(!isBug, "internal error", () => `${method}: ${message}`);
+      this.memory.onRejected(method, message);
       this.note(`${method} ${JSON.stringify(request)} is rejected: ${message}`);
       return undefined;
     }

@@ -16,6 +16,7 @@ import { massLossDelayMs } from "./delays.js";
 import { drills, requiredOfDrills } from "./drills/table.js";
 import { faultActions } from "./faults.js";
 import { lostDocuments, openWork } from "./final-check.js";
+import { requiredOfMemory } from "./memory.js";
 import { operatorActions, requiredOfOperator, rolloutOf } from "./operator.js";
 import { checkProtections, requiredOfProtections } from "./protections.js";
 import { type Action, Scene, stepOf } from "./scene.js";
@@ -50,6 +51,7 @@ export const systemMode: SimMode = {
     ...requiredOfClients,
     ...requiredOfDrills,
     ...requiredOfProtections,
+    ...requiredOfMemory,
     "claim: delayed",
     "copy rebuilt after its delay",
     "node restarted by a rollout",
@@ -110,6 +112,7 @@ function watch(scene: Scene): void {
     onDelta: (delta) => {
       scene.coverage.count(`command: ${plane.proposed.at(-1)?.kind ?? ""}`);
       scene.delays.onDelta(delta);
+      scene.memory.onDelta(delta);
       checkProtections(scene, delta);
       for (const change of delta.changes) {
         if (change.kind === "index" && change.before?.uuid !== change.after?.uuid)

@@ -1,6 +1,7 @@
 /** Commands of quidditch-admin in virtual time, with the real API handlers and the real controller. */
 import { Metadata, type ServiceError, status } from "@grpc/grpc-js";
 
+import type { ServerDeps } from "../../../src/api/deps.js";
 import type { Clock } from "../../../src/base/clock.js";
 import { exitCode, FatalError } from "../../../src/base/errors.js";
 import { parseAdminArguments } from "../../../src/cli/arguments.js";
@@ -77,9 +78,13 @@ export function clientOf(leader: Leader, { beforeCall, isKilled }: ClientHooks =
   } as Partial<MasterClient> as MasterClient;
 }
 
-export function serviceOf({ clock, plane, controller }: Leader): DirectCall {
+export function serviceOf(
+  { clock, plane, controller }: Leader,
+  overrides: Pick<ServerDeps, "capacities"> = {},
+): DirectCall {
   let idsCount = 0;
   return createDirectService({
+    ...overrides,
     controlPlane: plane,
     nodeReports: controller,
     leaderQueries: controller.leader(),

@@ -2,6 +2,8 @@
  * A leader with data nodes that also tends custom resources, on the model of the API server, and
  * somebody who uses kubectl there. Nothing happens but what a test does, and time passes only then.
  */
+import type { Capacity } from "../../../src/api/deps.js";
+import { MemoryGuard } from "../../../src/api/memory-guard.js";
 import { createRandom } from "../../../src/base/random.js";
 import type { MasterError } from "../../../src/base/errors.js";
 import { startCustomResources } from "../../../src/kubernetes/objects/custom-resources.js";
@@ -21,6 +23,7 @@ export type Plural = "quidditchindices" | "quidditchnodes" | "quidditchclusters"
 
 /** See the file comment. */
 export class KubectlHarness {
+  capacityBytes: number = Infinity;
   readonly leader: Harness;
   readonly server: ModelServer;
   readonly client: ModelClient;
@@ -128,8 +131,12 @@ export class KubectlHarness {
 
   #start(): { readonly close: () => void } {
     const { clock, plane } = this.leader;
+    const capacities = (): Promise<Capacity[]> =>
+      Promise.resolve([{ nodeId: "m1", bytes: this.capacityBytes }]);
+    const memory = new MemoryGuard({ controlPlane: plane, capacities });
     return startCustomResources({
       controlPlane: plane,
+      admit: (command, propose) => memory.admit(command, propose),
       clock,
       defer: clock.defer,
       log: silentLogger,

@@ -2,7 +2,12 @@
 import type { TokenSet } from "../../../src/state/commands/tokens.js";
 import type { IndexAdopt } from "../../../src/state/commands/adoption.js";
 import type { AliasAction, IndexAliases } from "../../../src/state/commands/aliases.js";
-import type { AliasOptions, IndexSettings, ShardRef } from "../../../src/state/model.js";
+import type {
+  AliasOptions,
+  FieldMapping,
+  IndexSettings,
+  ShardRef,
+} from "../../../src/state/model.js";
 import type { IndexCreate } from "../../../src/state/commands/indices.js";
 import type { NodeIntentSet } from "../../../src/state/commands/node-intents.js";
 import type { NodeRegister, NodeVerdict } from "../../../src/state/commands/nodes.js";
@@ -146,11 +151,21 @@ export function aliasAdd(
   indexName: string,
   alias: string,
   options: AliasOptions = {},
-): AliasAction {
+): Extract<AliasAction, { action: "add" }> {
   return { action: "add", indexName, alias, filter: "", options };
 }
 
 /** Takes an alias from an index. */
-export function aliasRemove(indexName: string, alias: string, mustExist = true): AliasAction {
+export function aliasRemove(
+  indexName: string,
+  alias: string,
+  mustExist = true,
+): Extract<AliasAction, { action: "remove" }> {
   return { action: "remove", indexName, alias, mustExist };
+}
+
+/** A mapping in gRPC's format. With six fields, it is large enough to be shared. */
+export function keywordFields(count: number): Record<string, FieldMapping> {
+  const field = { type: "keyword", index: true, store: false, analyzer: "", properties: {} };
+  return Object.fromEntries(Array.from({ length: count }, (_, at) => [`k${String(at)}`, field]));
 }

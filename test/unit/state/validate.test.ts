@@ -142,8 +142,8 @@ describe("index settings", () => {
   });
 
   it("bounds aliases and their filters", () => {
-    expect(problem(indexCreate("logs", {}, { aliases: keys(256) }))).toBeUndefined();
-    expect(problem(indexCreate("logs", {}, { aliases: keys(257) }))).toContain("aliases");
+    expect(problem(indexCreate("logs", {}, { aliases: keys(10_000) }))).toBeUndefined();
+    expect(problem(indexCreate("logs", {}, { aliases: keys(10_001) }))).toContain("aliases");
     const filter = { a: "x".repeat(limits.aliasFilterLengthMax + 1) };
     expect(problem(indexCreate("logs", {}, { aliases: filter }))).toContain("aliases");
   });

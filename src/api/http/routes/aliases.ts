@@ -1,31 +1,12 @@
 /** `/_alias` and `/_aliases`: lists, adds and removes the aliases of indices. */
-import { type AliasAction, optionsOf } from "../../../state/commands/aliases.js";
-import { toMappingTree } from "../../../state/mapping.js";
-import type { ClusterState, IndexRecord } from "../../../state/model.js";
-import { parseAlias, requireExactFilters } from "../../../state/requested-aliases.js";
+import { optionsOf } from "../../../state/commands/aliases.js";
+import type { IndexRecord } from "../../../state/model.js";
 import { writeOptions } from "../../grpc/indices.js";
+import { resolveActions } from "../alias-actions.js";
 import { actionsOf, addActionOf, type RequestedAction, shownAlias } from "../alias-bodies.js";
-import {
-  aliasConflictOf,
-  aliasMatcher,
-  aliasNamesIn,
-  missingAliasNames,
-  requireAliasName,
-  requireNoIndexNamed,
-} from "../alias-checks.js";
-import { resolveNames } from "../date-math.js";
-import { RestError } from "../errors.js";
-import {
-  eachIndex,
-  noSuchIndex,
-  requireExplicitIndexNames,
-  requireUnblocked,
-  selectedIndices,
-  selectionParameters,
-  selectNamedIndices,
-} from "../index-selection.js";
+import { aliasConflictOf, aliasMatcher, aliasNamesIn, missingAliasNames } from "../alias-checks.js";
+import { eachIndex, selectedIndices, selectionParameters } from "../index-selection.js";
 import { LazyJson, type Member, type Step } from "../lazy-json.js";
-import { requireFilter } from "../query-check.js";
 import {
   changeRoute,
   readRoute,
@@ -193,117 +174,12 @@ async function updateAliases(
   deps: HttpDeps,
 ): Promise<unknown> {
   const { state } = await change.read();
-  const { slicer } = change;
-  const actions: AliasAction[] = [];
-  for (const request of requests) {
-    const names = request.indices.map((name) => resolveNames(name, deps.clock.wallMs()));
-    if (request.kind === "removeIndex") requireExplicitIndexNames(names.join(","), state);
-    const indices = await slicer.runAll(selectOpenIndices(names, state));
-    requireUnblocked(indices, request.kind === "removeIndex" ? "delete" : "write");
-    actions.push(...indices.flatMap((index) => actionsFor(request, index)));
-  }
-  // A request that only removes aliases fails if it matches none, unless `must_exist` is false.
-  const allowsNoActions = requests.some(
-    (request) => request.kind !== "remove" || request.mustExist === false,
-  );
-  if (actions.length === 0 && !allowsNoActions) throw missingAliases(requests.flatMap(aliasesIn));
-  requireValidActions(actions, state);
-  if (actions.length > 0) await write(actions, change, deps);
-  return { acknowledged: true };
-}
-
-/**
- * Selects indices by their names, not by their aliases. Patterns select only open indices, and a
- * pattern that matches no index, open or closed, is an error.
- *
- * @throws MasterError or RestError
- */
-function* selectOpenIndices(
-  names: readonly string[],
-  state: ClusterState,
-): Generator<undefined, readonly IndexRecord[]> {
-  const nameWithComma = names.find((name) => name.includes(","));
-  if (nameWithComma !== undefined) throw noSuchIndex(nameWithComma);
-  const query = { expand_wildcards: "open", allow_no_indices: "false" };
-  return yield* selectNamedIndices(names.join(","), query, state);
-}
-
-function requireValidActions(actions: readonly AliasAction[], state: ClusterState): void {
-  const removed = new Set(
-    actions.flatMap((one) => (one.action === "removeIndex" ? [one.indexName] : [])),
-  );
-  const filters: string[] = [];
-  for (const one of actions) {
-    if (one.action === "removeIndex") continue;
-    const index = state.indices.get(one.indexName);
-    if (index === undefined || removed.has(index.name)) {
-      const details = { index: one.indexName, index_uuid: index?.uuid ?? "_na_" };
-      const text = `no such index [${one.indexName}]: another action of this request deletes it`;
-      throw new RestError(404, "index_not_found_exception", text, details);
-    }
-    if (one.action === "remove") continue;
-    requireAliasName(one.alias, state);
-    if (!removed.has(one.alias)) requireNoIndexNamed(one.alias, state);
-    requireFilter(one.alias, one.filter, () => toMappingTree(index.mappings));
-    filters.push(one.filter);
-  }
-  requireExactFilters(filters, state);
-}
-
-async function write(
-  actions: readonly AliasAction[],
-  { context }: ChangeRequest,
-  deps: HttpDeps,
-): Promise<void> {
+  const actions = await change.slicer.runAll(resolveActions(requests, state, deps.clock.wallMs()));
   try {
-    await deps.writer.write({ kind: "index.aliases", actions }, writeOptions(context));
+    const command = { kind: "index.aliases", actions } as const;
+    if (actions.length > 0) await deps.writer.write(command, writeOptions(change.context));
   } catch (thrown) {
     throw aliasConflictOf(thrown) ?? thrown;
   }
-}
-
-function actionsFor(request: RequestedAction, index: IndexRecord): AliasAction[] {
-  const { name: indexName } = index;
-  switch (request.kind) {
-    case "removeIndex":
-      return [{ action: "removeIndex", indexName }];
-    case "add":
-      return request.aliases.map((alias) => ({
-        action: "add",
-        indexName,
-        alias,
-        ...parseAlias(alias, request.options),
-      }));
-    case "remove": {
-      const mustExist = request.mustExist === true;
-      const remove = { action: "remove", indexName, mustExist } as const;
-      return aliasesToRemove(request, index).map((alias) => ({ ...remove, alias }));
-    }
-  }
-}
-
-function aliasesToRemove(
-  { aliases, mustExist }: Extract<RequestedAction, { readonly kind: "remove" }>,
-  index: Pick<IndexRecord, "aliases">,
-): readonly string[] {
-  const known = Object.keys(index.aliases);
-  const missing = aliases.filter(
-    (name) => !name.startsWith("-") && !known.some(aliasMatcher([name])),
-  );
-  if (mustExist === true && missing.length > 0) throw missingAliases(missing);
-  return known.filter(aliasMatcher(aliases));
-}
-
-function aliasesIn(request: RequestedAction): readonly string[] {
-  return request.kind === "removeIndex" ? [] : request.aliases;
-}
-
-function missingAliases(aliases: readonly string[]): RestError {
-  const names = [...new Set(aliases)];
-  const resource = {
-    "resource.type": "aliases",
-    "resource.id": names.length > 1 ? names : names[0],
-  };
-  const text = `aliases [${names.join(", ")}] missing`;
-  return new RestError(404, "aliases_not_found_exception", text, resource);
+  return { acknowledged: true };
 }

@@ -3,20 +3,22 @@
  * snapshots allow the log to be compacted.
  */
 import { assert } from "../../../base/assert.js";
-import type { Clock, TimerHandle } from "../../../base/clock.js";
+import type { Clock } from "../../../base/clock.js";
 import type { Logger } from "../../../base/log.js";
 import type { Entry, SnapshotMeta } from "../../../raft/types.js";
-import { type ItemDelta, itemsOf } from "../../../state/items.js";
+import { itemsOf } from "../../../state/items.js";
+import { stateBytes } from "../../../state/state-size.js";
 import { isDiskFullError } from "../../../storage/disk.js";
 import type { SnapshotStore } from "../../../storage/snapshot/snapshot-store.js";
 import type { StateStore } from "../../../storage/state-store.js";
 import type { Wal } from "../../../storage/wal/wal.js";
 import type { SnapshotId } from "../../../net/peers/types.js";
 import type { SnapshotPolicy } from "../member-options.js";
-import { compactionTrailingEntries, snapshotRetryMs, storeFlushDelayMs } from "../../limits.js";
-import type { Machine, MachineState } from "../../machine/machine.js";
+import { compactionTrailingEntries, logBeyondStateBytes, snapshotRetryMs } from "../../limits.js";
+import { afterHashing, hashed, type Machine, type MachineState } from "../../machine/machine.js";
 import { encodeMeta, type MachineMeta, metaOf } from "../../machine/machine-codec.js";
 import { openSnapshotFile, writeSnapshot } from "./snapshots.js";
+import { type AppliedMark, StoreWriter } from "./store-writer.js";
 
 export interface PersistenceDeps {
   readonly clusterUuid: string;
@@ -68,7 +70,12 @@ export class Persistence {
     }
     this.#writer = new StoreWriter(deps.store, {
       clock: deps.clock,
-      markOf: () => this.#appliedMark(),
+      withMark: (use) => {
+        const { state } = deps.machine;
+        afterHashing(state, () => {
+          use(markOf(state, metaOf(state, deps.clusterUuid)));
+        });
+      },
       onError: deps.onError,
     });
     deps.machine.onItems((items) => {
@@ -83,12 +90,13 @@ export class Persistence {
   }
 
   onBatchApplied(): void {
-    const { policy } = this.#deps;
-    // A snapshot also waits until the log has grown by the size of the last snapshot, so that a
-    // large state is not rewritten for a few entries.
+    const { policy, machine } = this.#deps;
+    // A snapshot also waits until the log has grown by the size of the state, so that a large state
+    // is not rewritten for a few entries.
     const due =
       (this.#entriesSince >= policy.entriesCount || this.#bytesSince >= policy.logBytes) &&
-      this.#bytesSince >= this.#lastSnapshot.bytes;
+      (this.#bytesSince >= this.#lastSnapshot.bytes ||
+        this.#bytesSince >= logBeyondStateBytes + stateBytes(machine.state.cluster));
     if (due || this.#isLastDamaged) this.#startSnapshot();
   }
 
@@ -157,11 +165,6 @@ export class Persistence {
     await this.#writer.close();
   }
 
-  #appliedMark(): AppliedMark {
-    const state = this.#deps.machine.state;
-    return markOf(state, metaOf(state, this.#deps.clusterUuid));
-  }
-
   async #takeSnapshot(): Promise<void> {
     const { wal, log, clock } = this.#deps;
     const state = this.#deps.machine.state;
@@ -187,7 +190,7 @@ export class Persistence {
     this.#deps.onCompacted({ logIndex, term, membership }, compactTo);
   }
 
-  /** Returns the size, or undefined if the disk is full, which may be temporary. */
+  /** Returns the size, or undefined if the disk is full or the leader has sent a snapshot. */
   async #write(state: MachineState): Promise<number | undefined> {
     const { snapshots, clusterUuid, log, clock } = this.#deps;
     const { logIndex, term } = state;
@@ -195,6 +198,9 @@ export class Persistence {
     this.#entriesSince = 0;
     this.#bytesSince = 0;
     try {
+      const previous = this.#lastSnapshot;
+      await hashed(state);
+      if (this.#lastSnapshot !== previous) return undefined;
       const meta = metaOf(state, clusterUuid);
       return await writeSnapshot(snapshots, { logIndex, term, meta }, state.cluster);
     } catch (thrown) {
@@ -214,149 +220,4 @@ export class Persistence {
 function markOf(state: MachineState, meta: MachineMeta): AppliedMark {
   const { logIndex, term, hash } = state;
   return { logIndex, term, hash, meta: encodeMeta(meta) };
-}
-
-interface AppliedMark {
-  readonly logIndex: number;
-  readonly term: number;
-  readonly hash: string;
-  /** Encoded {@link MachineMeta}, which the store does not read. */
-  readonly meta: string;
-}
-
-export interface ItemStore {
-  write(
-    batch: {
-      readonly puts: ReadonlyMap<string, string>;
-      readonly deletes: readonly string[];
-      readonly applied: AppliedMark;
-    },
-    options: { readonly sync: boolean },
-  ): Promise<void>;
-}
-
-/**
- * Writes applied changes to the state store with a short delay. Each batch contains all items
- * (key-value pairs) changed since the last one, and an {@link AppliedMark}: the applied position
- * and the state hash. Batches are atomic and written one at a time. A crash may lose the last
- * batches; they are restored from the log.
- */
-export class StoreWriter {
-  readonly #store: ItemStore;
-  readonly #clock: Clock;
-  readonly #markOf: () => AppliedMark;
-  readonly #onError: (error: unknown) => void;
-  /** A changed key is either in `#puts` or in `#deletes`, never in both. */
-  #puts = new Map<string, string>();
-  #deletes = new Set<string>();
-  #dirty = false;
-  #timer: TimerHandle | undefined;
-  #writing: Promise<void> = Promise.resolve();
-  #paused = false;
-  /** Lets {@link replaceAll} detect a later {@link suspend}, after which it must not resume. */
-  #suspensionsCount = 0;
-  #closed = false;
-
-  constructor(
-    store: ItemStore,
-    deps: {
-      readonly clock: Clock;
-      /**
-       * Returns the applied position. When it returns, {@link onItems} must have received all
-       * changes up to that position.
-       */
-      readonly markOf: () => AppliedMark;
-      readonly onError: (error: unknown) => void;
-    },
-  ) {
-    this.#store = store;
-    this.#clock = deps.clock;
-    this.#markOf = deps.markOf;
-    this.#onError = deps.onError;
-  }
-
-  onItems(items: ItemDelta): void {
-    for (const [key, value] of items.puts) {
-      this.#puts.set(key, value);
-      this.#deletes.delete(key);
-    }
-    for (const key of items.deletes) {
-      this.#puts.delete(key);
-      this.#deletes.add(key);
-    }
-  }
-
-  onApplied(): void {
-    this.#dirty = true;
-    if (this.#paused || this.#closed || this.#timer !== undefined) return;
-    this.#timer = this.#clock.after(storeFlushDelayMs, () => {
-      this.#timer = undefined;
-      this.#enqueue({ sync: false });
-    });
-  }
-
-  /** With `sync`, resolves once all applied changes are durable. */
-  async flush(options: { readonly sync: boolean }): Promise<void> {
-    this.#timer?.cancel();
-    this.#timer = undefined;
-    this.#enqueue(options);
-    await this.#writing;
-  }
-
-  /**
-   * Writes the remaining changes, unless the store waits for {@link replaceAll}. No more writes are
-   * scheduled afterwards.
-   */
-  async close(): Promise<void> {
-    this.#closed = true;
-    // Waits for a running `replaceAll`, because no changes can be written before it has finished.
-    await this.#writing.catch(() => undefined);
-    await this.flush({ sync: true });
-  }
-
-  /**
-   * Stops writing until {@link replaceAll}, and drops the collected changes, because a snapshot has
-   * replaced the state that they belong to.
-   */
-  suspend(): void {
-    this.#paused = true;
-    this.#suspensionsCount += 1;
-    this.#timer?.cancel();
-    this.#timer = undefined;
-    this.#takeChanges();
-  }
-
-  /** No batch is written until `replace` has finished rewriting the store. */
-  async replaceAll(replace: () => Promise<void>): Promise<void> {
-    if (this.#closed) return;
-    this.suspend();
-    const suspension = this.#suspensionsCount;
-    this.#writing = this.#writing.then(replace);
-    try {
-      await this.#writing;
-    } finally {
-      this.#paused = suspension !== this.#suspensionsCount;
-      if (this.#dirty) this.onApplied();
-    }
-  }
-
-  #enqueue(options: { readonly sync: boolean }): void {
-    if (this.#paused || (!this.#dirty && !options.sync)) return;
-    // This batch must not be divided, even if it is large: its applied position covers all of it.
-    const applied = this.#markOf();
-    const batch = { ...this.#takeChanges(), applied };
-    this.#dirty = false;
-    this.#writing = this.#writing
-      .then(() => this.#store.write(batch, options))
-      .catch((thrown: unknown) => {
-        this.#onError(thrown);
-      });
-  }
-
-  #takeChanges(): { readonly puts: ReadonlyMap<string, string>; readonly deletes: string[] } {
-    const taken = { puts: this.#puts, deletes: [...this.#deletes] };
-    this.#puts = new Map();
-    this.#deletes = new Set();
-    return taken;
-  }
 }

@@ -164,6 +164,7 @@ export interface StoresDeps {
   readonly logger: Logger;
   readonly openKeyValue: OpenKeyValue;
   readonly soon: (callback: () => void) => void;
+  readonly sliceLength?: number | undefined;
 }
 
 export async function openStores(
@@ -178,6 +179,7 @@ export async function openStores(
     directory: paths.state,
     bootId,
     openKeyValue,
+    partLength: deps.sliceLength,
     readLarge: openKeyValue === openLevel ? (path) => new ThreadedReading(path) : undefined,
   });
   const directory = paths.snapshots;

@@ -79,8 +79,8 @@ export class SelfCheck {
     this.#timer?.cancel();
   }
 
-  onApplied({ logIndex, readHash }: ComparablePosition, changesCount = 0): void {
-    this.#hashes.onApplied(logIndex, { changesCount, read: readHash });
+  onApplied({ logIndex, readHash, isQuick }: ComparablePosition, changesCount = 0): void {
+    this.#hashes.onApplied(logIndex, { changesCount, read: readHash, isQuick });
   }
 
   onLeaderChange(): void {
@@ -289,18 +289,22 @@ class OwnHash implements PositionHash {
    * records stay in memory until the hash is computed.
    */
   readonly changesCount: number;
-  #read: (() => string) | undefined;
+  #source: HashSource | undefined;
   #hash = "";
 
-  constructor(logIndex: number, { changesCount, read }: HashSource) {
+  constructor(logIndex: number, source: HashSource) {
     this.logIndex = logIndex;
-    this.changesCount = changesCount;
-    this.#read = read;
+    this.changesCount = source.changesCount;
+    this.#source = source;
+  }
+
+  get isQuick(): boolean {
+    return this.#source?.isQuick?.() !== false;
   }
 
   get hash(): string {
-    if (this.#read !== undefined) this.#hash = this.#read();
-    this.#read = undefined;
+    if (this.#source !== undefined) this.#hash = this.#source.read();
+    this.#source = undefined;
     return this.#hash;
   }
 }
@@ -308,9 +312,13 @@ class OwnHash implements PositionHash {
 interface HashSource {
   readonly changesCount: number;
   readonly read: () => string;
+  readonly isQuick?: () => boolean;
 }
 
-/** State hashes of this member and its peers at recent log positions. */
+/**
+ * State hashes of this member and its peers at recent log positions. A position is skipped while
+ * its hash would block the event loop. A later position still shows a difference.
+ */
 export class StateHashes {
   readonly #self: MemberId;
   /** By position, ascending. */
@@ -321,7 +329,8 @@ export class StateHashes {
   /** Total number of records that the entries at the positions in `#own` changed. */
   #changesCount = 0;
   readonly #reports = new Map<MemberId, readonly PositionHash[]>();
-  #last: PositionHash = { logIndex: 0, hash: "" };
+  #last = new OwnHash(0, { changesCount: 0, read: () => "" });
+  #reported: PositionHash = { logIndex: 0, hash: "" };
 
   constructor(self: MemberId) {
     this.#self = self;
@@ -352,8 +361,9 @@ export class StateHashes {
 
   toReport(requestedLogIndex: number): PositionHash {
     const known = requestedLogIndex === 0 ? undefined : this.#own.get(requestedLogIndex);
-    const { logIndex, hash } = known ?? this.#last;
-    return { logIndex, hash };
+    const own = known ?? this.#last;
+    if (own.isQuick) this.#reported = { logIndex: own.logIndex, hash: own.hash };
+    return this.#reported;
   }
 
   onReport(member: MemberId, at: PositionHash): void {
@@ -370,7 +380,7 @@ export class StateHashes {
 
   compare(logIndex: number, membership: Comparison["membership"]): Comparison | undefined {
     const own = this.#own.get(logIndex);
-    if (own === undefined || logIndex === 0) return undefined;
+    if (own?.isQuick !== true || logIndex === 0) return undefined;
     const hashes = new Map([[this.#self, own.hash]]);
     for (const [member, reports] of this.#reports) {
       const report = reports.find((one) => one.logIndex === logIndex);

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
 
 import { memoryFindings } from "../../../../src/api/memory-guard.js";
-import { stateCapacityBytes } from "../../../../src/host/memory-capacity.js";
+import { MeasuredCapacity, stateCapacityBytes } from "../../../../src/host/memory-capacity.js";
 import { itemsOf, stateFromItems } from "../../../../src/state/items.js";
 import { stateBytes } from "../../../../src/state/state-size.js";
 import { HttpWrites } from "../../../support/api/http-writes.js";
@@ -96,4 +96,18 @@ it.each([
 ])("holds $capacity MiB with a heap of $heap MiB and a cgroup of $cgroup MiB", (one) => {
   const limits = { heapBytes: one.heap * mebibyte, cgroupBytes: one.cgroup * mebibyte };
   expect(Math.abs(stateCapacityBytes(limits) / mebibyte - one.capacity)).toBeLessThan(1);
+});
+
+it("counts two bytes for each character of a mapping that needs them", async () => {
+  await http.ask("PUT /a?wait_for_active_shards=0", { mappings: { _meta: { a: `${pad}名` } } });
+  expect(stateBytes(http.controlPlane.state)).toBeGreaterThan(2 * pad.length);
+});
+
+it("lowers the capacity while the heap stays fuller than the state explains", () => {
+  const capacity = new MeasuredCapacity({ heapBytes: 280 * mebibyte, cgroupBytes: 0 });
+  const after = (liveMib: number): number => {
+    capacity.note(liveMib * mebibyte, () => 100 * mebibyte);
+    return Math.round(capacity.bytes / mebibyte);
+  };
+  expect([240, 60, 240, 234, 244, 120].map(after)).toEqual([156, 156, 156, 90, 90, 156]);
 });

@@ -112,7 +112,7 @@ it("accepts long lists and filters after the upgrade", async () => {
   expect(await requests()).toEqual(["200", "200", "200"]);
 });
 
-const manyAliases = Array.from({ length: 257 }, (_, at) => [`a${String(at)}`, {}] as const);
+const manyAliases = Array.from({ length: 10_001 }, (_, at) => [`a${String(at)}`, {}] as const);
 
 it.each([
   { settings: { "index.query.default_field": "x".repeat(524_289) } },

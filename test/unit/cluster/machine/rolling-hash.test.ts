@@ -4,25 +4,41 @@ import { describe, expect, it } from "vitest";
 import { createRandom, type Random } from "../../../../src/base/random.js";
 import { unhashedChangesMax } from "../../../../src/cluster/limits.js";
 import { emptyMachineState, hashText } from "../../../../src/cluster/machine/machine-codec.js";
-import { Machine, type MachineState } from "../../../../src/cluster/machine/machine.js";
+import {
+  afterHashing,
+  Machine,
+  type MachineState,
+} from "../../../../src/cluster/machine/machine.js";
+import type { Slicing } from "../../../../src/cluster/machine/rolling-hash.js";
 import type { Command } from "../../../../src/state/commands.js";
 import { hashState } from "../../../../src/state/hash.js";
 import { itemsOf } from "../../../../src/state/items.js";
-import { indexCreate, nodeRegister } from "../../../support/state/commands.js";
+import { featureVersionMax } from "../../../../src/state/versions.js";
+import {
+  aliasAdd,
+  indexAliases,
+  indexCreate,
+  keywordFields,
+  nodeRegister,
+} from "../../../support/state/commands.js";
 
 const founders = [{ memberId: 1, nodeId: "m1", address: "h1:1" }];
 
 /** A machine whose items somebody stores. */
 class Scene {
-  readonly machine = new Machine(emptyMachineState(founders), hashText);
-  readonly stored = new Map(itemsOf(this.machine.state.cluster));
+  readonly machine: Machine;
+  readonly stored: Map<string, string>;
   foldsCount = 0;
 
-  constructor() {
+  constructor(slicing?: Slicing, hash = hashText) {
+    this.machine = new Machine(emptyMachineState(founders), hash, slicing);
+    this.stored = new Map(itemsOf(this.machine.state.cluster));
     this.machine.onItems(({ puts, deletes }) => {
       this.foldsCount += 1;
       for (const key of deletes) expect(this.stored.delete(key)).toBe(true);
-      for (const [key, value] of puts) this.stored.set(key, value);
+      for (const [key, value] of puts) {
+        this.stored.set(key, typeof value === "string" ? value : value());
+      }
     });
   }
 
@@ -86,6 +102,56 @@ describe("the rolling hash", () => {
     }
     for (const state of unread) expect(state.hash).toBe(wholeHash(state));
     expect(scene.machine.state.hash).toBe(wholeHash(scene.machine.state));
+    scene.checkStored();
+  });
+
+  it.each([1, 2, 3, 4])("stores exactly one position when its slices end, with seed %i", (seed) => {
+    const random = createRandom(seed);
+    const slices: (() => void)[] = [];
+    const scene = new Scene({ soon: (slice) => slices.push(slice), sliceLength: 500 });
+    const states: MachineState[] = [];
+    let [askedCount, usedCount] = [0, 0];
+    for (let n = 0; n < 300; n += 1) {
+      const state = scene.apply(anyCommand(random));
+      states.push(state);
+      for (let count = random.below(6); count > 0; count -= 1) slices.shift()?.();
+      const earlier = states[random.below(20 * states.length)];
+      if (earlier !== undefined) expect(earlier.hash).toBe(wholeHash(earlier));
+      if (random.below(5) > 0) continue;
+      askedCount += 1;
+      afterHashing(state, () => {
+        usedCount += 1;
+        expect(state.hash).toBe(wholeHash(state));
+        expect([...scene.stored].sort()).toEqual([...itemsOf(state.cluster)].sort());
+      });
+    }
+    while (slices.length > 0) slices.shift()?.();
+    expect(usedCount).toBe(askedCount);
+    expect(scene.machine.state.hash).toBe(wholeHash(scene.machine.state));
+  });
+
+  it("hashes a change of many indices in slices of a bounded length", () => {
+    const slices: (() => void)[] = [];
+    let length = 0;
+    const scene = new Scene({ soon: (slice) => slices.push(slice), sliceLength: 5000 }, (text) => {
+      length += text.length;
+      return hashText(text);
+    });
+    scene.apply({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    const names = Array.from({ length: 100 }, (_, at) => `i${String(at)}`);
+    for (const name of names) scene.apply({ ...indexCreate(name), mappings: keywordFields(10) });
+    expect(scene.machine.state.hash).toBe(wholeHash(scene.machine.state));
+    while (slices.length > 0) slices.shift()?.();
+    const lengths: number[] = [];
+    length = 0;
+    scene.apply(indexAliases({ ...aliasAdd("i0", "all"), otherIndices: names.slice(1) }));
+    while (slices.length > 0) {
+      lengths.push(length);
+      length = 0;
+      slices.shift()?.();
+    }
+    expect(lengths.length).toBeGreaterThan(20);
+    expect(Math.max(...lengths)).toBeLessThan(10_000);
     scene.checkStored();
   });
 

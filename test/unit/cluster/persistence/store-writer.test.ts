@@ -6,7 +6,7 @@ import { storeFlushDelayMs } from "../../../../src/cluster/limits.js";
 import {
   StoreWriter,
   type ItemStore,
-} from "../../../../src/cluster/raft/persistence/persistence.js";
+} from "../../../../src/cluster/raft/persistence/store-writer.js";
 import { ManualClock } from "../../../support/api/manual-clock.js";
 
 interface Write {
@@ -36,7 +36,7 @@ function harness(): {
       busy = true;
       return new Promise((resolve, reject) => {
         writes.push({
-          puts: Object.fromEntries(batch.puts),
+          puts: Object.fromEntries(batch.puts) as Record<string, string>,
           deletes: batch.deletes,
           logIndex: batch.applied.logIndex,
           sync,
@@ -51,7 +51,9 @@ function harness(): {
   };
   const writer = new StoreWriter(store, {
     clock,
-    markOf: () => ({ logIndex, term: 1, hash: "h", meta: "" }),
+    withMark: (use) => {
+      use({ logIndex, term: 1, hash: "h", meta: "" });
+    },
     onError: (error) => errors.push(error),
   });
   return {
@@ -61,7 +63,7 @@ function harness(): {
     errors,
     apply: (puts, deletes = []) => {
       logIndex += 1;
-      writer.onItems({ puts: Object.entries(puts), deletes, previous: [] });
+      writer.onItems({ puts: Object.entries(puts), deletes });
       writer.onApplied();
     },
   };

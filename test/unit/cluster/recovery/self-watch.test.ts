@@ -27,7 +27,7 @@ function stateAt(logIndex: number, hash = `hash-${String(logIndex)}`): MachineSt
 }
 
 function positionAt(logIndex: number): ComparablePosition {
-  return { logIndex, readHash: () => comparableHash(stateAt(logIndex)) };
+  return { logIndex, readHash: () => comparableHash(stateAt(logIndex)), isQuick: () => true };
 }
 
 interface Watched {

@@ -48,6 +48,18 @@ describe("an index that somebody creates", () => {
     ]);
   });
 
+  it("is refused while the masters have no memory for it, and created later", async () => {
+    kubectl.capacityBytes = 100;
+    kubectl.create("products", { shards: 1 });
+    await kubectl.pass(3_000);
+    expect(hasIndex("products")).toBe(false);
+    expect(kubectl.events("products").join()).toContain("Refused: the cluster state cannot grow");
+    kubectl.capacityBytes = Infinity;
+    await kubectl.leader.propose(indexCreate("other"));
+    await kubectl.pass(30_000);
+    expect(hasIndex("products")).toBe(true);
+  });
+
   it("keeps the spec as it was written, whatever happens", async () => {
     kubectl.create("products", { shards: 1 });
     const { spec } = kubectl.index("products");

@@ -1,0 +1,48 @@
+/** Watch events carry the same mappings whether they are kept, or encoded when they are sent. */
+import { expect, it } from "vitest";
+
+import { eventsOf, snapshotEvents } from "../../../src/api/grpc/watch-events.js";
+import { eventBytesTarget } from "../../../src/api/limits.js";
+import { messages } from "../../../src/net/protocol/load.js";
+import { apply } from "../../../src/state/commands.js";
+import { featureVersionMax } from "../../../src/state/versions.js";
+import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
+import { ManualClock } from "../../support/api/manual-clock.js";
+import {
+  aliasAdd,
+  indexAliases,
+  indexCreate,
+  keywordFields,
+} from "../../support/state/commands.js";
+
+/** Returns the number of fields by index, and checks the size and the end mark of each event. */
+function fieldCounts(events: Iterable<Buffer> = []): Record<string, number> {
+  const decoded = [...events].map((bytes) => messages.ClusterStateEvent.deserialize(bytes));
+  expect(decoded.findIndex((one) => one.last_of_version)).toBe(decoded.length - 1);
+  const indices = decoded.flatMap(({ payload }) => {
+    expect(payload.length).toBeLessThanOrEqual(eventBytesTarget);
+    return messages.ClusterStateChange.deserialize(payload).indices;
+  });
+  return Object.fromEntries(
+    indices.map((one) => [one.index_name, Object.keys(one.mappings).length]),
+  );
+}
+
+it("sends each index with its own mapping, to each watcher", () => {
+  const plane = new FakeControlPlane(new ManualClock());
+  plane.accept({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+  const counts = Object.fromEntries(
+    Array.from({ length: 30 }, (_, at) => [`i${String(at)}`, 3 + 150 * (at % 12)]),
+  );
+  for (const [name, count] of Object.entries(counts)) {
+    plane.accept({ ...indexCreate(name), mappings: keywordFields(count) });
+  }
+  const before = plane.state;
+  const command = indexAliases({ ...aliasAdd("i0", "all"), otherIndices: Object.keys(counts) });
+  const context = { nowMs: 1, epoch: 1, uuid: "u".repeat(22) };
+  const { state: after, changes } = apply(before, command, context);
+  const delta = { before, after, changes };
+  expect(fieldCounts(eventsOf(delta, () => false))).toEqual(counts);
+  expect(fieldCounts(eventsOf(delta, () => false))).toEqual(counts);
+  expect(fieldCounts(snapshotEvents(after))).toEqual(counts);
+}, 30_000);

@@ -1,0 +1,110 @@
+/** Indices with equal mappings share them in memory, in the log and in the estimate of the size. */
+import { afterEach, beforeEach, expect, it } from "vitest";
+
+import { createRandom } from "../../../../src/base/random.js";
+import type { Command } from "../../../../src/state/commands.js";
+import { needsWholeMapping, withMappingSource } from "../../../../src/state/mapping-source.js";
+import { stateBytes } from "../../../../src/state/state-size.js";
+import { featureVersions } from "../../../../src/state/versions.js";
+import { HttpWrites } from "../../../support/api/http-writes.js";
+import { indexCreate, keywordFields } from "../../../support/state/commands.js";
+
+let http: HttpWrites;
+let proposed: Command[];
+let beforeProposal: (() => void) | undefined;
+
+beforeEach(() => {
+  http = new HttpWrites();
+  proposed = [];
+  const propose = http.controlPlane.propose.bind(http.controlPlane);
+  http.controlPlane.propose = (command, options) => {
+    proposed.push(command);
+    beforeProposal?.();
+    beforeProposal = undefined;
+    return propose(command, options);
+  };
+});
+
+afterEach(() => http.stop());
+
+function mappingWith(name: string): object {
+  return { _meta: { pad: "x".repeat(5000) }, properties: { [name]: { type: "keyword" } } };
+}
+
+async function putTemplate(field: string): Promise<void> {
+  await http.ask("PUT /_component_template/c", { template: { mappings: mappingWith(field) } });
+  await http.ask("PUT /_index_template/t", { index_patterns: ["logs-*"], composed_of: ["c"] });
+}
+
+/** Returns the names of the fields of the new index. */
+async function create(name: string, body: object = {}): Promise<string[]> {
+  expect((await http.ask(`PUT /${name}?wait_for_active_shards=0`, body)).status).toBe(200);
+  const { json } = await http.ask(`GET /${name}/_mapping`);
+  const found = (json as Record<string, { mappings: { properties?: object } }>)[name];
+  return Object.keys(found?.mappings.properties ?? {});
+}
+
+it("gives each index the templates of its time, and its own fields", async () => {
+  await http.start();
+  await putTemplate("a");
+  expect(await create("logs-1")).toEqual(["a"]);
+  const mappings = { properties: { own: { type: "long" } } };
+  expect(await create("logs-2", { mappings })).toEqual(["a", "own"]);
+  expect(await create("logs-3")).toEqual(["a"]);
+  expect(await create("books")).toEqual([]);
+  await http.ask("PUT /_component_template/c", { template: { mappings: mappingWith("b") } });
+  expect(await create("logs-4")).toEqual(["b"]);
+});
+
+it.each([
+  { featureVersion: featureVersions.mappingReferences, isShort: true },
+  { featureVersion: featureVersions.mappingReferences - 1, isShort: false },
+])("omits a known mapping from the log: $isShort at version $featureVersion", async (one) => {
+  await http.start(one.featureVersion);
+  await putTemplate("a");
+  await create("logs-1");
+  expect(await create("logs-2")).toEqual(["a"]);
+  expect(JSON.stringify(proposed.at(-1)).length < 1000).toBe(one.isShort);
+});
+
+it.each<Command>([
+  { kind: "index.delete", name: "logs-1" },
+  { kind: "index.mappings", name: "logs-1", mapping: '{"properties":{"b":{"type":"long"}}}' },
+])("sends the whole mapping if $kind changes its source first", async (change) => {
+  await http.start();
+  await putTemplate("a");
+  await create("logs-1");
+  beforeProposal = () => {
+    http.controlPlane.accept(change);
+  };
+  expect(await create("logs-2")).toEqual(["a"]);
+});
+
+it("keeps the estimate equal to a new count, and each mapping equal to its request", async () => {
+  await http.start();
+  const { controlPlane } = http;
+  const random = createRandom(5);
+  const options = { origin: "test", deadlineMs: undefined };
+  const older = [controlPlane.state];
+  let referencesCount = 0;
+  for (let step = 0; step < 400; step += 1) {
+    const name = `i${String(random.below(8))}`;
+    const mapping = `{"properties":{"f${String(random.below(2))}":{"type":"long"}}}`;
+    const mappings = keywordFields(5 + random.below(3));
+    const commands: readonly Command[] = [
+      { kind: "index.delete", name },
+      { kind: "index.mappings", name, mapping },
+    ];
+    const command = commands[random.below(4)] ?? { ...indexCreate(name), mappings };
+    const short = withMappingSource(older.at(-1 - random.below(3)) ?? controlPlane.state, command);
+    const { result } = await controlPlane.propose(short, options);
+    const { state } = controlPlane;
+    older.push(state);
+    expect(stateBytes({ ...state })).toBe(stateBytes(state));
+    expect(needsWholeMapping(result) && short === command).toBe(false);
+    if (!result.ok || short === command) continue;
+    referencesCount += 1;
+    expect(state.indices.get(name)?.mappings).toEqual(mappings);
+  }
+  expect(referencesCount).toBeGreaterThan(10);
+});
