@@ -7,11 +7,11 @@ import { MasterError } from "../base/errors.js";
 import type { Finding } from "../base/finding.js";
 import type { Command } from "../state/commands.js";
 import type { ClusterState } from "../state/model.js";
-import { growthBytes } from "../state/state-growth.js";
+import { growthBytes, isRoutine } from "../state/state-growth.js";
 import { purgedBytes, stateBytes } from "../state/state-size.js";
 import { isEnabled } from "../state/versions.js";
 import type { Capacity, ServerDeps } from "./deps.js";
-import { memoryPurgesCountMax, memoryWarningPercent } from "./limits.js";
+import { memoryPurgesCountMax, memoryWarningPercent, routineMemoryPercent } from "./limits.js";
 
 type Deps = Pick<ServerDeps, "controlPlane" | "capacities">;
 
@@ -38,7 +38,8 @@ export class MemoryGuard {
     if (capacities === undefined || addedBytes === 0) return propose(command);
     this.#pendingBytes += addedBytes;
     try {
-      const purge = this.#purgeFor(await capacities(stateBytes(state) + this.#pendingBytes));
+      const known = await capacities(stateBytes(state) + this.#pendingBytes);
+      const purge = this.#purgeFor(known, isRoutine(command) ? routineMemoryPercent : 100);
       if (purge !== undefined) await propose(purge);
       return await propose(command);
     } finally {
@@ -47,10 +48,11 @@ export class MemoryGuard {
   }
 
   /** Returns undefined if the pending commands fit without a purge. */
-  #purgeFor(capacities: readonly Capacity[]): Command | undefined {
+  #purgeFor(capacities: readonly Capacity[], percent: number): Command | undefined {
     const { state } = this.#deps.controlPlane.local();
     const [least] = [...capacities].sort((a, b) => a.bytes - b.bytes);
-    const missingBytes = stateBytes(state) + this.#pendingBytes - (least?.bytes ?? Infinity);
+    const allowedBytes = ((least?.bytes ?? Infinity) * percent) / 100;
+    const missingBytes = stateBytes(state) + this.#pendingBytes - allowedBytes;
     if (least === undefined || missingBytes <= 0) return undefined;
     const uuids = oldestDeleted(state, missingBytes);
     if (uuids === undefined) {

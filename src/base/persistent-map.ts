@@ -125,7 +125,7 @@ export class PersistentMap<V> {
 }
 
 /** FNV-1a over UTF-16 code units, with a final mixing step that spreads the low bits evenly. */
-function hashOf(key: string): number {
+export function hashOf(key: string): number {
   let hash = 0x811c9dc5;
   for (let i = 0; i < key.length; i += 1) {
     hash = Math.imul(hash ^ key.charCodeAt(i), 0x01000193);

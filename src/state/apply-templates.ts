@@ -12,6 +12,7 @@ import { globOf } from "../base/glob.js";
 import { lastResult } from "../base/last-result.js";
 import { sortedBy } from "../base/sorted.js";
 import { fullName, type RequestedSettings } from "./requested-settings.js";
+import { isOfFamily, rangeProblem } from "./setting-names.js";
 import { indexSettingsOf } from "./setting-values.js";
 import { parseAliases } from "./requested-aliases.js";
 import { mappingOfTemplate, overlaid } from "./requested-mapping.js";
@@ -224,7 +225,14 @@ function withSettings(
     ...Object.keys(fields).flatMap((field) => namesOfFields[field as keyof typeof fields]),
   ]);
   const others = [...below].filter(([name]) => !own.has(name));
-  return { fields, named: { ...Object.fromEntries(others), ...named } };
+  const hasRange = ([key, value]: readonly [string, string]): boolean =>
+    isOfFamily("index", key) && rangeProblem(key, value) !== undefined;
+  const tolerated = others.filter(hasRange);
+  return {
+    fields,
+    named: { ...Object.fromEntries(others.filter((one) => !hasRange(one))), ...named },
+    ...(tolerated.length > 0 && { tolerated: Object.fromEntries(tolerated) }),
+  };
 }
 
 /** An alias in the request replaces the whole alias of the template. */

@@ -40,6 +40,10 @@ export function unenforcedKeys(state: WithSettings): string[] {
     .map(({ key }) => key);
 }
 
+export function isBlockOn(state: WithSettings, row: OwnedSetting<boolean>): boolean {
+  return enforcedValue(state, row);
+}
+
 export function isReadOnly(state: WithSettings): boolean {
   return enforcedValue(state, readOnly) || enforcedValue(state, readOnlyAllowDelete);
 }

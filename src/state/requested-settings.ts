@@ -32,6 +32,7 @@ import {
   nameProblem,
   rows,
   type SettingScope,
+  rangeProblem,
 } from "./setting-names.js";
 import { indexFields, indexSettings, type OwnedSetting } from "./settings-table.js";
 import { isTransientMark } from "./transient-settings.js";
@@ -222,6 +223,8 @@ export interface RequestedSettings {
   readonly fields: RequestedFields;
   /** By flat name. An empty text resets a setting to its default. */
   readonly named: Stored;
+  /** Filters with an address range, from a template that an earlier release has accepted. */
+  readonly tolerated?: Stored;
 }
 
 const defaultSettings: IndexSettings = {
@@ -291,7 +294,17 @@ export function newIndexSettings(
   requested: RequestedSettings,
   state: ClusterState,
 ): { readonly settings: IndexSettings; readonly warnings: readonly string[] } {
-  const { fields } = requested;
+  const { fields, tolerated } = requested;
+  if (tolerated !== undefined) {
+    const { settings, warnings } = newIndexSettings({ fields, named: requested.named }, state);
+    const ranges = Object.entries(tolerated).flatMap(
+      ([key, text]) => rangeProblem(key, text) ?? [],
+    );
+    return {
+      settings: { ...settings, custom: { ...settings.custom, ...tolerated } },
+      warnings: [...ranges, ...warnings],
+    };
+  }
   // If the request does not set the number of replicas, an empty value selects the default.
   const replicas = hasReplicas(requested) ? {} : { [indexFields.numberOfReplicas.key]: "" };
   const named = { ...requested.named, ...replicas };

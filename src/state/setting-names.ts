@@ -55,6 +55,10 @@ export function familyProblem(
 ): string | undefined {
   const nearest = nearestWord(key, rows[scope].keys(), typoLettersMax);
   if (nearest.distance <= typoLettersMax) return noSuchSetting(key, nearest.word);
+  return rangeProblem(key, value);
+}
+
+export function rangeProblem(key: string, value: string | null): string | undefined {
   const isAddress = /\._(?:ip|host|host_ip|publish_ip)$/.test(key);
   const range = isAddress ? listOf(value ?? "").find((one) => one.includes("/")) : undefined;
   if (range === undefined) return undefined;

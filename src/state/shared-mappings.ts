@@ -5,19 +5,13 @@
  */
 import { assertDefined } from "../base/assert.js";
 import { lastResult } from "../base/last-result.js";
-import { PersistentMap } from "../base/persistent-map.js";
+import { hashOf, PersistentMap } from "../base/persistent-map.js";
 import type { FieldMapping, Mappings } from "./model.js";
 
 type Fields = Readonly<Record<string, FieldMapping>>;
 
 /** A smaller mapping needs less memory than the other fields of its index. */
 const sharedBytesMin = 512;
-/**
- * Bound the comparisons for one mapping: with this many different mappings of exactly the same
- * size, further ones are not shared.
- */
-const comparedBytesMax = 1024 * 1024;
-const comparedCountMin = 4;
 /**
  * Each further use of a shared mapping counts with this fraction of its size. It needs no memory,
  * but snapshots repeat it, and take longer.
@@ -36,8 +30,9 @@ export interface SharedMapping {
 export class MappingPool {
   static readonly empty: MappingPool = new MappingPool(PersistentMap.empty(), 0);
 
+  /** Each list is sorted by {@link sortKeyOf}. */
   readonly #bySize: PersistentMap<readonly SharedMapping[]>;
-  /** Estimate for all mappings that were added, including those that are not shared. */
+  /** Estimate for all mappings that were added, including those that are too small to share. */
   readonly bytes: number;
 
   private constructor(bySize: PersistentMap<readonly SharedMapping[]>, bytes: number) {
@@ -48,7 +43,13 @@ export class MappingPool {
   find(mappings: Mappings): SharedMapping | undefined {
     const size = bytesOfMappings(mappings);
     if (size < sharedBytesMin) return undefined;
-    return this.#bySize.get(String(size))?.find((one) => areEqual(one.mappings, mappings));
+    const all = this.#bySize.get(String(size)) ?? [];
+    for (let at = firstAtOrAfter(all, mappings); at < all.length; at += 1) {
+      const one = assertDefined(all[at], "the position is in the list");
+      if (sortKeyOf(one.mappings) !== sortKeyOf(mappings)) break;
+      if (areEqual(one.mappings, mappings)) return one;
+    }
+    return undefined;
   }
 
   /** The bytes that one more use of `mappings` adds. */
@@ -76,13 +77,42 @@ export class MappingPool {
     if (size < sharedBytesMin)
       return addedBytes === 0 ? this : new MappingPool(this.#bySize, bytes);
     const key = String(size);
-    const all = (this.#bySize.get(key) ?? []).filter((one) => one !== known);
-    const hasRoom = all.length < Math.max(comparedCountMin, comparedBytesMax / size);
-    // The last used comes first, because it is the likeliest to be searched again.
-    if (next.usesCount > 0 && hasRoom) all.unshift(next);
+    const all = [...(this.#bySize.get(key) ?? [])];
+    const at = known === undefined ? firstAtOrAfter(all, next.mappings) : all.indexOf(known);
+    all.splice(at, known === undefined ? 0 : 1, ...(next.usesCount > 0 ? [next] : []));
     const bySize = all.length === 0 ? this.#bySize.delete(key) : this.#bySize.set(key, all);
     return new MappingPool(bySize, bytes);
   }
+}
+
+function firstAtOrAfter(all: readonly SharedMapping[], mappings: Mappings): number {
+  let low = 0;
+  for (let high = all.length; low < high;) {
+    const middle = (low + high) >>> 1;
+    const one = assertDefined(all[middle], "the position is in the list");
+    if (sortKeyOf(one.mappings) < sortKeyOf(mappings)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+const sortKeys = new WeakMap<Fields, string>();
+
+/** Equal mappings have equal keys. A text is its own key, because hashing it would take longer. */
+function sortKeyOf(mappings: Mappings): string {
+  if (typeof mappings === "string") return mappings;
+  const key = sortKeys.get(mappings) ?? String(hashOfFields(mappings));
+  sortKeys.set(mappings, key);
+  return key;
+}
+
+/** Does not depend on the order of the fields. */
+function hashOfFields(fields: Fields): number {
+  let sum = 0;
+  for (const [name, { type, index, store, analyzer, properties }] of Object.entries(fields)) {
+    sum += hashOf([name, type, index, store, analyzer, hashOfFields(properties)].join());
+  }
+  return sum;
 }
 
 function countedBytes(mappings: Mappings, isRepeated: boolean): number {

@@ -1,13 +1,14 @@
 /** Estimates how much a command enlarges the state, in the units of state-size.ts. */
 import type { Command } from "./commands.js";
 import type { IndexAliases } from "./commands/aliases.js";
+import type { IndexSettingsUpdate } from "./commands/indices.js";
 import type { IndexMappings } from "./commands/mappings.js";
 import type { ClusterState } from "./model.js";
 import { bytesOfMappings, bytesOfText } from "./shared-mappings.js";
-import { bytesOfMetadata, bytesOfRecord, mappingPoolOf } from "./state-size.js";
+import { bytesOfMetadata, bytesOfRecord, copyBytes, mappingPoolOf } from "./state-size.js";
 import { templateKey } from "./template.js";
 
-/** A change of settings up to this size is part of operating a cluster, and no growth. */
+/** A change of settings up to this size is part of operating a cluster. */
 const smallSettingsBytes = 1024;
 
 /**
@@ -19,15 +20,29 @@ export function growthBytes(state: ClusterState, command: Command): number {
     return bytesOfMetadata(command) + mappingPoolOf(state).addedBytes(command.mappings);
   }
   if (command.kind === "index.mappings") return mappingGrowth(state, command);
-  if (command.kind === "index.settings") {
-    const bytes = bytesOfRecord(command.patch.custom ?? {});
-    return bytes > smallSettingsBytes ? bytes : 0;
-  }
+  if (command.kind === "index.settings") return settingsGrowth(state, command);
   if (command.kind === "template.set") {
     const known = state.templates.get(templateKey(command.template, command.name));
     return Math.max(0, bytesOfText(command.body) - bytesOfText(known?.body ?? ""));
   }
   return command.kind === "index.aliases" ? aliasGrowth(command) : 0;
+}
+
+/** True for more replicas and for short settings, which an operator needs also with a full memory. */
+export function isRoutine(command: Command): boolean {
+  if (command.kind !== "index.settings") return false;
+  return bytesOfRecord(command.patch.custom ?? {}) <= smallSettingsBytes;
+}
+
+function settingsGrowth(state: ClusterState, { name, patch }: IndexSettingsUpdate): number {
+  const index = state.indices.get(name);
+  if (index === undefined) return 0;
+  const { custom: changes = {}, numberOfReplicas = index.settings.numberOfReplicas } = patch;
+  const { custom } = index.settings;
+  const replaced = Object.keys(changes).map((key) => [key, custom[key] ?? null] as const);
+  const addedCount = (numberOfReplicas - index.settings.numberOfReplicas) * index.shards.length;
+  const addedBytes = bytesOfRecord(changes) - bytesOfRecord(Object.fromEntries(replaced));
+  return Math.max(0, addedCount * copyBytes + addedBytes);
 }
 
 /** An index that has shared its mapping may get one of its own. */

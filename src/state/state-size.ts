@@ -7,7 +7,7 @@ import type { ClusterState, IndexRecord, Mappings, Tombstone } from "./model.js"
 import { bytesOfMappings, bytesOfText, MappingPool } from "./shared-mappings.js";
 
 const indexBytes = 1024;
-const copyBytes = 256;
+export const copyBytes = 256;
 /** For a setting or an alias, in addition to its texts. */
 const entryBytes = 96;
 

@@ -17,11 +17,14 @@ export function invalid(label: string, problem: string): Rejection {
 export function firstOf(
   ...checks: readonly (() => Rejection | undefined)[]
 ): Rejection | undefined {
-  for (const check of checks) {
-    const found = check();
-    if (found !== undefined) return found;
-  }
-  return undefined;
+  return checks.reduce<Rejection | undefined>(runUnlessFound, undefined);
+}
+
+function runUnlessFound(
+  found: Rejection | undefined,
+  check: () => Rejection | undefined,
+): Rejection | undefined {
+  return found ?? check();
 }
 
 /** Applies the rules of OpenSearch, and also forbids control characters and lone surrogates. */

@@ -10,6 +10,7 @@ import {
   type KeyValueStore,
 } from "./key-value.js";
 import {
+  stateCacheBytes,
   stateOperationsPerTurnCount,
   stateReadAheadBytes,
   stateWriteBufferBytes,
@@ -20,6 +21,7 @@ export async function openLevel(path: string, mode: KeyValueMode): Promise<KeyVa
   const level = new ClassicLevel(path, {
     createIfMissing: mode !== "existing",
     errorIfExists: mode === "create",
+    cacheSize: stateCacheBytes,
     writeBufferSize: stateWriteBufferBytes,
     // Lets a worker thread read the state store, which is opened as "existing". The store that
     // serves as the lock of the data directory (the process lock) must not be shared like this.

@@ -83,8 +83,11 @@ export const largeStateBytes: number = 8 * 1024 * 1024;
 
 export const stateReadAheadBytes: number = 1024 * 1024;
 
+/** Each read is a search for a key that is about to be written, so a larger cache would not help. */
+export const stateCacheBytes: number = 2 * 1024 * 1024;
+
 /** Size of the changes that LevelDB keeps in memory before it writes a table. */
-export const stateWriteBufferBytes: number = 16 * 1024 * 1024;
+export const stateWriteBufferBytes: number = 8 * 1024 * 1024;
 
 /**
  * Maximum number of previous identities whose data is kept in `set-aside/` (set-aside.ts). At this

@@ -19,6 +19,7 @@ import {
 import { keepDeletedMs } from "../../state/allocation-settings.js";
 import { laterIndexOf } from "../../state/commands/deleted-indices.js";
 import type { ClusterState } from "../../state/model.js";
+import { deletionBlock } from "../../state/protections.js";
 import { isEnabled, upgradeNeeded } from "../../state/versions.js";
 import { awaitState } from "../await-state.js";
 import { purgeText } from "../findings/index-findings.js";
@@ -87,7 +88,7 @@ export async function purgeIndex(
   const isRecorded = isEnabled(deps.controlPlane.local().state, "absences");
   const details = isRecorded && { reasons: [{ reason: why, isEarly: false }] };
   const command = { kind: "index.purge", uuids: [uuid], ...details } as const;
-  const { version } = await deps.writer.write(command, writeOptions(context));
+  const { version } = await deps.writer.write(command, writeOptions(context), requireUnblocked);
   if (deps.controlPlane.local().state.indices.get(name)?.uuid === uuid) {
     const text = `index [${name}] was restored in the meantime; nothing was purged`;
     throw new MasterError("version_conflict", text, { index: name });
@@ -145,4 +146,10 @@ async function findDeleted(
     `deleted index not found: ${index}; ${notFoundReason(state, index)}; to list the deleted indices: ` +
     "`quidditch-admin index deleted`";
   throw new MasterError("index_not_found", text, { index });
+}
+
+/** The command itself has no block, because the leader uses it, too. */
+function requireUnblocked(state: ClusterState): void {
+  const block = deletionBlock(state);
+  if (block !== undefined) throw new MasterError(block.code, block.message, block.details);
 }

@@ -46,15 +46,18 @@ export function* requireValidMergedMapping(
   withRestErrors(() => {
     requireWithinLimits(all, settings);
   });
+  const unsorted: string[] = [];
   for (const path of listOf(settings[sortKey] ?? "")) {
     const field = fieldAt(all, path.split("."));
-    if (field === undefined) throw illegalArgument(`unknown index sort field:[${path}]`);
     const isOwn =
       sortKey in requested.settings.named || fieldAt(own, path.split(".")) !== undefined;
-    if (isOwn) requireSortable(path, field);
+    const text = `unknown index sort field:[${path}]`;
+    if (field === undefined && isOwn) throw illegalArgument(text);
+    if (field === undefined) unsorted.push(`${text}; correct the template that names it`);
+    else if (isOwn) requireSortable(path, field);
   }
   yield;
-  const warnings = analysisWarnings(requested.settings.named, settings);
+  const warnings = [...unsorted, ...analysisWarnings(requested.settings.named, settings)];
   if (bestTemplate(name, state) !== undefined) return warnings;
   let above = own;
   for (const template of legacyTemplates(name, state).toReversed()) {

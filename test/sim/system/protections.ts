@@ -26,6 +26,12 @@ export function checkProtections(scene: Scene, delta: StateDelta): void {
     scene.blockedSinceMs = scene.nowMs;
     coverage.count("claim: read-only");
   }
+  const command = scene.cluster.plane.proposed.at(-1);
+  const isByOperator =
+    command?.kind === "index.purge" && command.reasons?.[0]?.reason.includes("operator") === true;
+  const isForbidden =
+    isByOperator && hasBlock(before, "read_only") && scene.nowMs > scene.blockedSinceMs;
+  scene.findings.expect(!isForbidden, "protection", () => "an operator has purged an index");
   for (const change of changes) {
     if (change.kind === "index") checkIndexChange(scene, delta, change);
   }

@@ -110,3 +110,15 @@ it("adopts a stale copy of a purged index in a term that the index never used", 
   await cluster.untilComplete("logs");
   expect(cluster.shard("logs").primaryTerm).toBeGreaterThan(usedTerm);
 });
+
+it("keeps a deleted index from a purge while the cluster is read-only", async () => {
+  const operated = await OperatedCluster.start(2);
+  const block = (value: string | null): Promise<unknown> =>
+    operated.propose({ kind: "cluster.settings", changes: { "cluster.blocks.read_only": value } });
+  await operated.createIndex("logs", 1, 1);
+  await operated.propose(deletion);
+  await block("true");
+  await expect(operated.call("PurgeIndex", { index: "logs" })).rejects.toThrow(/read-only/);
+  await block(null);
+  expect(await operated.admin("index undelete logs")).toMatchObject({ exit: 0 });
+});

@@ -5,6 +5,8 @@
 import { parseJson } from "../../../base/exact-number.js";
 import type { ReadView } from "../../../cluster/control-plane.js";
 import type { ClusterState, IndexRecord } from "../../../state/model.js";
+import { isBlockOn } from "../../../state/protections.js";
+import { protectiveSettings } from "../../../state/settings-table.js";
 import { awaitState } from "../../await-state.js";
 import { healthWaitDefaultMs, healthWaitMaxMs } from "../../limits.js";
 import { RestError } from "../errors.js";
@@ -237,11 +239,30 @@ const blockDefinitions: readonly (readonly [setting: string, id: string, block: 
   ],
 ];
 
+const { readOnly, readOnlyAllowDelete, createIndexBlock } = protectiveSettings;
+const globalBlocks = [
+  [readOnly, "6", "cluster read-only (api)", ["write", "metadata_write"]],
+  [createIndexBlock, "10", "cluster create-index blocked (api)", ["create_index"]],
+  [
+    readOnlyAllowDelete,
+    "13",
+    "cluster read-only / allow delete (api)",
+    ["write", "metadata_write"],
+  ],
+] as const;
+
 /** Lists all blocked indices, even if the client has named others, as OpenSearch does. */
 function blocksBody({ leader, state }: ReadView): LazyJson {
   const noLeader = { description: "no cluster-manager", retryable: true, levels: readAndWrite };
   const members: Member[] = [];
-  if (leader.nodeId === "") members.push(["global", { 2: noLeader }]);
+  const global = globalBlocks
+    .filter(([row]) => isBlockOn(state, row))
+    .map(([, id, description, levels]): [string, object] => [
+      id,
+      { description, retryable: false, levels },
+    ]);
+  if (leader.nodeId === "") global.unshift(["2", noLeader]);
+  if (global.length > 0) members.push(["global", Object.fromEntries(global)]);
   const found = [...state.indices.values()].filter(isBlocked);
   const blocked = found.map((index) => [index.name, blocksOf(index)] as const);
   if (blocked.length > 0) members.push(["indices", new LazyJson("{}", blocked)]);

@@ -59,6 +59,19 @@ it("rejects each kind of growth, but accepts deletions and changes of shards", a
   expect((await create("books")).status).toBe(200);
 });
 
+it("accepts more replicas and short settings only a little beyond the capacity", async () => {
+  await fill();
+  const { controlPlane } = http;
+  controlPlane.accept(indexCreate("wide", { numberOfShards: 1000, numberOfReplicas: 0 }));
+  const statusOf = async (settings: object): Promise<number> =>
+    (await http.ask("PUT /wide/_settings", settings)).status;
+  expect(await statusOf({ number_of_replicas: 32 })).toBe(400);
+  expect(await statusOf({ number_of_replicas: 8 })).toBe(200);
+  controlPlane.accept({ kind: "index.settings", name: "wide", patch: { numberOfReplicas: 32 } });
+  expect(await statusOf({ "index.plugins.a": "b" })).toBe(400);
+  expect(await statusOf({ number_of_replicas: 31, "index.plugins.a": "b" })).toBe(200);
+}, 30_000);
+
 it("purges the oldest deleted index if a new one needs its memory", async () => {
   const { controlPlane } = http;
   for (const name of ["old", "new"]) {

@@ -153,3 +153,28 @@ it("records a rollover in the old index", async () => {
   const write = { met_conditions: { max_docs: 0 }, time: expect.any(Number) as number };
   expect(json).toEqual({ metadata: { indices: { logs: { rollover_info: { write } } } } });
 });
+
+it.each([
+  ["read_only", "6"],
+  ["create_index", "10"],
+  ["read_only_allow_delete", "13"],
+])("lists %s as the global block %s", async (name, id) => {
+  await start();
+  await set({ [`cluster.blocks.${name}`]: true });
+  const { json } = await http.ask("GET /_cluster/state/blocks");
+  expect(Object.keys((json as { blocks: { global: object } }).blocks.global)).toEqual([id]);
+});
+
+it.each([
+  ["index.routing.allocation.exclude._ip", "10.0.0.0/8", "matches no node"],
+  ["index.sort.field", "missing", "unknown index sort field"],
+])("only warns of %s in a template that an earlier release stored", async (key, value, text) => {
+  await start();
+  const body = `{"index_patterns":["old-*"],"template":{"settings":{"${key}":"${value}"}}}`;
+  const template = { template: "index", name: "t", body, mustBeNew: false } as const;
+  http.controlPlane.accept({ kind: "template.set", ...template });
+  const { status, headers } = await http.ask("PUT /old-1?wait_for_active_shards=0");
+  expect([status, headers.get("warning")]).toEqual([200, expect.stringContaining(text)]);
+  expect(http.controlPlane.state.indices.get("old-1")?.settings.custom[key]).toContain(value);
+  expect(await create("old-2", { [key]: value })).toContain("400");
+});

@@ -1,10 +1,11 @@
 /** Indices with equal mappings share them in memory, in the log and in the estimate of the size. */
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { afterEach, assert, beforeEach, expect, it } from "vitest";
 
 import { createRandom } from "../../../../src/base/random.js";
 import type { Command } from "../../../../src/state/commands.js";
+import { itemsOf, stateFromItems } from "../../../../src/state/items.js";
 import { needsWholeMapping, withMappingSource } from "../../../../src/state/mapping-source.js";
-import { stateBytes } from "../../../../src/state/state-size.js";
+import { mappingPoolOf, stateBytes } from "../../../../src/state/state-size.js";
 import { featureVersions } from "../../../../src/state/versions.js";
 import { HttpWrites } from "../../../support/api/http-writes.js";
 import { indexCreate, keywordFields } from "../../../support/state/commands.js";
@@ -108,3 +109,26 @@ it("keeps the estimate equal to a new count, and each mapping equal to its reque
   }
   expect(referencesCount).toBeGreaterThan(10);
 });
+
+it.each(["text", "fields"])(
+  "shares each of many %s mappings of one size after a restart",
+  async (form) => {
+    await http.start();
+    const random = createRandom(3);
+    const pad = "x".repeat(300_000);
+    for (let at = 0; at < 30; at += 1) {
+      const name = `f${String(random.below(10))}`;
+      const field = { type: "long", index: true, store: false, analyzer: "", properties: {} };
+      const text = `{"_meta":{"pad":"${pad}${name}"}}`;
+      const mappings = form === "text" ? text : { ...keywordFields(3000), [name]: field };
+      http.controlPlane.accept({ ...indexCreate(`i${String(at)}`), mappings });
+    }
+    const rebuilt = stateFromItems(itemsOf(http.controlPlane.state));
+    assert(rebuilt.ok);
+    const pool = mappingPoolOf(rebuilt.state);
+    const all = rebuilt.state.indices.sortedValues().map(({ mappings }) => mappings);
+    expect(all.every((one) => pool.find(one)?.mappings === one)).toBe(true);
+    expect(stateBytes(rebuilt.state)).toBeLessThan(12 * 330_000);
+  },
+  30_000,
+);
