@@ -12,6 +12,7 @@ import { benchAll } from "./all.js";
 import { compareWithBaseline } from "./baseline.js";
 import { benchRead, benchWrite, type Run } from "./compare.js";
 import { benchFailover } from "./failover.js";
+import { benchGrowth } from "./growth.js";
 import { benchHandOver } from "./hand-over.js";
 import { benchIdle } from "./idle.js";
 import { benchKubernetes } from "./kubernetes.js";
@@ -52,6 +53,7 @@ const benchmarks: ReadonlyMap<string, Benchmark> = new Map([
   ["promotion", { run: benchPromotion, defaultRounds: 5 }],
   ["hand-over", { run: benchHandOver, defaultRounds: 10, turnRounds: 5 }],
   ["memory", { run: benchMemory, defaultRounds: 1 }],
+  ["growth", { run: benchGrowth, defaultRounds: 1 }],
   ["kubernetes", { run: benchKubernetes, defaultRounds: 5 }],
   ["tls", { run: benchTls, defaultRounds: 5 }],
   ["scale", { run: benchScale, defaultRounds: 1 }],
