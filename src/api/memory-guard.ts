@@ -39,7 +39,10 @@ export class MemoryGuard {
     this.#pendingBytes += addedBytes;
     try {
       const known = await capacities(stateBytes(state) + this.#pendingBytes);
-      const purge = this.#purgeFor(known, isRoutine(command) ? routineMemoryPercent : 100);
+      const purge = this.#purgeFor(
+        known,
+        isRoutine(command, addedBytes) ? routineMemoryPercent : 100,
+      );
       if (purge !== undefined) await propose(purge);
       return await propose(command);
     } finally {

@@ -1,15 +1,21 @@
 /** Estimates how much a command enlarges the state, in the units of state-size.ts. */
 import type { Command } from "./commands.js";
-import type { IndexAliases } from "./commands/aliases.js";
+import { type IndexAliases, optionsOf } from "./commands/aliases.js";
 import type { IndexSettingsUpdate } from "./commands/indices.js";
 import type { IndexMappings } from "./commands/mappings.js";
-import type { ClusterState } from "./model.js";
+import type { AliasOptions, ClusterState } from "./model.js";
 import { bytesOfMappings, bytesOfText } from "./shared-mappings.js";
-import { bytesOfMetadata, bytesOfRecord, copyBytes, mappingPoolOf } from "./state-size.js";
+import {
+  bytesOfMetadata,
+  bytesOfOptions,
+  bytesOfRecord,
+  copyBytes,
+  entryBytes,
+  mappingPoolOf,
+} from "./state-size.js";
 import { templateKey } from "./template.js";
 
-/** A change of settings up to this size is part of operating a cluster. */
-const smallSettingsBytes = 1024;
+const routineBytesMax = 1024;
 
 /**
  * Upper bound of the growth by a client's command. It is 0 for the commands that a cluster needs
@@ -25,13 +31,17 @@ export function growthBytes(state: ClusterState, command: Command): number {
     const known = state.templates.get(templateKey(command.template, command.name));
     return Math.max(0, bytesOfText(command.body) - bytesOfText(known?.body ?? ""));
   }
-  return command.kind === "index.aliases" ? aliasGrowth(command) : 0;
+  return command.kind === "index.aliases" ? aliasGrowth(state, command) : 0;
 }
 
-/** True for more replicas and for short settings, which an operator needs also with a full memory. */
-export function isRoutine(command: Command): boolean {
-  if (command.kind !== "index.settings") return false;
-  return bytesOfRecord(command.patch.custom ?? {}) <= smallSettingsBytes;
+/** True for more replicas, short settings and a few aliases, which operators need at any time. */
+export function isRoutine(command: Command, addedBytes: number): boolean {
+  if (command.kind === "index.aliases") return addedBytes <= routineBytesMax;
+  return command.kind === "index.settings" && bytesOfTexts(command.patch) <= routineBytesMax;
+}
+
+function bytesOfTexts({ custom = {}, tiering }: IndexSettingsUpdate["patch"]): number {
+  return bytesOfRecord(custom) + bytesOfRecord(tiering?.tierRules ?? {});
 }
 
 function settingsGrowth(state: ClusterState, { name, patch }: IndexSettingsUpdate): number {
@@ -41,7 +51,7 @@ function settingsGrowth(state: ClusterState, { name, patch }: IndexSettingsUpdat
   const { custom } = index.settings;
   const replaced = Object.keys(changes).map((key) => [key, custom[key] ?? null] as const);
   const addedCount = (numberOfReplicas - index.settings.numberOfReplicas) * index.shards.length;
-  const addedBytes = bytesOfRecord(changes) - bytesOfRecord(Object.fromEntries(replaced));
+  const addedBytes = bytesOfTexts(patch) - bytesOfRecord(Object.fromEntries(replaced));
   return Math.max(0, addedCount * copyBytes + addedBytes);
 }
 
@@ -52,11 +62,29 @@ function mappingGrowth(state: ClusterState, { name, mapping }: IndexMappings): n
   return bytesOfText(mapping) + (isShared ? bytesOfMappings(mappings) : 0);
 }
 
-function aliasGrowth({ actions }: IndexAliases): number {
+/** An alias that moves from one index to another adds nothing. */
+function aliasGrowth(state: ClusterState, { actions }: IndexAliases): number {
   let bytes = 0;
+  const counted = new Set<string>();
   for (const one of actions) {
-    if (one.action !== "add") continue;
-    bytes += bytesOfRecord({ [one.alias]: one.filter }) * (1 + (one.otherIndices?.length ?? 0));
+    if (one.action === "removeIndex") continue;
+    const names = [one.indexName, ...(one.otherIndices ?? [])];
+    if (one.action === "add")
+      bytes += names.length * bytesOfAlias(one.alias, one.filter, one.options);
+    for (const name of names) {
+      const index = state.indices.get(name);
+      if (index === undefined || !Object.hasOwn(index.aliases, one.alias)) continue;
+      const key = `${name}/${one.alias}`;
+      if (counted.has(key)) continue;
+      counted.add(key);
+      bytes -= bytesOfAlias(one.alias, index.aliases[one.alias] ?? "", optionsOf(index, one.alias));
+    }
   }
-  return bytes;
+  return Math.max(0, bytes);
+}
+
+function bytesOfAlias(alias: string, filter: string, options: AliasOptions): number {
+  const bytes = entryBytes + alias.length + bytesOfText(filter);
+  if (Object.keys(options).length === 0) return bytes;
+  return bytes + entryBytes + alias.length + bytesOfOptions(options);
 }

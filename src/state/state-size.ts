@@ -3,13 +3,13 @@
  * of a command depends on either, so releases may differ in them.
  */
 import type { Change } from "./changes.js";
-import type { ClusterState, IndexRecord, Mappings, Tombstone } from "./model.js";
+import type { AliasOptions, ClusterState, IndexRecord, Mappings, Tombstone } from "./model.js";
 import { bytesOfMappings, bytesOfText, MappingPool } from "./shared-mappings.js";
 
 const indexBytes = 1024;
 export const copyBytes = 256;
 /** For a setting or an alias, in addition to its texts. */
-const entryBytes = 96;
+export const entryBytes = 96;
 
 interface Size {
   /** Without the mappings. */
@@ -17,7 +17,7 @@ interface Size {
   readonly pool: MappingPool;
 }
 
-type Metadata = Pick<IndexRecord, "settings" | "aliases">;
+type Metadata = Pick<IndexRecord, "settings" | "aliases" | "aliasOptions" | "rollovers">;
 
 const sizes = new WeakMap<ClusterState, Size>();
 
@@ -96,18 +96,49 @@ export function* purgedBytes(
 /** The bytes of an index without its mapping. */
 export function bytesOfMetadata(index: Metadata | undefined): number {
   if (index === undefined) return 0;
-  const { numberOfShards, numberOfReplicas, custom } = index.settings;
-  const copies = numberOfShards * (1 + numberOfReplicas) * copyBytes;
-  return indexBytes + copies + bytesOfRecord(custom) + bytesOfRecord(index.aliases);
+  const { settings, aliases, aliasOptions, rollovers } = index;
+  return (
+    indexBytes +
+    settings.numberOfShards * (1 + settings.numberOfReplicas) * copyBytes +
+    bytesOfRecord(settings.custom) +
+    bytesOfRecord(settings.tiering.tierRules) +
+    bytesOfRecord(aliases) +
+    bytesOfEntries(aliasOptions, bytesOfOptions) +
+    bytesOfEntries(rollovers, bytesOfJson)
+  );
+}
+
+export function bytesOfOptions({ indexRouting = "", searchRouting = "" }: AliasOptions): number {
+  return bytesOfText(indexRouting) + bytesOfText(searchRouting);
+}
+
+function bytesOfJson(value: object): number {
+  return JSON.stringify(value).length;
 }
 
 /** Null removes an entry, and adds nothing. */
 export function bytesOfRecord(record: Readonly<Record<string, string | null>>): number {
-  let bytes = 0;
-  for (const key of Object.keys(record)) {
-    const value = record[key];
-    if (typeof value === "string") bytes += entryBytes + key.length + bytesOfText(value);
+  return bytesOfEntries(record, bytesOfText);
+}
+
+/** Thousands of aliases are counted once, and not at each change of their index. */
+const recordSizes = new WeakMap<object, number>();
+const keptRecordKeysCountMin = 32;
+
+function bytesOfEntries<Value>(
+  record: Readonly<Record<string, Value | null>> | undefined,
+  bytesOfValue: (value: Value) => number,
+): number {
+  if (record === undefined) return 0;
+  let bytes = recordSizes.get(record);
+  if (bytes !== undefined) return bytes;
+  bytes = 0;
+  const keys = Object.keys(record);
+  for (const key of keys) {
+    const value = record[key] ?? null;
+    if (value !== null) bytes += entryBytes + key.length + bytesOfValue(value);
   }
+  if (keys.length >= keptRecordKeysCountMin) recordSizes.set(record, bytes);
   return bytes;
 }
 

@@ -3,10 +3,17 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 
 import { memoryFindings } from "../../../../src/api/memory-guard.js";
 import { MeasuredCapacity, stateCapacityBytes } from "../../../../src/host/memory-capacity.js";
+import type { Command } from "../../../../src/state/commands.js";
 import { itemsOf, stateFromItems } from "../../../../src/state/items.js";
+import { growthBytes } from "../../../../src/state/state-growth.js";
 import { stateBytes } from "../../../../src/state/state-size.js";
 import { HttpWrites } from "../../../support/api/http-writes.js";
-import { indexCreate } from "../../../support/state/commands.js";
+import {
+  aliasAdd,
+  aliasRemove,
+  indexAliases,
+  indexCreate,
+} from "../../../support/state/commands.js";
 
 const mebibyte = 2 ** 20;
 const capacityBytes = 17 * mebibyte;
@@ -71,6 +78,45 @@ it("accepts more replicas and short settings only a little beyond the capacity",
   expect(await statusOf({ "index.plugins.a": "b" })).toBe(400);
   expect(await statusOf({ number_of_replicas: 31, "index.plugins.a": "b" })).toBe(200);
 }, 30_000);
+
+const long = (length: number): Record<string, string> =>
+  Object.fromEntries(Array.from({ length: 50 }, (_, at) => [`k${String(at)}`, "x".repeat(length)]));
+
+it.each<Command>([
+  indexAliases(
+    ...Object.entries(long(1000)).map(([alias, text]) =>
+      aliasAdd("a", alias, { indexRouting: text, searchRouting: text }),
+    ),
+  ),
+  indexAliases(...Object.keys(long(0)).map((alias) => aliasAdd("a", alias.padEnd(200, "x")))),
+  indexCreate("b", { tiering: { defaultTier: "", tierRules: long(8000) } }),
+  {
+    kind: "index.settings",
+    name: "a",
+    patch: { tiering: { defaultTier: "", tierRules: long(8000) } },
+  },
+  { kind: "index.settings", name: "a", patch: { custom: long(8000) } },
+  { kind: "index.mappings", name: "a", mapping: `{"_meta":{"pad":"${pad}"}}` },
+])("predicts and counts what command %# adds to the stored items", (command) => {
+  const { controlPlane } = http;
+  const storedLength = (): number => [...itemsOf(controlPlane.state)].join("").length;
+  controlPlane.accept(indexCreate("a"));
+  const before = { state: controlPlane.state, length: storedLength() };
+  controlPlane.accept(command);
+  const added = storedLength() - before.length;
+  expect(growthBytes(before.state, command)).toBeGreaterThan(0.9 * added);
+  expect(stateBytes(controlPlane.state) - stateBytes(before.state)).toBeGreaterThan(0.9 * added);
+});
+
+it("counts no growth for an alias that moves, and a repeated removal once", () => {
+  const { controlPlane } = http;
+  for (const name of ["a", "b", "c"]) controlPlane.accept(indexCreate(name));
+  controlPlane.accept(indexAliases(aliasAdd("a", "x")));
+  const move = [aliasRemove("a", "x"), aliasAdd("b", "x")];
+  expect(growthBytes(controlPlane.state, indexAliases(...move))).toBe(0);
+  const twice = indexAliases(...move, aliasRemove("a", "x", false), aliasAdd("c", "x"));
+  expect(growthBytes(controlPlane.state, twice)).toBeGreaterThan(0);
+});
 
 it("purges the oldest deleted index if a new one needs its memory", async () => {
   const { controlPlane } = http;

@@ -117,6 +117,7 @@ const manyAliases = Array.from({ length: 10_001 }, (_, at) => [`a${String(at)}`,
 it.each([
   { settings: { "index.query.default_field": "x".repeat(524_289) } },
   { aliases: Object.fromEntries(manyAliases) },
+  { settings: { number_of_replicas: 40 } },
   { aliases: { a: { filter: { term: { a: "x".repeat(262_145) } } } } },
   { mappings: { properties: { ["x".repeat(513)]: { type: "long" } } } },
 ])("rejects template %# in each form, because its indices exceed a limit", async (template) => {
@@ -129,9 +130,25 @@ it.each([
   ] as const) {
     const { status, json } = await http.ask(`PUT /${path}/t`, body);
     expect([path, status]).toEqual([path, 400]);
-    expect(JSON.stringify(json)).toContain("at most");
+    expect(JSON.stringify(json)).toMatch(/at most|32/);
   }
 });
+
+it("rejects a template whose parts do not fit into one change of the log together", async () => {
+  await start();
+  const put = (name: string, template: object): Promise<string> =>
+    outcome(`PUT /_component_template/${name}`, { template });
+  const large = { mappings: { _meta: { pad: "x".repeat(700_000) } } };
+  await put("a", { settings: { "index.query.default_field": "x".repeat(400_000) } });
+  await put("b", {});
+  await put("c", large);
+  const composed = (last: string): Promise<string> =>
+    outcome("PUT /_index_template/t", { index_patterns: ["t*"], composed_of: ["a", last] });
+  expect(await composed("c")).toContain("400");
+  expect(await composed("b")).toBe("200");
+  expect(await put("b", large)).toContain("400");
+  expect(await create("t1")).toBe("200");
+}, 30_000);
 
 it("limits the total length of the settings", async () => {
   await start();
