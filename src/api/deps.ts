@@ -81,6 +81,8 @@ export interface MemberStatus {
    * have the same hash.
    */
   readonly stateHash: string;
+  /** Resolves when `stateHash` can be read without a long pause. */
+  readonly hashed?: (() => Promise<void>) | undefined;
   /** True if the data of this member is damaged or outdated. It then serves no requests. */
   readonly isSuspect: boolean;
   /** Reason why this member cannot serve a cluster. Undefined if it can, or is starting. */

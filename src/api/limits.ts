@@ -38,6 +38,8 @@ export const encodeSliceMs: number = 2;
 export const sliceBesideWritesMs: number = 0.4;
 /** Length of the first `slicesWithRestCount` slices after a write. */
 export const sliceBetweenWritesMs = 1;
+/** After a validation of this length, other work runs before the command is encoded. */
+export const longValidationMs = 5;
 /** Pause between two slices of long tasks during writes and for a while after them. */
 export const restMs = 1;
 /** Pause of long tasks during a major garbage collection, which takes some tenths of a second. */
@@ -265,6 +267,8 @@ export const indexPatternsMax = 32;
 export const filterPathLengthMax = 1_024;
 /** Maximum number of rows of a sorted HTTP table, because sorting needs all rows in memory. */
 export const sortedRowsMax = 10_000;
+/** Longer values in an HTTP response are filtered and written member by member. */
+export const wholeValueLengthMax: number = 8 * 1024;
 /** Number of rows of a JSON table that are written without a pause. */
 export const rowsPerRunCount = 16;
 /** Compressing a shorter response takes longer than sending it. */

@@ -2,8 +2,12 @@
  * Canonical JSON: objects have sorted keys, so equal values have equal texts. The state stores,
  * compares and hashes these texts. Numbers keep their digits, so 1 and 1.0 differ.
  */
-import { ExactNumber, parseJson } from "./exact-number.js";
-import { compareStrings } from "./sorted.js";
+import { filterSteps } from "../base/steps.js";
+import { compareKeys } from "./canonical-text.js";
+import { ExactNumber } from "./exact-number.js";
+import { isLongerThan, keysOf, smallJsonLength } from "./large-json.js";
+import { sortSteps } from "./sorted.js";
+import type { Steps } from "./steps.js";
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
@@ -21,30 +25,74 @@ export function canonicalJson(value: unknown, depthMax: number): string | undefi
   return isDeeper(value, depthMax) ? undefined : JSON.stringify(sorted(value));
 }
 
-/** Returns undefined if the text is not canonical, or has more than `depthMax` levels. */
-export function parseCanonical(text: string, depthMax: number): JsonObject | undefined {
-  const value = parse(text);
-  return isJsonObject(value) && canonicalJson(value, depthMax) === text ? value : undefined;
-}
+const charactersPerStepCount = 512;
 
-function parse(text: string): unknown {
-  try {
-    return parseJson(text);
-  } catch {
-    return undefined;
+/** Like {@link canonicalJson}, for a value that may be large. */
+export function* canonicalJsonSteps(value: unknown, depthMax: number): Steps<string | undefined> {
+  if (!isLarge(value)) return canonicalJson(value, depthMax);
+  if (depthMax === 0) return undefined;
+  if (Array.isArray(value)) {
+    const items = yield* joinedTexts(value.length, (at) =>
+      canonicalJsonSteps(value[at] ?? null, depthMax - 1),
+    );
+    return items === undefined ? undefined : `[${items}]`;
   }
+  const present = yield* filterSteps(keysOf(value), (key) => value[key] !== undefined);
+  const keys = yield* sortSteps(present, compareKeys);
+  const members = yield* joinedTexts(keys.length, function* (at) {
+    const key = keys[at] ?? "";
+    const text = yield* canonicalJsonSteps(value[key], depthMax - 1);
+    return text === undefined ? undefined : `${JSON.stringify(key)}:${text}`;
+  });
+  return members === undefined ? undefined : `{${members}}`;
 }
 
-function isDeeper(value: unknown, depthMax: number): boolean {
+/** Returns undefined if one of the texts is undefined. */
+function* joinedTexts(
+  count: number,
+  textAt: (position: number) => Steps<string | undefined>,
+): Steps<string | undefined> {
+  const runs: string[] = [];
+  let run: string[] = [];
+  let runLength = 0;
+  for (let at = 0; at < count; at += 1) {
+    const text = yield* textAt(at);
+    if (text === undefined) return undefined;
+    run.push(text);
+    runLength += text.length;
+    if (runLength < charactersPerStepCount) continue;
+    runs.push(run.join(","));
+    [run, runLength] = [[], 0];
+    yield;
+  }
+  return runs.concat(run).join(",");
+}
+
+function isLarge(value: unknown): value is JsonObject | unknown[] {
+  return (isJsonObject(value) || Array.isArray(value)) && isLongerThan(value, smallJsonLength);
+}
+
+/** True if the value has more than `depthMax` levels. */
+export function isDeeper(value: unknown, depthMax: number): boolean {
   if (!isJsonObject(value) && !Array.isArray(value)) return false;
   if (depthMax === 0) return true;
-  return Object.values(value).some((each) => isDeeper(each, depthMax - 1));
+  if (Array.isArray(value)) return value.some((each) => isDeeper(each, depthMax - 1));
+  return keysOf(value).some((key) => isDeeper(value[key], depthMax - 1));
 }
 
-/** Sorts keys at every level, with `Object.fromEntries` so that a key `__proto__` is kept. */
+/**
+ * Sorts keys at every level, with `Object.fromEntries` so that a key `__proto__` is kept. An object
+ * that is already sorted is not copied.
+ */
 function sorted(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sorted);
   if (!isJsonObject(value)) return value;
-  const entries = Object.entries(value).sort(([a], [b]) => compareStrings(a, b));
-  return Object.fromEntries(entries.map(([key, each]) => [key, sorted(each)]));
+  const keys = Object.keys(value);
+  const members = keys.map((key) => sorted(value[key]));
+  const isSame = keys.every(
+    (key, at) => members[at] === value[key] && (at === 0 || (keys[at - 1] ?? "") < key),
+  );
+  if (isSame) return value;
+  const entries = keys.map((key, at) => [key, members[at]] as const);
+  return Object.fromEntries(entries.sort((a, b) => (a[0] < b[0] ? -1 : 1)));
 }

@@ -12,27 +12,36 @@ export function editDistance(a: string, b: string, countMax: number = Infinity):
   return distanceOfEnds(a.slice(start), b.slice(start), countMax);
 }
 
+/** Computes only the cells within `countMax` of the diagonal, because the others exceed it. */
 function distanceOfEnds(a: string, b: string, countMax: number): number {
+  const width = Math.floor(countMax);
   let rowBeforeLast: number[] = [];
-  let last = Array.from({ length: b.length + 1 }, (_, at) => at);
+  let last: number[] = [];
+  for (let j = 0; j <= Math.min(b.length, width); j += 1) last.push(j);
   for (let i = 1; i <= a.length; i += 1) {
     const row = [i];
-    for (let j = 1; j <= b.length; j += 1) {
-      const isSame = a[i - 1] === b[j - 1];
+    let fewest = i;
+    for (let j = Math.max(1, i - width); j <= Math.min(b.length, i + width); j += 1) {
       const isSwapped = i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1];
-      const least = Math.min(
-        (last[j] ?? 0) + 1,
-        (row[j - 1] ?? 0) + 1,
-        (last[j - 1] ?? 0) + (isSame ? 0 : 1),
+      const count = Math.min(
+        cell(last, j) + 1,
+        cell(row, j - 1) + 1,
+        cell(last, j - 1) + (a[i - 1] === b[j - 1] ? 0 : 1),
+        isSwapped ? cell(rowBeforeLast, j - 2) + 1 : Infinity,
       );
-      row.push(isSwapped ? Math.min(least, (rowBeforeLast[j - 2] ?? 0) + 1) : least);
+      row[j] = count;
+      fewest = Math.min(fewest, count);
     }
-    if (row.every((count) => count > countMax)) return Infinity;
+    if (fewest > countMax) return Infinity;
     rowBeforeLast = last;
     last = row;
   }
-  const distance = last[b.length] ?? 0;
+  const distance = cell(last, b.length);
   return distance > countMax ? Infinity : distance;
+}
+
+function cell(row: readonly number[], position: number): number {
+  return row[position] ?? Infinity;
 }
 
 export interface NearestWord {

@@ -3,7 +3,8 @@
  * turn 1524753829371840599 into 1524753829371840500, 1.0 into 1, and 1e400 into null.
  */
 import { jsonValueSteps } from "./json-values.js";
-import { runToEnd } from "./steps.js";
+import { smallJsonLength } from "./large-json.js";
+import { runToEnd, type Steps } from "./steps.js";
 
 /**
  * A JSON number that a JavaScript number cannot represent digit by digit. All other JSON numbers
@@ -55,6 +56,13 @@ const mayNeedExactNumbers =
 export function parseJson(text: string): unknown {
   const value = JSON.parse(text) as unknown;
   return mayNeedExactNumbers.test(text) ? runToEnd(jsonValueSteps(text, exactNumberOf)) : value;
+}
+
+/** Like {@link parseJson}, for a text that is known to be valid. */
+export function* parseJsonSteps(text: string): Steps<unknown> {
+  if (text.length > smallJsonLength) return yield* jsonValueSteps(text, exactNumberOf);
+  yield;
+  return parseJson(text);
 }
 
 /** Converts the text of a JSON number to a value that `JSON.stringify` writes as the same text. */

@@ -6,11 +6,12 @@ export function globOf(pattern: string): (name: string) => boolean {
   const [start = "", ...rest] = pattern.split("*");
   const end = rest.pop();
   if (end === undefined) return (name) => name === pattern;
+  const middle = rest.filter((part) => part !== "");
   return (name) => {
     if (!name.startsWith(start) || !name.endsWith(end)) return false;
     const until = name.length - end.length;
     let at = start.length;
-    for (const part of rest) {
+    for (const part of middle) {
       const found = name.indexOf(part, at);
       if (found < 0) return false;
       at = found + part.length;

@@ -2,9 +2,16 @@
  * Builds the value of a valid JSON text in steps. `JSON.parse` cannot pause, and it is more than
  * ten times slower if it has to report the digits of numbers.
  */
+import { manyKeysCount, rememberKeys, setMember } from "./large-json.js";
 import type { Steps } from "./steps.js";
 
 type Collection = unknown[] | Record<string, unknown>;
+
+interface Level {
+  readonly collection: Collection;
+  /** Empty for an array. */
+  readonly keys: string[];
+}
 
 const tokensPerStepCount = 512;
 const numberRest = /[\d.eE+-]*/y;
@@ -35,8 +42,8 @@ class ValueBuilder {
   readonly #text: string;
   readonly #numberOf: (text: string) => unknown;
   readonly #root: unknown[] = [];
-  readonly #parents: Collection[] = [];
-  #current: Collection = this.#root;
+  readonly #parents: Level[] = [];
+  #current: Level = { collection: this.#root, keys: [] };
   /** Key of the next value. Undefined in an array, and before the key is read. */
   #key: string | undefined;
   #at = 0;
@@ -70,12 +77,12 @@ class ValueBuilder {
         const collection = character === "{" ? {} : [];
         this.#add(collection);
         this.#parents.push(this.#current);
-        this.#current = collection;
+        this.#current = { collection, keys: [] };
         return start + 1;
       }
       case "}":
       case "]":
-        this.#current = this.#parents.pop() ?? this.#root;
+        this.#current = this.#parents.pop() ?? this.#current;
         return start + 1;
       case ",":
       case ":":
@@ -104,24 +111,22 @@ class ValueBuilder {
     while (end < text.length && text[end] !== '"') end += text[end] === "\\" ? 2 : 1;
     // `JSON.parse` copies the characters. A slice would keep the whole text in memory.
     const value = JSON.parse(text.slice(start, end + 1)) as string;
-    if (this.#key === undefined && !Array.isArray(this.#current)) this.#key = value;
+    if (this.#key === undefined && !Array.isArray(this.#current.collection)) this.#key = value;
     else this.#add(value);
     return end + 1;
   }
 
   #add(value: unknown): void {
-    const current = this.#current;
+    const { collection, keys } = this.#current;
     const key = this.#key ?? "";
     this.#key = undefined;
-    if (Array.isArray(current)) {
-      current.push(value);
-    } else if (key === "__proto__") {
-      // An assignment would replace the prototype.
-      const property = { value, enumerable: true, writable: true, configurable: true };
-      Object.defineProperty(current, key, property);
-    } else {
-      current[key] = value;
+    if (Array.isArray(collection)) {
+      collection.push(value);
+      return;
     }
+    if (!Object.hasOwn(collection, key)) keys.push(key);
+    if (keys.length === manyKeysCount) rememberKeys(collection, keys);
+    setMember(collection, key, value);
   }
 }
 

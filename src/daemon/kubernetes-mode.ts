@@ -91,7 +91,10 @@ function statusOf(member: KubernetesMember): MemberStatus {
     isLeader: status?.isLeader ?? false,
     appliedIndex: status?.position ?? 0,
     votersCount: status?.mastersCount ?? 0,
-    stateHash: status?.stateHash ?? "",
+    get stateHash() {
+      return status?.stateHash ?? "";
+    },
+    hashed: status?.hashed,
     isSuspect: false,
     waitsBecause: member.waitsBecause,
     care: undefined,

@@ -171,7 +171,10 @@ function statusOf(member: RaftMember): RaftStatus {
     commitIndex: status.commitLogIndex,
     appliedIndex: status.appliedLogIndex,
     votersCount: status.votersCount,
-    stateHash: status.stateHash,
+    get stateHash() {
+      return status.stateHash;
+    },
+    hashed: status.hashed,
     wal: status.wal,
     droppedMessages: status.droppedMessages,
     isSuspect,

@@ -177,6 +177,8 @@ export const limits = {
    * milliseconds.
    */
   snapshotPortionItemsCountMax: 500,
+  /** A part also ends once its items have this many characters. */
+  snapshotPortionLengthMax: 262_144,
   /** Visits of a copy or node per call of `Planner.step` in a simulation. */
   searchUnitsPerStepCountMax: 100_000,
   /**

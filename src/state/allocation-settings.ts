@@ -266,7 +266,7 @@ function forcedValues(settings: Settings): ReadonlyMap<string, readonly string[]
   const forced = new Map<string, readonly string[]>();
   for (const [key, text] of Object.entries(settings)) {
     const attribute = forcedAttribute(key);
-    const values = listOf(text);
+    const values = attribute === undefined ? [] : listOf(text);
     if (attribute !== undefined && values.length > 0) forced.set(attribute, values);
   }
   return forced;
@@ -283,7 +283,7 @@ function filtersOf(settings: Settings, prefix: string): NodeFilters {
   const filters: Record<FilterAction, NodeFilter[]> = { include: [], require: [], exclude: [] };
   for (const [key, text] of Object.entries(settings)) {
     const filter = filterKey(prefix, key);
-    const values = listOf(text);
+    const values = filter === undefined ? [] : listOf(text);
     const isTier = key === ofIndex.tierPreference.key;
     if (filter === undefined || isTier || values.length === 0) continue;
     filters[filter.action].push({ attribute: filter.attribute, values, key });

@@ -7,16 +7,16 @@
  */
 import { isJsonObject, type JsonObject } from "../base/canonical-json.js";
 import { MasterError } from "../base/errors.js";
-import { parseJson } from "../base/exact-number.js";
+import { parseJsonSteps } from "../base/exact-number.js";
 import { globOf } from "../base/glob.js";
-import { lastResult } from "../base/last-result.js";
 import { sortedBy } from "../base/sorted.js";
+import { filterSteps, lastSteps, type Steps } from "../base/steps.js";
 import { fullName, type RequestedSettings } from "./requested-settings.js";
 import { isOfFamily, rangeProblem } from "./setting-names.js";
 import { indexSettingsOf } from "./setting-values.js";
 import { parseAliases } from "./requested-aliases.js";
 import { mappingOfTemplate, overlaid } from "./requested-mapping.js";
-import { mappingText, type MappingTree, toMappingTree } from "./mapping.js";
+import { mappingTextSteps, type MappingTree, mappingTreeSteps } from "./mapping.js";
 import type { ClusterState } from "./model.js";
 import { indexFields, indexSettings } from "./settings-table.js";
 import { outlineOf, type Template, templateKey } from "./template.js";
@@ -35,35 +35,33 @@ export interface RequestedIndex extends Pick<IndexCreate, "mappings" | "aliases"
   readonly settings: RequestedSettings;
 }
 
-export interface TemplatePart {
-  readonly settings?: unknown;
-  readonly mappings?: unknown;
-  readonly aliases?: unknown;
-}
-
 export const emptyTemplate: ResolvedTemplate = { settings: new Map(), mapping: {}, aliases: {} };
 
 /** Indices are often created in series from the same templates, which are then merged once. */
-const lastResolved = lastResult<ResolvedTemplate>();
-const lastMerged = lastResult<string | undefined>();
+const lastResolved = lastSteps<ResolvedTemplate>();
+const lastMerged = lastSteps<string | undefined>();
 
 /**
  * Adds the settings, mappings and aliases of the templates that match the index name to a request.
  *
  * @throws MasterError for an invalid template.
  */
-export function withTemplates(
+export function* withTemplates(
   name: string,
   requested: RequestedIndex,
   state: ClusterState,
-): RequestedIndex {
+): Steps<RequestedIndex> {
   if (state.templates.size === 0) return requested;
-  const { settings, mapping, aliases } = templateFor(name, state);
+  const { settings, mapping, aliases } = yield* templateFor(name, state);
+  yield;
   const fromTemplates = parseAliases(withoutOverridden(aliases, requested.aliases));
+  yield;
   const aliasOptions = { ...fromTemplates.aliasOptions, ...requested.aliasOptions };
   return {
     settings: withSettings(requested.settings, settings),
-    mappings: isEmpty(mapping) ? requested.mappings : mappingOver(mapping, requested.mappings),
+    mappings: isEmpty(mapping)
+      ? requested.mappings
+      : yield* mappingOver(mapping, requested.mappings),
     aliases: { ...fromTemplates.aliases, ...requested.aliases },
     ...(isEmpty(aliasOptions) ? {} : { aliasOptions }),
   };
@@ -74,22 +72,26 @@ export function withTemplates(
  *
  * @throws MasterError for an invalid template.
  */
-export function templateFor(name: string, state: ClusterState): ResolvedTemplate {
-  const best = bestTemplate(name, state);
-  const applying = best === undefined ? legacyTemplates(name, state) : [best];
-  const sources = [state.templates, ...applying];
-  const template = lastResolved(sources, () =>
-    resolved(best === undefined ? applying.map(bodyOf) : partsOf(best, name, state)),
-  );
+export function* templateFor(name: string, state: ClusterState): Steps<ResolvedTemplate> {
+  const best = yield* bestTemplate(name, state);
+  const applying = best === undefined ? yield* legacyTemplates(name, state) : [best];
+  const template = yield* lastResolved([state.templates, ...applying], function* () {
+    let merged = emptyTemplate;
+    for (const one of best === undefined ? applying : yield* sourcesOf(best, name, state)) {
+      merged = yield* withPart(merged, yield* parsedTemplate(one));
+    }
+    return merged;
+  });
   return withIndexName(template, name);
 }
 
-/**
- * Returns the `template` field of each component template, followed by that of the index template
- * itself.
- */
-function partsOf(best: Template, indexName: string, state: ClusterState): readonly TemplatePart[] {
-  const { composed_of: composedOf, template, data_stream: dataStream } = bodyOf(best);
+/** Returns the component templates of an index template, followed by the template itself. */
+function* sourcesOf(
+  best: Template,
+  indexName: string,
+  state: ClusterState,
+): Steps<readonly Template[]> {
+  const { composed_of: composedOf, data_stream: dataStream } = yield* bodyOf(best);
   if (dataStream !== undefined) {
     const text =
       `cannot create index with name [${indexName}], because it matches with template ` +
@@ -97,20 +99,10 @@ function partsOf(best: Template, indexName: string, state: ClusterState): readon
     throw new MasterError("invalid_argument", text, { template: best.name });
   }
   const names: readonly string[] = Array.isArray(composedOf) ? composedOf : [];
-  const components = names.flatMap((name) => {
-    const component = state.templates.get(templateKey("component", name));
-    return component === undefined ? [] : [bodyOf(component)["template"] ?? {}];
-  });
-  return [...components, template ?? {}];
-}
-
-/**
- * Merges the parts, of which later ones override earlier ones.
- *
- * @throws MasterError for an invalid part.
- */
-export function resolved(parts: readonly TemplatePart[]): ResolvedTemplate {
-  return parts.map(parsedPart).reduce(withPart, emptyTemplate);
+  const components = names.flatMap(
+    (name) => state.templates.get(templateKey("component", name)) ?? [],
+  );
+  return [...components, best];
 }
 
 export interface ParsedPart extends Omit<ResolvedTemplate, "settings"> {
@@ -118,17 +110,32 @@ export interface ParsedPart extends Omit<ResolvedTemplate, "settings"> {
   readonly settings: ReadonlyMap<string, string | null>;
 }
 
-/** @throws MasterError for an invalid part. */
-export function parsedPart(part: TemplatePart): ParsedPart {
-  return {
-    settings: indexSettingsOf(part.settings ?? {}, "settings"),
-    mapping: mappingOfTemplate(part.mappings ?? {}),
-    aliases: isJsonObject(part.aliases) ? part.aliases : {},
-  };
+/** Returns the settings, mappings and aliases of one template, without those of its components. */
+export function* partOf(template: Template): Steps<JsonObject> {
+  const body = yield* bodyOf(template);
+  return template.kind === "legacy" ? body : ((body["template"] ?? {}) as JsonObject);
+}
+
+/** The checks of a request read the same template several times. */
+const lastParsed = lastSteps<ParsedPart>();
+const lastBody = lastSteps<JsonObject>();
+
+/** @throws MasterError for an invalid template. */
+export function parsedTemplate(template: Template): Steps<ParsedPart> {
+  return lastParsed([template.kind, template.body], function* () {
+    const { settings, mappings, aliases } = yield* partOf(template);
+    yield;
+    return {
+      settings: indexSettingsOf(settings ?? {}, "settings"),
+      mapping: yield* mappingOfTemplate(mappings ?? {}),
+      aliases: isJsonObject(aliases) ? aliases : {},
+    };
+  });
 }
 
 /** @throws MasterError if the mappings cannot be merged. */
-export function withPart(below: ResolvedTemplate, part: ParsedPart): ResolvedTemplate {
+export function* withPart(below: ResolvedTemplate, part: ParsedPart): Steps<ResolvedTemplate> {
+  yield;
   const settings = new Map(below.settings);
   for (const [key, value] of part.settings) {
     if (value === null) settings.delete(key);
@@ -136,41 +143,45 @@ export function withPart(below: ResolvedTemplate, part: ParsedPart): ResolvedTem
   }
   return {
     settings,
-    mapping: isEmpty(below.mapping) ? part.mapping : overlaid(below.mapping, part.mapping),
+    mapping: isEmpty(below.mapping) ? part.mapping : yield* overlaid(below.mapping, part.mapping),
     aliases: { ...below.aliases, ...part.aliases },
   };
 }
 
-export function bestTemplate(name: string, { templates }: ClusterState): Template | undefined {
+export function* bestTemplate(name: string, state: ClusterState): Steps<Template | undefined> {
   let best: Template | undefined;
-  for (const template of templates.values()) {
-    if (template.kind !== "index" || !matchesName(template, name)) continue;
+  for (const template of yield* matchingTemplates("index", name, state)) {
     if (best === undefined || isBetter(template, best)) best = template;
   }
   return best;
 }
 
-export function legacyTemplates(name: string, { templates }: ClusterState): readonly Template[] {
-  const all = [...templates.values()].filter(
-    (one) => one.kind === "legacy" && matchesName(one, name),
+export function* legacyTemplates(name: string, state: ClusterState): Steps<readonly Template[]> {
+  const all = yield* matchingTemplates("legacy", name, state);
+  return sortedBy(all, (one) => one.name).sort(
+    (a, b) => outlineOf(a).priority - outlineOf(b).priority,
   );
-  return sortedBy(all, (one) => one.name).sort((a, b) => orderOf(a) - orderOf(b));
 }
 
-const orders = new WeakMap<Template, number>();
-
-function orderOf(template: Template): number {
-  const order = orders.get(template) ?? Number(bodyOf(template)["order"] ?? 0);
-  orders.set(template, order);
-  return order;
+function* matchingTemplates(
+  kind: Template["kind"],
+  name: string,
+  { templates }: ClusterState,
+): Steps<readonly Template[]> {
+  const matching: Template[] = [];
+  for (const template of templates.values()) {
+    if (template.kind !== kind) continue;
+    const matches = yield* filterSteps(outlineOf(template).indexPatterns, (one) =>
+      globOf(one)(name),
+    );
+    if (matches.length > 0) matching.push(template);
+    yield;
+  }
+  return matching;
 }
 
-export function bodyOf({ body }: Template): JsonObject {
-  return parseJson(body) as JsonObject;
-}
-
-function matchesName(template: Template, name: string): boolean {
-  return outlineOf(template).indexPatterns.some((pattern) => globOf(pattern)(name));
+export function bodyOf({ body }: Template): Steps<JsonObject> {
+  return lastBody([body], () => parseJsonSteps(body) as Steps<JsonObject>);
 }
 
 /**
@@ -190,14 +201,14 @@ export function withIndexName(template: ResolvedTemplate, name: string): Resolve
   return { ...template, aliases: Object.fromEntries(aliases) };
 }
 
-function mappingOver(
+function* mappingOver(
   below: MappingTree,
   requested: IndexCreate["mappings"],
-): IndexCreate["mappings"] {
+): Steps<IndexCreate["mappings"]> {
   const own = typeof requested !== "string" && isEmpty(requested) ? "" : requested;
-  const text = lastMerged([below, own], () =>
-    mappingText(overlaid(below, toMappingTree(requested))),
-  );
+  const text = yield* lastMerged([below, own], function* () {
+    return yield* mappingTextSteps(yield* overlaid(below, yield* mappingTreeSteps(requested)));
+  });
   if (text !== undefined) return text;
   throw new MasterError("invalid_argument", "the merged template mappings nest too deep");
 }

@@ -109,14 +109,18 @@ export function record<T>(item: Codec<T>): Codec<Readonly<Record<string, T>>> {
     },
     decode: (json) => {
       if (!isObject(json)) return undefined;
-      if (Object.keys(json).length === 0) return emptyRecord;
-      const entries: [string, T][] = [];
-      for (const [key, each] of Object.entries(json)) {
-        const value = item.decode(each);
+      const keys = Object.keys(json);
+      if (keys.length === 0) return emptyRecord;
+      for (const key of keys) {
+        const value = item.decode(json[key]);
         if (value === undefined) return undefined;
-        entries.push([key, value]);
+        if (value !== json[key]) json[key] = value;
       }
-      return Object.fromEntries(entries.sort(([a], [b]) => compareStrings(a, b)));
+      const isSorted = keys.every((key, at) => at === 0 || (keys[at - 1] ?? "") < key);
+      const sorted = isSorted
+        ? json
+        : Object.fromEntries(keys.sort(compareStrings).map((key) => [key, json[key]]));
+      return sorted as Record<string, T>;
     },
   };
 }

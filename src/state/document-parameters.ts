@@ -3,6 +3,8 @@ import { isJsonObject, type JsonObject } from "../base/canonical-json.js";
 import { dateFormatProblem } from "./date-formats.js";
 import { booleanOf, mappingError, unsupported } from "./field-types.js";
 import { MasterError } from "../base/errors.js";
+import { keysOf } from "../base/large-json.js";
+import { mapSteps, type Steps } from "../base/steps.js";
 
 /** For each parameter, a function that returns its normalized value or throws a MasterError. */
 const checks: Readonly<Record<string, (value: unknown, name: string) => unknown>> = {
@@ -26,22 +28,25 @@ const checks: Readonly<Record<string, (value: unknown, name: string) => unknown>
  *
  * @throws MasterError for an invalid parameter
  */
-export function checkedRootParameters(given: JsonObject): JsonObject {
-  const unknown = Object.entries(given).filter(([name]) => {
+export function* checkedRootParameters(given: JsonObject): Steps<JsonObject> {
+  const unknown = keysOf(given).filter((name) => {
     return name !== "properties" && !Object.hasOwn(checks, name);
   });
   const [first] = unknown;
   if (first !== undefined) {
-    if (["_id", "_index", "_version", "_seq_no"].includes(first[0])) {
-      throw mappingError(`${first[0]} is not configurable`);
+    if (["_id", "_index", "_version", "_seq_no"].includes(first)) {
+      throw mappingError(`${first} is not configurable`);
     }
-    throw unsupported("Root mapping definition", unknown);
+    throw unsupported("Root mapping definition", given, unknown);
   }
   const normalized = Object.entries(given).flatMap(([name, value]): [string, unknown][] => {
     const check = checks[name];
     return check === undefined ? [] : [[name, check(value, name)]];
   });
-  return Object.fromEntries(normalized);
+  const parameters = Object.fromEntries(normalized);
+  const templates = parameters["dynamic_templates"] as readonly unknown[] | undefined;
+  if (templates === undefined) return parameters;
+  return { ...parameters, dynamic_templates: yield* mapSteps(templates, namedTemplateOf) };
 }
 
 function dateFormatsOf(value: unknown): readonly unknown[] {
@@ -121,19 +126,21 @@ function dynamicTemplatesOf(given: unknown): readonly unknown[] {
     const text = "Dynamic template syntax error. An array of named objects is expected.";
     throw mappingError(text);
   }
-  return given.map((named: unknown) => {
-    const [entry, ...others] = isJsonObject(named) ? Object.entries(named) : [];
-    if (entry === undefined || others.length > 0) {
-      throw mappingError("A dynamic template must be defined with a name");
-    }
-    return Object.fromEntries([[entry[0], checkedTemplate(entry[0], entry[1])]]);
-  });
+  return given;
+}
+
+function namedTemplateOf(named: unknown): JsonObject {
+  const [name, other] = isJsonObject(named) ? keysOf(named) : [];
+  if (name === undefined || other !== undefined) {
+    throw mappingError("A dynamic template must be defined with a name");
+  }
+  return Object.fromEntries([[name, checkedTemplate(name, (named as JsonObject)[name])]]);
 }
 
 function checkedTemplate(name: string, given: unknown): JsonObject {
   const template = objectOf(given, name);
   const wrong = (text: string): MasterError => mappingError(text, "illegal_argument_exception");
-  const unknown = Object.keys(template).find((key) => !templateParameters.includes(key));
+  const unknown = keysOf(template).find((key) => !templateParameters.includes(key));
   if (unknown !== undefined) throw wrong(`Illegal dynamic template parameter: [${unknown}]`);
   if (!patternParameters.some((key) => template[key] !== undefined)) {
     const text = "template must have match, path_match or match_mapping_type set";

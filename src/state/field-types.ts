@@ -6,6 +6,7 @@
 import { isJsonObject, type JsonObject } from "../base/canonical-json.js";
 import { MasterError } from "../base/errors.js";
 import { isJsonNumber, parseJson } from "../base/exact-number.js";
+import { jsonStart, keysOf } from "../base/large-json.js";
 import { dateFormatProblem } from "./date-formats.js";
 
 /**
@@ -125,14 +126,14 @@ export function checkedField(name: string, type: string, field: JsonObject): Jso
     requireStrict(ref, field);
     return field;
   }
-  const shown = Object.entries(field).flatMap(([key, value]): [string, unknown][] => {
+  const shown = keysOf(field).flatMap((key): [string, unknown][] => {
     if (key === "type") return [[key, type]];
     const parameter = known.get(key) ?? sharedParameters.get(key);
     if (parameter === undefined) {
       if (ignoredParameters.has(key)) return [];
       throw mappingError(`unknown parameter [${key}] on mapper [${name}] of type [${type}]`);
     }
-    const checked = checkedValue(parameter.kind, value, { ...ref, key });
+    const checked = checkedValue(parameter.kind, field[key], { ...ref, key });
     return checked === undefined || isDefault(checked, parameter) ? [] : [[key, checked]];
   });
   return withAnalyzers({ ...alwaysShown[type], ...Object.fromEntries(shown) });
@@ -156,8 +157,9 @@ function requireStrict({ name, type }: FieldRef, field: JsonObject): void {
     const text = `Field [${name}] is missing required parameter [${missing}]`;
     throw mappingError(text, "parse_exception");
   }
-  const unknown = Object.entries(field).find(([key]) => key !== "type" && !allowed.includes(key));
-  if (unknown !== undefined) throw unsupported(`Mapping definition for [${name}]`, [unknown]);
+  const unknown = keysOf(field).find((key) => key !== "type" && !allowed.includes(key));
+  if (unknown !== undefined)
+    throw unsupported(`Mapping definition for [${name}]`, field, [unknown]);
 }
 
 /**
@@ -282,7 +284,9 @@ const kinds: Readonly<Record<string, (value: unknown, ref: ParameterRef) => unkn
     if (!isJsonObject(value)) {
       throw mappingError(`[meta] must be an object, got [${String(value)}] for field [${name}]`);
     }
-    const other = Object.values(value).find((one) => typeof one !== "string");
+    const other = keysOf(value)
+      .map((key) => value[key])
+      .find((one) => typeof one !== "string");
     if (other === undefined) return value;
     const text = `[meta] values can only be strings, but got [${textOf(other)}] for field [${name}]`;
     throw mappingError(text);
@@ -327,8 +331,17 @@ export function textOf(value: unknown): string {
   return typeof value === "string" ? value : JSON.stringify(value);
 }
 
-export function unsupported(where: string, unknown: readonly [string, unknown][]): MasterError {
-  const list = unknown.map(([key, value]) => `[${key} : ${JSON.stringify(value)}]`).join(" ");
+const listedParametersMax = 100;
+const shownLengthMax = 1_000;
+
+/** `keys` are the unsupported parameters in `given`. */
+export function unsupported(
+  where: string,
+  given: JsonObject,
+  keys: readonly string[],
+): MasterError {
+  const listed = keys.slice(0, listedParametersMax);
+  const list = listed.map((key) => `[${key} : ${jsonStart(given[key], shownLengthMax)}]`).join(" ");
   return mappingError(`${where} has unsupported parameters:  ${list}`);
 }
 

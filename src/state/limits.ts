@@ -11,7 +11,7 @@ export const limits = {
   replicasPerShardCountMax: 32,
   /** Includes unassigned copies. */
   shardCopiesCountMax: 2_000_000,
-  aliasesPerIndexCountMax: 10_000,
+  aliasesPerIndexCountMax: 5_000,
   aliasFilterLengthMax: 262_144,
   aliasRoutingLengthMax: 1_024,
   /**
@@ -20,7 +20,7 @@ export const limits = {
    */
   aliasesLengthMax: 1_048_576,
   /** In one command. An action counts once for each of its indices. */
-  aliasActionsCountMax: 20_000,
+  aliasActionsCountMax: 10_000,
   aliasDeletionsCountMax: 1_000,
   /** Limits for a command beyond `fewAliasLimits`, so that it is applied quickly. */
   aliasedIndicesCountMax: 10_000,

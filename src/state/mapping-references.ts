@@ -1,6 +1,8 @@
 /** Checks a mapping against the settings of its index: analyzers and limits. */
 import type { JsonObject } from "../base/canonical-json.js";
 import type { MasterError } from "../base/errors.js";
+import { entriesOf } from "../base/large-json.js";
+import type { Steps } from "../base/steps.js";
 import { mappingError, textOf } from "./field-types.js";
 import { isGroup, type MappingTree, propertiesOf, typeOf } from "./mapping.js";
 
@@ -30,9 +32,10 @@ interface NamedField {
 }
 
 function* allFields(parent: JsonObject, path = ""): Generator<NamedField, undefined> {
-  const { fields = {} } = parent as { readonly fields?: unknown };
-  const children = { ...propertiesOf(parent), ...propertiesOf({ properties: fields }) };
-  for (const [shortName, field] of Object.entries(children)) {
+  const { fields } = parent as { readonly fields?: unknown };
+  const own = propertiesOf(parent);
+  const children = fields === undefined ? own : { ...own, ...propertiesOf({ properties: fields }) };
+  for (const [shortName, field] of entriesOf(children)) {
     const name = `${path}${shortName}`;
     yield { name, field };
     yield* allFields(field, `${name}.`);
@@ -41,14 +44,18 @@ function* allFields(parent: JsonObject, path = ""): Generator<NamedField, undefi
 }
 
 /** @throws MasterError if a field uses an undefined analyzer, normalizer or similarity. */
-export function requireDefined(mapping: MappingTree, settings: Settings): void {
+export function* requireDefined(mapping: MappingTree, settings: Settings): Steps<void> {
+  const keys = Object.keys(settings);
+  const defined = new Set<string>();
   const isDefined = (kind: keyof typeof builtIn, name: unknown): boolean => {
     if (name === undefined || builtIn[kind].has(textOf(name))) return true;
     const group = kind === "similarity" ? kind : `analysis.${kind}`;
     const start = `index.${group}.${textOf(name)}.`;
-    return Object.keys(settings).some((key) => key.startsWith(start));
+    if (!defined.has(start) && keys.some((key) => key.startsWith(start))) defined.add(start);
+    return defined.has(start);
   };
   for (const { name, field } of allFields(mapping)) {
+    yield;
     const analyzers = ["analyzer", "search_analyzer", "search_quote_analyzer"];
     const unknown = analyzers.map((key) => field[key]).find((one) => !isDefined("analyzer", one));
     if (unknown !== undefined) {
@@ -73,7 +80,7 @@ export function requireDefined(mapping: MappingTree, settings: Settings): void {
  *
  * @throws MasterError `invalid_argument`
  */
-export function requireWithinLimits(mapping: MappingTree, settings: Settings): void {
+export function* requireWithinLimits(mapping: MappingTree, settings: Settings): Steps<void> {
   const limitOf = (name: string): number =>
     Number(settings[`index.mapping.${name}.limit`] ?? Infinity);
   const exceeded = (text: string): MasterError => mappingError(text, "illegal_argument_exception");
@@ -84,7 +91,11 @@ export function requireWithinLimits(mapping: MappingTree, settings: Settings): v
     limitOf("field_name_length"),
   ];
   if (Math.min(total, depth, nested, length) === Infinity) return;
-  const fields = [...allFields(mapping)];
+  const fields: NamedField[] = [];
+  for (const one of allFields(mapping)) {
+    fields.push(one);
+    yield;
+  }
   if (fields.length > total) {
     throw exceeded(`Limit of total fields [${String(total)}] has been exceeded`);
   }

@@ -3,8 +3,16 @@
  * in OpenSearch's format is stored as JSON text, because it can have parameters that FieldMapping
  * lacks. This file converts between the formats, and merges new fields into a mapping.
  */
-import { canonicalJson, isJsonObject, type JsonObject } from "../base/canonical-json.js";
-import { parseJson } from "../base/exact-number.js";
+import {
+  canonicalJson,
+  canonicalJsonSteps,
+  isJsonObject,
+  type JsonObject,
+} from "../base/canonical-json.js";
+import { canonicalMembers, parsedMembers } from "../base/canonical-text.js";
+import { parseJson, parseJsonSteps } from "../base/exact-number.js";
+import { entriesOf, keysOf, objectSteps, smallJsonLength } from "../base/large-json.js";
+import { lastSteps, type Steps } from "../base/steps.js";
 import { limits } from "./limits.js";
 import type { FieldMapping, Mappings } from "./model.js";
 
@@ -12,11 +20,34 @@ export type MappingTree = JsonObject;
 
 /** Returns the fields for gRPC clients, without parameters that {@link FieldMapping} lacks. */
 export function toFieldMappings(mappings: Mappings): Readonly<Record<string, FieldMapping>> {
-  return typeof mappings === "string" ? toFields(toMappingTree(mappings)) : mappings;
+  return typeof mappings === "string" ? toFields(fieldsTreeOf(mappings)) : mappings;
 }
 
 export function toMappingTree(mappings: Mappings): MappingTree {
   return typeof mappings === "string" ? (parseJson(mappings) as MappingTree) : toTree(mappings);
+}
+
+/** Several checks of a request read the same mapping, and so do requests for many indices. */
+const lastTree = lastSteps<MappingTree>();
+
+/** Like {@link toMappingTree}, for a mapping that may be large. */
+export function* mappingTreeSteps(mappings: Mappings): Steps<MappingTree> {
+  yield;
+  if (typeof mappings !== "string" || mappings.length <= smallJsonLength)
+    return toMappingTree(mappings);
+  return yield* lastTree([mappings], () => parseJsonSteps(mappings) as Steps<MappingTree>);
+}
+
+/** Like {@link toMappingTree}, but the result may lack all members except `properties`. */
+export function fieldsTreeOf(mappings: Mappings): MappingTree {
+  const mayHaveLargeMembers =
+    typeof mappings === "string" && !mappings.startsWith('{"properties":');
+  const members = mayHaveLargeMembers ? canonicalMembers(mappings, limits.jsonDepthMax) : undefined;
+  return members === undefined ? toMappingTree(mappings) : parsedMembers(members, ["properties"]);
+}
+
+export function mappingTextSteps(tree: MappingTree): Steps<string | undefined> {
+  return canonicalJsonSteps(tree, limits.jsonDepthMax);
 }
 
 /** Returns the text to store, or undefined if the mapping is nested too deeply. */
@@ -39,7 +70,7 @@ export function isGroup(field: JsonObject): boolean {
   return ["object", "nested"].includes(typeOf(field));
 }
 
-function toFields(parent: JsonObject): Readonly<Record<string, FieldMapping>> {
+export function toFields(parent: JsonObject): Readonly<Record<string, FieldMapping>> {
   const fields = Object.entries(propertiesOf(parent)).map(([name, field]) => {
     const { index = true, store = false, analyzer } = field;
     const mapping: FieldMapping = {
@@ -93,6 +124,9 @@ const fixedRootParameters: Readonly<Record<string, Defaults>> = {
   _source: { enabled: true },
 };
 
+/** {@link mergeMappings} reads only these members of a mapping, and `properties`. */
+export const fixedRootKeys: readonly string[] = Object.keys(fixedRootParameters);
+
 type Merged<T> = { readonly merged: T } | { readonly problem: string };
 
 /**
@@ -108,6 +142,24 @@ export function mergeMappings(existing: MappingTree, added: MappingTree): Merged
     if (problem !== undefined) return { problem };
   }
   return mergeGroup(existing, added, "");
+}
+
+const fieldsPerStepCount = 128;
+
+/** Like {@link mergeMappings}, in steps of some top-level fields. */
+export function* mergeSteps(existing: MappingTree, added: MappingTree): Steps<Merged<MappingTree>> {
+  const root = mergeMappings({ ...existing, properties: {} }, { ...added, properties: {} });
+  if ("problem" in root) return root;
+  const [was, is] = [propertiesOf(existing), propertiesOf(added)];
+  const fields = [...entriesOf(was)];
+  for (const [at, name] of keysOf(is).entries()) {
+    const [old, field = {}] = [Object.hasOwn(was, name) ? was[name] : undefined, is[name]];
+    const result = old === undefined ? { merged: field } : mergeField(old, field, name);
+    if ("problem" in result) return result;
+    fields.push([name, result.merged]);
+    if (at % fieldsPerStepCount === 0) yield;
+  }
+  return { merged: { ...root.merged, properties: yield* objectSteps(fields) } };
 }
 
 function mergeGroup(existing: JsonObject, added: JsonObject, path: string): Merged<JsonObject> {
@@ -132,6 +184,7 @@ function mergeField(old: JsonObject, field: JsonObject, path: string): Merged<Js
   const problem = fixedProblem(path, { was: old, is: field, defaults });
   if (problem !== undefined) return { problem };
   if (isGroup(old)) return mergeGroup(old, field, `${path}.`);
+  if (old["fields"] === undefined && field["fields"] === undefined) return { merged: field };
   const multiFields = mergeGroup(multiFieldsOf(old), multiFieldsOf(field), `${path}.`);
   if ("problem" in multiFields) return multiFields;
   const fields = propertiesOf(multiFields.merged);
@@ -146,7 +199,9 @@ function fixedProblem(
   path: string,
   { was, is, defaults }: { was: JsonObject; is: JsonObject; defaults: Defaults },
 ): string | undefined {
-  for (const [name, value] of Object.entries(defaults)) {
+  for (const name in defaults) {
+    if (was[name] === is[name]) continue;
+    const value = defaults[name];
     const [from, to] = [String(was[name] ?? value), String(is[name] ?? value)];
     if (from === to) continue;
     return (

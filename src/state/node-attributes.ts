@@ -39,8 +39,33 @@ function anyMatches(filters: readonly NodeFilter[], node: NodeRecord): boolean {
 function matchesAny({ attribute, values }: NodeFilter, node: NodeRecord): boolean {
   const value = attributeOf(node, attribute);
   if (value === undefined) return false;
+  if (values.length > shortListCountMax) return matchesLongList(values, value);
   for (const pattern of values) if (matchesPattern(pattern, value)) return true;
   return false;
+}
+
+const shortListCountMax = 16;
+/** For each long list of a filter, the values that match it and those that do not. */
+const longLists = new WeakMap<
+  readonly string[],
+  { readonly results: Map<string, boolean>; readonly patterns: readonly string[] }
+>();
+
+/** A list can have thousands of items, and each node is compared with it many times. */
+function matchesLongList(list: readonly string[], value: string): boolean {
+  let known = longLists.get(list);
+  if (known === undefined) {
+    const names = list.filter((one) => !one.includes("*"));
+    known = {
+      results: new Map(names.map((one) => [one, true])),
+      patterns: list.filter((one) => one.includes("*")),
+    };
+    longLists.set(list, known);
+  }
+  const result =
+    known.results.get(value) ?? known.patterns.some((pattern) => matchesPattern(pattern, value));
+  known.results.set(value, result);
+  return result;
 }
 
 /**

@@ -1,7 +1,8 @@
 /** Parses the aliases of requests and templates from OpenSearch's format. */
-import { canonicalJson, isJsonObject, type JsonObject } from "../base/canonical-json.js";
+import { isDeeper, isJsonObject, type JsonObject } from "../base/canonical-json.js";
 import { MasterError } from "../base/errors.js";
 import { isJsonNumber } from "../base/exact-number.js";
+import { keysOf } from "../base/large-json.js";
 import type { AliasOptions, ClusterState } from "./model.js";
 import { limits } from "./limits.js";
 import { exactNumberProblem } from "./versions.js";
@@ -20,7 +21,7 @@ const aliasParameters: readonly string[] = [
 export function parseAlias(name: string, given: unknown): GivenAlias {
   const definition = given ?? {};
   if (!isJsonObject(definition)) throw aliasError(name, "must be described by an object");
-  const unknown = Object.keys(definition).find((key) => !aliasParameters.includes(key));
+  const unknown = keysOf(definition).find((key) => !aliasParameters.includes(key));
   if (unknown !== undefined) throw aliasError(name, `has the unknown field [${unknown}]`);
   const routing = routingOf(name, definition, "routing");
   const indexRouting = routingOf(name, definition, "index_routing") ?? routing;
@@ -72,7 +73,7 @@ function filterOf(name: string, { filter }: { readonly filter?: unknown }): stri
   if (filter === undefined || filter === null) return "";
   if (typeof filter === "string") return filter;
   if (!isJsonObject(filter)) throw aliasError(name, "has a [filter] that is not a query");
-  if (canonicalJson(filter, limits.jsonDepthMax) === undefined) {
+  if (isDeeper(filter, limits.jsonDepthMax)) {
     throw aliasError(name, "has a [filter] that is nested too deeply");
   }
   // The filter is not stored as canonical JSON, so that clients get its keys back in the order in

@@ -68,6 +68,10 @@ export function rangeProblem(key: string, value: string | null): string | undefi
   );
 }
 
+/** Names that resemble no known name. A request checks its names again for each index. */
+const distinctNames = new Set<string>();
+const distinctNamesCountMax = 4_096;
+
 /** Checks a name that has no row and belongs to no family. */
 export function nameProblem(scope: SettingScope, key: string): string | undefined {
   const other = scope === "cluster" ? "index" : "cluster";
@@ -78,8 +82,11 @@ export function nameProblem(scope: SettingScope, key: string): string | undefine
   }
   if (knownSetting(scope, key)?.changes === "dynamic") return undefined;
   for (const spelling of scope === "index" ? [key, `index.${key}`] : [key]) {
+    if (distinctNames.has(spelling)) continue;
     const nearest = nearestWord(spelling, [...ownNames, ...familyNames(spelling)], typoLettersMax);
     if (nearest.distance <= typoLettersMax) return noSuchSetting(key, nearest.word);
+    if (distinctNames.size >= distinctNamesCountMax) distinctNames.clear();
+    distinctNames.add(spelling);
   }
   return isInOwnedNamespace(key) ? noSuchSetting(key, nearestFixedName(scope, key)) : undefined;
 }

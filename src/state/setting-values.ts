@@ -5,6 +5,7 @@
 import { isJsonObject, type JsonObject } from "../base/canonical-json.js";
 import { MasterError } from "../base/errors.js";
 import { isJsonNumber } from "../base/exact-number.js";
+import { jsonStart, keysOf } from "../base/large-json.js";
 
 export interface SettingForm<T> {
   readonly allowed: string;
@@ -196,7 +197,7 @@ export function flatSettings(given: unknown, where: string): FlatSettings {
   if (!isJsonObject(given)) {
     throw settingError(`[${where}] must be an object, not ${valueForMessage(given)}`, where);
   }
-  return uniqueNames(entriesOf(given, ""), where);
+  return uniqueNames(withEntries([], given, ""), where);
 }
 
 /** Like {@link flatSettings}, for index settings. Their prefix `index.` is optional. */
@@ -225,16 +226,18 @@ function uniqueNames(
   return flat;
 }
 
-function* entriesOf(
-  fields: JsonObject,
-  prefix: string,
-): Generator<readonly [string, string | null]> {
-  for (const [key, value] of Object.entries(fields)) {
+type Entry = readonly [name: string, value: string | null];
+
+/** Adds the settings in `fields` to `entries`, and returns that list. */
+function withEntries(entries: Entry[], fields: JsonObject, prefix: string): Entry[] {
+  for (const key of keysOf(fields)) {
+    const value = fields[key];
     const name = `${prefix}${key}`;
     if (key === "") throw settingError(`[${prefix}] has a setting without a name`, prefix);
-    if (isJsonObject(value)) yield* entriesOf(value, `${name}.`);
-    else yield [name, textOf(value, name)];
+    if (isJsonObject(value)) withEntries(entries, value, `${name}.`);
+    else entries.push([name, textOf(value, name)]);
   }
+  return entries;
 }
 
 /**
@@ -274,8 +277,7 @@ function wordOf(value: unknown, name: string): string {
 }
 
 function valueForMessage(value: unknown): string {
-  const text = JSON.stringify(value) as string | undefined;
-  return `[${(text ?? "nothing").slice(0, 200)}]`;
+  return `[${jsonStart(value, 200)}]`;
 }
 
 function settingError(text: string, setting: string): MasterError {

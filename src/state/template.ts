@@ -2,7 +2,8 @@
  * Index templates as stored in the state. This file reads only the outline of a template: its index
  * patterns, priority and components. apply-templates.ts applies templates to new indices.
  */
-import { isJsonObject, parseCanonical, type JsonObject } from "../base/canonical-json.js";
+import { isJsonObject, type JsonObject } from "../base/canonical-json.js";
+import { canonicalMembers, parsedMembers } from "../base/canonical-text.js";
 import { object, oneOf, string, withText, type Codec, type TextCodec } from "./codec.js";
 import { limits } from "./limits.js";
 
@@ -44,7 +45,7 @@ export function outlineOf(template: Template): TemplateOutline {
   if (known !== undefined) return known;
   const { kind } = template;
   const hasPatterns = kind !== "component";
-  const body = (hasPatterns && parseCanonical(template.body, limits.jsonDepthMax)) || {};
+  const body = (hasPatterns && (bodyBeforeTemplate(template) ?? shallowBody(template.body))) || {};
   const priority = body[kind === "legacy" ? "order" : "priority"];
   const outline = {
     indexPatterns: stringsOf(body["index_patterns"]),
@@ -53,6 +54,27 @@ export function outlineOf(template: Template): TemplateOutline {
   };
   outlines.set(template, outline);
   return outline;
+}
+
+/**
+ * Parses only the members that this file reads, and replaces an object in `template` by an empty
+ * one. Returns undefined if the text is not the canonical JSON of an object.
+ */
+export function shallowBody(text: string): JsonObject | undefined {
+  const all = canonicalMembers(text, limits.jsonDepthMax);
+  const isObject = all?.get("template")?.startsWith("{") === true;
+  const members = isObject ? new Map(all).set("template", "{}") : all;
+  const keys = ["template", "index_patterns", "composed_of", "priority", "order"];
+  return members && parsedMembers(members, keys);
+}
+
+/**
+ * Keys are sorted, so the outline of an index template comes before its large member `template`.
+ * Returns undefined if the first key with that name is not at the top level.
+ */
+function bodyBeforeTemplate({ kind, body }: Template): JsonObject | undefined {
+  const end = kind === "index" ? body.indexOf(',"template":') : -1;
+  return end < 0 ? undefined : shallowBody(`${body.slice(0, end)}}`);
 }
 
 /** OpenSearch accepts a single string as a list. */

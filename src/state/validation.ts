@@ -27,8 +27,12 @@ function runUnlessFound(
   return found ?? check();
 }
 
+/** Matches ordinary names, which are valid as index names, aliases and keys. */
+const plainName = /^[a-z0-9][a-z0-9._-]{0,199}$/;
+
 /** Applies the rules of OpenSearch, and also forbids control characters and lone surrogates. */
 export function indexNameProblem(kind: "index" | "alias", name: string): Rejection | undefined {
+  if (plainName.test(name)) return undefined;
   const label = `${kind} name [${printable(name)}]`;
   if (name === "") return invalid(`${kind} name`, "must not be empty");
   if (name === "." || name === "..") return invalid(label, "must not be [.] or [..]");
@@ -145,12 +149,14 @@ export function recordProblem(
   record: Readonly<Record<string, string | null>>,
   max: { readonly count: number; readonly valueLength: number },
 ): Rejection | undefined {
-  const entries = Object.entries(record);
-  if (entries.length > max.count) {
-    const text = `has ${counted(entries.length, "key")}; use at most ${String(max.count)}`;
+  const keys = Object.keys(record);
+  if (keys.length > max.count) {
+    const text = `has ${counted(keys.length, "key")}; use at most ${String(max.count)}`;
     return invalid(label, text);
   }
-  for (const [key, value] of entries) {
+  for (const key of keys) {
+    const value = record[key] ?? null;
+    if (value === "" && plainName.test(key)) continue;
     const problem = keyProblem(label, key) ?? valueProblem(`${label} [${key}]`, value, max);
     if (problem !== undefined) return problem;
   }
@@ -159,6 +165,7 @@ export function recordProblem(
 
 /** Other programs read the record as a plain object, so `__proto__` is not allowed. */
 function keyProblem(label: string, key: string): Rejection | undefined {
+  if (plainName.test(key)) return undefined;
   if (key === "__proto__") return invalid(label, "must not have a key [__proto__]");
   return wordProblem(`${label} key [${printable(key)}]`, key, limits.settingKeyLengthMax);
 }

@@ -30,18 +30,22 @@ const move = { index: "logs", shard: 0, from_node: "n1", to_node: "n2" };
 const state = { ...initialState(), clusterUuid: "c", featureVersion: 6 };
 
 const readers: readonly (readonly [string, unknown, (body: unknown) => unknown])[] = [
-  ["an index", index, (body) => indexBodyOf(body, state)],
-  ["a mapping", index.mappings, mappingOf],
+  ["an index", index, (body) => runToEnd(indexBodyOf(body, state))],
+  ["a mapping", index.mappings, (body) => runToEnd(mappingOf(body))],
   [
     "alias actions",
     { actions: [{ add: { index: "a*", alias: "b" } }, { remove_index: { index: "c" } }] },
-    actionsOf,
+    (body) => runToEnd(actionsOf(body)),
   ],
-  ["a reroute", { commands: [{ move }, { cancel: { ...move, node: "n1" } }] }, rerouteBodyOf],
+  [
+    "a reroute",
+    { commands: [{ move }, { cancel: { ...move, node: "n1" } }] },
+    (body) => runToEnd(rerouteBodyOf(body)),
+  ],
   [
     "a template",
     { index_patterns: ["logs-*"], template: index, priority: 7, composed_of: ["base"] },
-    (body) => templateBodyOf("index", body),
+    (body) => runToEnd(templateBodyOf("index", body)),
   ],
 ];
 

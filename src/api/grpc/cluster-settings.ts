@@ -34,6 +34,7 @@ import { isEnabled, upgradeNeeded } from "../../state/versions.js";
 import { isExclusionKey } from "../../state/voting-exclusions.js";
 import { excludedNodeWarnings, writeOptions } from "./indices.js";
 import { requireText, toPrecondition } from "./convert.js";
+import { runInSlicesIfLong } from "./slicer.js";
 
 /** Returns all settings that this release defines, and any others that have a stored value. */
 export async function getClusterSettings(
@@ -136,19 +137,23 @@ interface SettingsWrite {
   readonly warnings: readonly string[];
 }
 
-function respond(
+async function respond(
   write: SettingsWrite,
   { origin }: CallContext,
   deps: AllocationDeps,
-): UpdateClusterSettingsResponse {
+): Promise<UpdateClusterSettingsResponse> {
   const keys = sortedStrings(write.keys).filter((key) => !isHiddenEntry(key));
   const fields = { event: "cluster-settings-changed", keys: keys.join(" "), origin };
   deps.log.info(fields, "cluster settings were changed");
   const { state } = deps.controlPlane.local();
+  const excluded = await runInSlicesIfLong(
+    excludedNodeWarnings(state, write.before.settings),
+    deps.clock,
+  );
   return {
     cluster_version: write.version,
     settings: toSettings(keys, state),
-    warnings: [...write.warnings, ...excludedNodeWarnings(state, write.before.settings)],
+    warnings: [...write.warnings, ...excluded],
   };
 }
 

@@ -32,9 +32,11 @@ import { clusterHealth } from "../../state/health.js";
 import type { ClusterState, IndexRecord } from "../../state/model.js";
 import { settingsInEffect } from "../../state/transient-settings.js";
 import type { NodeReports } from "../deps.js";
-import { Slicer } from "./slicer.js";
+import { mappingBytesSteps } from "./encoded-mappings.js";
+import { runInSlicesIfLong, Slicer } from "./slicer.js";
 
 export interface ReadDeps {
+  readonly clock: Clock;
   readonly reader: Reader;
   readonly answers: StateAnswers;
   readonly fragments: Fragments;
@@ -62,6 +64,10 @@ export async function getIndexMetadata(
   const view = await read(request.consistency, context, deps);
   const record = view.state.indices.get(name);
   if (record === undefined) throw indexNotFound(name);
+  if (!deps.fragments.hasFullIndex(record)) {
+    // Fills the cache that `fullIndex` reads.
+    await runInSlicesIfLong(mappingBytesSteps(record.mappings), deps.clock);
+  }
   const rest = messages.IndexMetadataResponse.serialize({
     cluster_version: view.state.version,
     ...(view.stale ? { stale: true } : {}),

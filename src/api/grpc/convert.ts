@@ -32,6 +32,8 @@ import type { ShardRouting } from "../../net/protocol/gen/quidditch/master/Shard
 import type { Timestamp } from "../../net/protocol/gen/google/protobuf/Timestamp.js";
 import type { ReportedStats } from "../../placement/view/leader-stats.js";
 import { MasterError } from "../../base/errors.js";
+import { entriesOf, objectSteps } from "../../base/large-json.js";
+import type { Steps } from "../../base/steps.js";
 import type { RequestedSettings } from "../../state/requested-settings.js";
 import type { IndexPrecondition } from "../../state/draft.js";
 import type { FieldMapping__Output } from "../../net/protocol/gen/quidditch/master/FieldMapping.js";
@@ -278,14 +280,15 @@ export function toPrecondition(request: {
   };
 }
 
-export function toMappings(
+export function* toMappings(
   mappings: Readonly<Record<string, FieldMapping__Output>>,
-): Record<string, FieldMapping> {
-  const fields: [string, FieldMapping][] = Object.entries(mappings).map(([name, mapping]) => [
-    name,
-    { ...mapping, properties: toMappings(mapping.properties) },
-  ]);
-  return Object.fromEntries(fields);
+): Steps<Record<string, FieldMapping>> {
+  const fields: [string, FieldMapping][] = [];
+  for (const [name, mapping] of entriesOf(mappings)) {
+    fields.push([name, { ...mapping, properties: yield* toMappings(mapping.properties) }]);
+    yield;
+  }
+  return yield* objectSteps(fields);
 }
 
 /** Types that a later release has added become `unknown`. */

@@ -39,6 +39,7 @@ import { limits } from "../../state/limits.js";
 import type { LeaderQueries } from "../../data-nodes/controller.js";
 import type { DiscardIndexRequest__Output } from "../../net/protocol/gen/quidditch/master/DiscardIndexRequest.js";
 import type { DiscardIndexResponse } from "../../net/protocol/gen/quidditch/master/DiscardIndexResponse.js";
+import { runInSlicesIfLong } from "./slicer.js";
 
 export async function adoptIndex(
   request: AdoptIndexRequest__Output,
@@ -56,6 +57,7 @@ export async function adoptIndex(
   const name = requireText(request.index_name, "index_name");
   const given = request.settings === null ? undefined : toRequestedSettings(request.settings);
   const { settings } = newIndexSettings(given ?? { fields: {}, named: {} }, view.state);
+  const mappings = await runInSlicesIfLong(toMappings(request.mappings), deps.clock);
   await waitForFirstReports(request.node_ids, context, deps);
   const reportedCopies = deps.leaderQueries.reportedCopies.bind(deps.leaderQueries);
   const requested = {
@@ -72,7 +74,7 @@ export async function adoptIndex(
     uuid: found.uuid,
     aliases: request.aliases,
     settings: { ...settings, numberOfShards: found.shards.length },
-    mappings: toMappings(request.mappings),
+    mappings,
     state: request.is_closed ? "closed" : "open",
     createdAtMs: requireCount(request.created_at_ms, "created_at_ms") || nowMsOf(deps),
     shards: found.shards.map(({ nodeId, allocationId, primaryTerm }) => {

@@ -41,6 +41,10 @@ export class Fragments {
     );
   }
 
+  hasFullIndex(record: IndexRecord): boolean {
+    return this.#fullMetadata.has(record);
+  }
+
   fullIndex(record: IndexRecord): Buffer {
     return cached(this.#fullMetadata, record, () => {
       const others = messages.IndexMetadata.serialize(toIndexMetadata(record, false));

@@ -26,7 +26,7 @@ import {
   requireShardCount,
 } from "../../state/requested-settings.js";
 import type { ServerDeps } from "../deps.js";
-import { activeShardsWaitMaxMs, barredNodesShownCount } from "../limits.js";
+import { activeShardsWaitMaxMs, barredNodesShownCount, longValidationMs } from "../limits.js";
 import { MemoryGuard } from "../memory-guard.js";
 import type { Reader } from "../read-policy.js";
 import {
@@ -56,9 +56,10 @@ import {
 } from "./convert.js";
 import type { ChangeFacts } from "../../security/audit/audited-change.js";
 import type { Clock } from "../../base/clock.js";
+import { filterSteps, type Steps } from "../../base/steps.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
 import type { ClusterMetrics } from "../metrics.js";
-import { prioritizeWrite } from "./slicer.js";
+import { nextIteration, prioritizeWrite, runInSlicesIfLong } from "./slicer.js";
 import type { StateDelta } from "../../state/changes.js";
 import { allocationSettings, indexAllocationSettings } from "../../state/allocation-settings.js";
 import { type AwaitLimits, awaitState } from "../await-state.js";
@@ -79,7 +80,7 @@ export interface NewIndex {
   readonly checkAliases?: (
     index: Pick<RequestedIndex, "aliases" | "mappings">,
     state: ClusterState,
-  ) => void;
+  ) => Steps<void>;
   /**
    * Name as requested, with its date math (such as `<logs-{now/d}>`), from which a rollover derives
    * the next name.
@@ -103,7 +104,9 @@ export async function createIndex(
   const usesDefaultReplicas = request.default_replicas === true;
   const requested = {
     settings: { fields: usesDefaultReplicas ? others : fields, named },
-    mappings: toMappings(request.mappings),
+    mappings: isEmpty(request.mappings)
+      ? {}
+      : await runInSlicesIfLong(toMappings(request.mappings), deps.clock),
     aliases: request.aliases,
   };
   // A missing number of replicas means 0 unless the request sets `default_replicas`, because the
@@ -119,11 +122,26 @@ export async function createIndex(
   };
 }
 
-function requireAliasesNotIndices(
+function isEmpty(record: object): boolean {
+  return Object.keys(record).length === 0;
+}
+
+function* mergeAndCheck(
+  { name, asked }: Pick<NewIndex, "name" | "asked">,
+  checkAliases: NonNullable<NewIndex["checkAliases"]>,
+  state: ClusterState,
+): Steps<RequestedIndex> {
+  const index = yield* withTemplates(name, asked, state);
+  yield* checkAliases(index, state);
+  yield;
+  return index;
+}
+
+function* requireAliasesNotIndices(
   { aliases }: Pick<RequestedIndex, "aliases">,
   { indices }: ClusterState,
-): void {
-  const alias = Object.keys(aliases).find((one) => indices.has(one));
+): Steps<void> {
+  const [alias] = yield* filterSteps(Object.keys(aliases), (one) => indices.has(one));
   if (alias === undefined) return;
   const text = `alias [${alias}] is the name of an index; choose another alias`;
   throw new MasterError("invalid_argument", text, { alias });
@@ -145,8 +163,10 @@ export async function makeIndex(
     waitMaxMs = Infinity,
   } = others;
   const { state } = deps.controlPlane.local();
-  const { settings: given, ...merged } = withTemplates(name, asked, state);
-  checkAliases(merged, state);
+  const isComplete = state.templates.size === 0 && isEmpty(asked.aliases);
+  const { settings: given, ...merged } = isComplete
+    ? asked
+    : await runInSlicesIfLong(mergeAndCheck({ name, asked }, checkAliases, state), deps.clock);
   const isAbsent = replicasIfAbsent !== undefined && !hasReplicas(given);
   const fields = isAbsent ? { ...given.fields, numberOfReplicas: replicasIfAbsent } : given.fields;
   const { settings, warnings } = newIndexSettings({ ...given, fields }, state);
@@ -297,9 +317,11 @@ export class Writer {
    *   or the outcome is not known before the deadline.
    */
   async write(command: Command, options: WriteOptions, check?: StateCheck): Promise<Committed> {
-    requireValid(command);
-    if (check !== undefined) await this.#check(check, options);
     const { metrics, clock } = this.#deps;
+    const validatedFromMs = clock.monotonicMs();
+    requireValid(command);
+    if (clock.monotonicMs() - validatedFromMs > longValidationMs) await nextIteration();
+    if (check !== undefined) await this.#check(check, options);
     const startedMs = clock.monotonicMs();
     const { version, result } = await this.#memory.admit(command, (one) =>
       prioritizeWrite(this.#propose(one, options)),
@@ -418,12 +440,13 @@ function hasUnplaceablePrimary(index: IndexRecord): boolean {
  * Warns about data nodes that no longer get copies after a change of cluster settings. A filter
  * that matches no node is valid, so without this warning the operator would not notice the mistake.
  */
-export function excludedNodeWarnings(
+export function* excludedNodeWarnings(
   { settings, nodes }: ClusterState,
   before: ClusterState["settings"],
-): string[] {
+): Steps<string[]> {
   const barred: { readonly nodeId: string; readonly why: string }[] = [];
   for (const node of dataNodes(nodes)) {
+    yield;
     const why = clusterSettingsAgainst(settings, node);
     if (why === undefined || clusterSettingsAgainst(before, node) !== undefined) continue;
     barred.push({ nodeId: node.nodeId, why });

@@ -64,10 +64,16 @@ export class Slicer {
   #budget: Budget | undefined;
   #endMs = 0;
   #slicesCount = 0;
+  #pausedMs = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
     this.#startSlice();
+  }
+
+  /** Total time for which the task has waited for its next slice. */
+  get pausedMs(): number {
+    return this.#pausedMs;
   }
 
   /** True if the current slice is used up. The task must then call {@link pause}. */
@@ -97,11 +103,13 @@ export class Slicer {
 
   /** Waits for the next slice. An iteration of the event loop resumes only one waiting task. */
   async pause(): Promise<void> {
+    const startMs = this.#clock.monotonicMs();
     await new Promise<void>((resolve) => {
       waitingTasks.push({ resume: resolve, slicesCount: this.#slicesCount });
       if (waitingTasks.length === 1) scheduleNext();
     });
     this.#slicesCount += 1;
+    this.#pausedMs += this.#clock.monotonicMs() - startMs;
     this.#startSlice();
   }
 
@@ -110,6 +118,31 @@ export class Slicer {
     this.#budget = budget;
     this.#endMs = Math.max(budget.endMs, this.#clock.monotonicMs() + firstSliceMs);
   }
+}
+
+/**
+ * Runs `steps`, which are usually short. Only long ones share the time slices, so short ones never
+ * wait for other tasks.
+ */
+export async function runInSlicesIfLong<Result>(
+  steps: Iterator<undefined, Result>,
+  clock: Clock,
+): Promise<Result> {
+  const endMs = clock.monotonicMs() + encodeSliceMs;
+  do {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  } while (clock.monotonicMs() < endMs);
+  const slicer = new Slicer(clock);
+  await slicer.pause();
+  return slicer.runAll(steps);
+}
+
+/** Waits until timers and I/O have run, without waiting for other long tasks. */
+export function nextIteration(): Promise<void> {
+  return new Promise((resolve) => {
+    setTimeout(resolve, 0);
+  });
 }
 
 function startBudget(clock: Clock): Budget {

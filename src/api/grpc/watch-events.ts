@@ -21,7 +21,7 @@ import {
   eventBytesTarget,
   watchedMappingBytesMax,
 } from "../limits.js";
-import { mappingBytes } from "./encoded-mappings.js";
+import { mappingBytes, mappingBytesMin } from "./encoded-mappings.js";
 import { fieldHead } from "./encoded-records.js";
 import { bytesOfMappings } from "../../state/shared-mappings.js";
 import { toIndexMetadata, toIndexRouting, toNodeInfo, toShardRouting } from "./convert.js";
@@ -264,7 +264,10 @@ function metadataPiece(record: IndexRecord): Piece {
     return encodeChange({ indices: [toIndexMetadata(record, false)] });
   }
   const others = messages.IndexMetadata.serialize(toIndexMetadata(record, false));
-  const bodyLength = others.length + mappingBytes(record.mappings).length;
+  // A mapping that is certainly too large is not encoded.
+  const bytesMin = mappingBytesMin(record.mappings);
+  const bodyLength =
+    others.length + (bytesMin > eventBytesTarget ? bytesMin : mappingBytes(record.mappings).length);
   const head = fieldHead(indicesTag, bodyLength);
   const length = head.length + bodyLength;
   if (length > eventBytesTarget)

@@ -1,7 +1,7 @@
 /** Turns the actions of a request into those of a command: resolves patterns, and checks aliases. */
 import { MasterError } from "../../base/errors.js";
 import { type AliasAction, aliasChangesProblem } from "../../state/commands/aliases.js";
-import { toMappingTree } from "../../state/mapping.js";
+import { fieldsTreeOf } from "../../state/mapping.js";
 import type { ClusterState, IndexRecord } from "../../state/model.js";
 import { parseAlias, requireExactFilters } from "../../state/requested-aliases.js";
 import { isEnabled } from "../../state/versions.js";
@@ -173,7 +173,7 @@ function* requireFilterOn(
   let checked: IndexRecord["mappings"] | undefined;
   for (const { mappings } of indices) {
     if (mappings === checked) continue;
-    requireFilter(alias, filter, () => toMappingTree((checked = mappings)));
+    yield* requireFilter(alias, filter, () => fieldsTreeOf((checked = mappings)));
     yield;
     if (checked === undefined) return;
   }

@@ -1,6 +1,8 @@
 /** Parses the bodies of alias requests, and formats aliases for responses as OpenSearch does. */
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { parseJson } from "../../base/exact-number.js";
+import { keysOf } from "../../base/large-json.js";
+import { mapSteps, type Steps, withConvertedErrors } from "../../base/steps.js";
 import type { GivenAlias } from "../../state/requested-aliases.js";
 import { parseError } from "./body.js";
 import { RestError } from "./errors.js";
@@ -15,6 +17,7 @@ import {
   textsField,
   textOrNumberField,
 } from "./object-parser.js";
+import { requireSmallFilter } from "./request-sizes.js";
 
 /** The names of indices and aliases can be patterns. */
 export type RequestedAction =
@@ -73,19 +76,21 @@ const actionFields: Fields = Object.fromEntries(
 const bodyFields: Fields = {
   actions: {
     kinds: ["list", "object"],
-    parse: (given) => (Array.isArray(given) ? given : [given]).map(actionOf),
+    parse: (given) => (Array.isArray(given) ? (given as unknown[]) : [given]),
   },
 };
 
 const nameKeys: readonly string[] = ["index", "indices", "alias", "aliases"];
 
 /** Parses the body of `POST /_aliases`. @throws RestError */
-export function actionsOf(body: unknown): readonly RequestedAction[] {
+export function* actionsOf(body: unknown): Steps<readonly RequestedAction[]> {
   if (body === undefined) throw parseError("request body is required");
   const { actions = [] } = parseObject("aliases", body, bodyFields) as {
-    readonly actions?: readonly RequestedAction[];
+    readonly actions?: readonly unknown[];
   };
-  if (actions.length > 0) return actions;
+  const inContext = (thrown: unknown): RestError =>
+    parseFailure("[aliases] failed to parse field [actions]", thrown);
+  if (actions.length > 0) return yield* withConvertedErrors(mapSteps(actions, actionOf), inContext);
   throw illegalArgument("No action specified; use [add], [remove] or [remove_index] in [actions]");
 }
 
@@ -111,6 +116,7 @@ function actionOf(given: unknown): RequestedAction {
     const { must_exist: mustExist } = fields as { readonly must_exist?: boolean };
     return { kind: "remove", indices, aliases, mustExist };
   }
+  requireSmallFilter(fields);
   const options = Object.entries(fields).filter(([name]) => !nameKeys.includes(name));
   return { kind: "add", indices, aliases, options: Object.fromEntries(options) };
 }
@@ -188,11 +194,14 @@ export function addActionOf(
   if (alias === "") {
     throw illegalArgument("[alias] can't be empty string: name it in the path, or in [alias]");
   }
+  requireSmallFilter(options);
   return { kind: "add", indices, aliases: [String(alias)], options };
 }
 
 function singleAliasOf(body: unknown): JsonObject {
-  const entries = Object.entries(isJsonObject(body) ? body : {}).flatMap(([key, value]) => {
+  const given = isJsonObject(body) ? body : {};
+  const entries = keysOf(given).flatMap((key) => {
+    const value = given[key];
     if (value === null) return [];
     const name = alternativeSpellings[key] ?? key;
     const isFilter = name === "filter";

@@ -4,6 +4,8 @@
  */
 import { MasterError } from "../../base/errors.js";
 import { globOf } from "../../base/glob.js";
+import { entriesOf } from "../../base/large-json.js";
+import { filterSteps, type Steps } from "../../base/steps.js";
 import { aliasNameProblem } from "../../state/commands/aliases.js";
 import type { MappingTree } from "../../state/mapping.js";
 import type { ClusterState } from "../../state/model.js";
@@ -45,18 +47,19 @@ interface NewAliases {
 }
 
 /** @throws RestError for an invalid alias, or one with the name of an index */
-export function requireNewAliases(
+export function* requireNewAliases(
   { index, aliases, mapping }: NewAliases,
   state: ClusterState,
-): void {
-  for (const [alias, filter] of Object.entries(aliases)) {
+): Steps<void> {
+  for (const [alias, filter] of entriesOf(aliases)) {
+    yield;
     if (alias === index) {
       const text = `index and alias names need to be unique: [${alias}] is both; choose another alias`;
       throw new RestError(500, "illegal_state_exception", text);
     }
     requireAliasName(alias, state);
     requireNoIndexNamed(alias, state);
-    requireFilter(alias, filter, mapping);
+    yield* requireFilter(alias, filter, mapping);
   }
 }
 
@@ -100,17 +103,19 @@ export function aliasNamesIn(expression: string): readonly string[] {
  * Returns the requested names that are not in `found`, except patterns, exclusions (`-name` after a
  * pattern), and names that a later exclusion matches.
  */
-export function missingAliasNames(
+export function* missingAliasNames(
   names: readonly string[],
   found: ReadonlySet<string>,
-): readonly string[] {
+): Steps<readonly string[]> {
   const firstPattern = names.findIndex((name) => name.includes("*"));
   const exclusionsFrom = firstPattern === -1 ? names.length : firstPattern;
-  const missing = names.filter((name, at) => {
+  const exclusions = names.flatMap((name, at) =>
+    at >= exclusionsFrom && name.startsWith("-") ? [{ at, matches: globOf(name.slice(1)) }] : [],
+  );
+  const missing = yield* filterSteps([...names.entries()], ([at, name]) => {
     const isExclusion = name.startsWith("-") && at > exclusionsFrom;
     if (name === "_all" || name.includes("*") || isExclusion || found.has(name)) return false;
-    const later = names.slice(Math.max(at + 1, exclusionsFrom));
-    return !later.some((one) => one.startsWith("-") && globOf(one.slice(1))(name));
+    return !exclusions.some((one) => one.at > at && one.matches(name));
   });
-  return [...new Set(missing)].sort();
+  return [...new Set(missing.map(([, name]) => name))].sort();
 }

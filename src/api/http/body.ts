@@ -12,6 +12,7 @@ import type { Clock } from "../../base/clock.js";
 import { exactNumberOf, plainNumberOf } from "../../base/exact-number.js";
 import { faultText, isEarlyEnd, jsonFaultSteps } from "../../base/json-fault.js";
 import { jsonValueSteps } from "../../base/json-values.js";
+import { jsonStart, keysOf } from "../../base/large-json.js";
 import { runToEnd, type Steps } from "../../base/steps.js";
 import { isEnabled } from "../../state/versions.js";
 import type { ServerDeps } from "../deps.js";
@@ -171,15 +172,14 @@ export function objectAt(value: unknown, where: string): JsonObject {
 
 /** @throws RestError `parse_exception` */
 export function requireKnown(fields: JsonObject, known: readonly string[], where: string): void {
-  const unknown = Object.keys(fields).find((name) => !known.includes(name));
+  const unknown = keysOf(fields).find((name) => !known.includes(name));
   if (unknown === undefined) return;
   const location = where === "" ? "the request body" : `[${where}]`;
   throw parseError(`unknown key [${unknown}] in ${location}; use [${known.join(", ")}]`);
 }
 
 export function shown(value: unknown): string {
-  const text = JSON.stringify(value) as string | undefined;
-  return `[${(text ?? "nothing").slice(0, 200)}]`;
+  return `[${jsonStart(value, 200)}]`;
 }
 
 export function parseError(reason: string): RestError {

@@ -5,7 +5,7 @@
 import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import { globOf } from "../../base/glob.js";
-import { compareStrings } from "../../base/sorted.js";
+import { compareStrings, sortSteps } from "../../base/sorted.js";
 import { rowsPerRunCount, sortedRowsMax } from "../limits.js";
 import { RestError } from "./errors.js";
 import { LazyJson, TextRun, type Member } from "./lazy-json.js";
@@ -188,7 +188,7 @@ function requestedColumns<T>(
   requested: string,
   withPrimaries: boolean,
 ): readonly ShownColumn<T>[] {
-  const titles = requested.split(",").flatMap((given) => {
+  const titles = [...new Set(requested.split(","))].flatMap((given) => {
     const title = given.trim();
     if (!title.includes("*")) return [title];
     const matches = globOf(title);
@@ -227,14 +227,14 @@ function* sortedRows<T>(
     if (row !== undefined) sorted.push(row);
     yield;
   }
-  sorted.sort((a, b) => {
+  const ordered = yield* sortSteps(sorted, (a, b) => {
     for (const { cellOf, sign } of keys) {
       const order = compareCells(cellOf(a), cellOf(b));
       if (order !== 0) return sign * order;
     }
     return 0;
   });
-  return () => sorted;
+  return () => ordered;
 }
 
 interface SortKey<T> {
@@ -244,8 +244,8 @@ interface SortKey<T> {
 
 function sortKeys<T>(known: readonly Column<T>[], order: string): readonly SortKey<T>[] {
   const keys = order.split(",").filter((key) => key.trim() !== "");
-  return keys.map((key) => {
-    const [, title = "", direction] = /^(.*?)(?::(asc|desc))?$/.exec(key.trim()) ?? [];
+  const all = [...new Set(keys.map((key) => key.trim()))].map((key): SortKey<T> => {
+    const [, title = "", direction] = /^(.*?)(?::(asc|desc))?$/.exec(key) ?? [];
     const column = columnOf(known, title);
     if (column !== undefined) return { ...column, sign: direction === "desc" ? -1 : 1 };
     const names = known.map(({ name }) => name).join(", ");
@@ -253,6 +253,8 @@ function sortKeys<T>(known: readonly Column<T>[], order: string): readonly SortK
     // OpenSearch also responds with 500.
     throw new RestError(500, "unsupported_operation_exception", text);
   });
+  // A later key for the same column cannot change the order.
+  return all.filter((key, at) => all.findIndex(({ cellOf }) => cellOf === key.cellOf) === at);
 }
 
 /** Unknown values are lowest, as in OpenSearch. */

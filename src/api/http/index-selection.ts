@@ -3,15 +3,18 @@
  * patterns with `*`, `_all`, and exclusions that begin with `-`. The file also checks index blocks,
  * such as `read_only`, as OpenSearch does.
  */
+import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import { globOf } from "../../base/glob.js";
+import type { Steps } from "../../base/steps.js";
 import { optionsOf } from "../../state/commands/aliases.js";
 import { writeIndexOf } from "../../state/commands/rollover.js";
 import { aliasNames, indexNamesOfAlias } from "../../state/health.js";
 import type { ClusterState, IndexRecord } from "../../state/model.js";
-import { indexChangesCountMax, indexPatternsMax } from "../limits.js";
+import { nextIteration } from "../grpc/slicer.js";
+import { indexChangesCountMax, indexPatternsMax, longValidationMs } from "../limits.js";
 import { RestError } from "./errors.js";
-import { LazyJson, type Member } from "./lazy-json.js";
+import { LazyJson, membersInSteps } from "./lazy-json.js";
 import { flagOf, type Query } from "./parameters.js";
 import type { ReadRequest, RouteResponse } from "./route.js";
 
@@ -68,27 +71,33 @@ export function withDefaultWildcards<R extends Pick<ReadRequest, "query">>(
   return { ...request, query: { expand_wildcards: kinds, ...request.query } };
 }
 
-export function eachIndex(
+export function eachIndexInSteps(
   indices: readonly IndexRecord[],
-  toBody: (index: IndexRecord) => object | undefined,
+  toBody: (index: IndexRecord) => Steps<object | undefined>,
 ): RouteResponse {
-  function* members(): Generator<Member, undefined> {
-    for (const index of indices) {
-      const body = toBody(index);
-      if (body !== undefined) yield [index.name, body];
-    }
-    return undefined;
-  }
-  return { body: new LazyJson("{}", members()) };
+  return { body: new LazyJson("{}", membersInSteps(indices, toBody)) };
 }
 
 /** Calls `change` for each item, for at most `indexChangesCountMax` items at the same time. */
 export async function changeEach<T>(
   items: readonly T[],
+  clock: Clock,
   change: (item: T) => Promise<unknown>,
 ): Promise<void> {
   for (let from = 0; from < items.length; from += indexChangesCountMax) {
-    await Promise.all(items.slice(from, from + indexChangesCountMax).map(change));
+    const batch = items.slice(from, from + indexChangesCountMax);
+    const started: Promise<unknown>[] = [];
+    let sinceMs = clock.monotonicMs();
+    for (const item of batch) {
+      const changed = change(item);
+      started.push(changed);
+      // A failure during a pause is reported after the loop.
+      changed.catch(() => undefined);
+      if (clock.monotonicMs() - sinceMs <= longValidationMs) continue;
+      await nextIteration();
+      sinceMs = clock.monotonicMs();
+    }
+    await Promise.all(started);
   }
 }
 
@@ -348,8 +357,9 @@ export function isHiddenAlias(alias: string, state: ClusterState): boolean {
 
 export function matcherOf(expression: string): (name: string) => boolean {
   if (expression === "" || expression === "_all") return () => true;
-  const matchers = expression.split(",").map(globOf);
-  return (name) => matchers.some((matches) => matches(name));
+  const parts = new Set(expression.split(","));
+  const matchers = [...parts].filter((part) => part.includes("*")).map(globOf);
+  return (name) => parts.has(name) || matchers.some((matches) => matches(name));
 }
 
 export function plainNames(expression: string): readonly string[] {

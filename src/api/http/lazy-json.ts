@@ -3,7 +3,10 @@
  * them. Large objects and arrays are {@link LazyJson}. Everything else is small enough to be
  * written in one step.
  */
-import { isJsonObject } from "../../base/canonical-json.js";
+import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
+import { isCollection, isLongerThan, keysOf } from "../../base/large-json.js";
+import type { Steps } from "../../base/steps.js";
+import { wholeValueLengthMax } from "../limits.js";
 
 /** A property of an object, or an item of an array. For an item, `name` is ignored. */
 export type Member = readonly [name: string, value: unknown];
@@ -45,6 +48,39 @@ export class LazyJson {
     this.brackets = brackets;
     this.members = members;
   }
+}
+
+/** Returns a large object or array as a {@link LazyJson}, and any other value unchanged. */
+export function lazyIfLarge(value: unknown): unknown {
+  if (value instanceof LazyJson || !isCollection(value)) return value;
+  if (!isLongerThan(value, wholeValueLengthMax)) return value;
+  return Array.isArray(value)
+    ? new LazyJson("[]", itemsOf(value))
+    : new LazyJson("{}", membersOf(value as JsonObject));
+}
+
+function* itemsOf(items: readonly unknown[]): Generator<Member, undefined> {
+  for (const item of items) yield ["", lazyIfLarge(item ?? null)];
+  return undefined;
+}
+
+function* membersOf(object: JsonObject): Generator<Member, undefined> {
+  for (const key of keysOf(object)) {
+    if (object[key] !== undefined) yield [key, lazyIfLarge(object[key])];
+  }
+  return undefined;
+}
+
+/** Generates one member for each item. `toValue` returns undefined for an item that is omitted. */
+export function* membersInSteps<Item extends { readonly name: string }>(
+  items: Iterable<Item>,
+  toValue: (item: Item) => Steps<unknown>,
+): Generator<Step, undefined> {
+  for (const item of items) {
+    const value = yield* toValue(item);
+    yield value === undefined ? undefined : [item.name, lazyIfLarge(value)];
+  }
+  return undefined;
 }
 
 interface OpenLevel {

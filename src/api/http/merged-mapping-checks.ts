@@ -1,5 +1,6 @@
 /** Checks the mapping of a new index together with the mappings and settings of its templates. */
 import type { JsonObject } from "../../base/canonical-json.js";
+import { entriesOf } from "../../base/large-json.js";
 import {
   bestTemplate,
   bodyOf,
@@ -9,7 +10,7 @@ import {
 } from "../../state/apply-templates.js";
 import { checkedField } from "../../state/field-types.js";
 import { requireWithinLimits } from "../../state/mapping-references.js";
-import { isGroup, propertiesOf, toMappingTree, typeOf } from "../../state/mapping.js";
+import { isGroup, mappingTreeSteps, propertiesOf, typeOf } from "../../state/mapping.js";
 import type { ClusterState } from "../../state/model.js";
 import { fieldAt, mappingOfTemplate, overlaid } from "../../state/requested-mapping.js";
 import { listOf } from "../../state/setting-values.js";
@@ -36,16 +37,12 @@ export function* requireValidMergedMapping(
   requested: RequestedIndex,
   state: ClusterState,
 ): Steps<readonly string[]> {
-  const merged = withTemplates(name, requested, state);
-  yield;
-  const own = toMappingTree(requested.mappings);
-  const all = toMappingTree(merged.mappings);
+  const merged = yield* withTemplates(name, requested, state);
+  const own = yield* mappingTreeSteps(requested.mappings);
+  const all = yield* mappingTreeSteps(merged.mappings);
   const settings = merged.settings.named;
-  yield;
-  requireValidReferences(own, all, settings);
-  withRestErrors(() => {
-    requireWithinLimits(all, settings);
-  });
+  yield* requireValidReferences(own, all, settings);
+  yield* withRestErrors(requireWithinLimits(all, settings));
   const unsorted: string[] = [];
   for (const path of listOf(settings[sortKey] ?? "")) {
     const field = fieldAt(all, path.split("."));
@@ -55,20 +52,16 @@ export function* requireValidMergedMapping(
     if (field === undefined && isOwn) throw illegalArgument(text);
     if (field === undefined) unsorted.push(`${text}; correct the template that names it`);
     else if (isOwn) requireSortable(path, field);
+    yield;
   }
   yield;
   const warnings = [...unsorted, ...analysisWarnings(requested.settings.named, settings)];
-  if (bestTemplate(name, state) !== undefined) return warnings;
+  if ((yield* bestTemplate(name, state)) !== undefined) return warnings;
   let above = own;
-  for (const template of legacyTemplates(name, state).toReversed()) {
-    yield;
-    const below = mappingOfTemplate(bodyOf(template)["mappings"] ?? {});
-    withMappingErrorAsCause(() => {
-      withRestErrors(() => {
-        requireParametersFit(below, above);
-      });
-    });
-    above = overlaid(below, above);
+  for (const template of (yield* legacyTemplates(name, state)).toReversed()) {
+    const below = yield* mappingOfTemplate((yield* bodyOf(template))["mappings"] ?? {});
+    yield* withMappingErrorAsCause(withRestErrors(requireParametersFit(below, above)));
+    above = yield* overlaid(below, above);
   }
   return warnings;
 }
@@ -77,12 +70,13 @@ export function* requireValidMergedMapping(
  * OpenSearch merges the fields of legacy templates parameter by parameter. So if a field gets
  * another type, that type must accept the parameters of the overridden definition.
  */
-function requireParametersFit(below: JsonObject, above: JsonObject): void {
+function* requireParametersFit(below: JsonObject, above: JsonObject): Steps {
   const overridden = propertiesOf(below);
-  for (const [name, field] of Object.entries(propertiesOf(above))) {
+  for (const [name, field] of entriesOf(propertiesOf(above))) {
+    yield;
     const old = Object.hasOwn(overridden, name) ? overridden[name] : undefined;
     if (old === undefined) continue;
-    if (isGroup(old) || isGroup(field)) requireParametersFit(old, field);
+    if (isGroup(old) || isGroup(field)) yield* requireParametersFit(old, field);
     else if (typeOf(old) !== typeOf(field)) checkedField(name, typeOf(field), { ...old, ...field });
   }
 }

@@ -4,7 +4,10 @@
 import { MasterError } from "../../base/errors.js";
 
 export function namesIn(list: string): readonly string[] {
-  return list.split(",").flatMap((name) => (name.trim() === "" ? [] : [name.trim()]));
+  return list
+    .split(",")
+    .map((name) => name.trim())
+    .filter((name) => name !== "");
 }
 
 /** Returns the selected metrics, or undefined for all. @throws MasterError `invalid_argument` */

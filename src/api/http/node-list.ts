@@ -11,6 +11,7 @@ import type { ClusterState, NodeRecord, NodeType } from "../../state/model.js";
 import { addressOf } from "../../state/node-attributes.js";
 import type { ServerDeps } from "../deps.js";
 import { globOf } from "../../base/glob.js";
+import type { Steps } from "../../base/steps.js";
 import { namesIn } from "./metric-selection.js";
 import { RestError } from "./errors.js";
 
@@ -107,8 +108,8 @@ function masterAddresses({ memberAdmin, self }: Deps): ReadonlyMap<string, strin
 }
 
 /** @throws RestError unless the expression selects exactly one node */
-export function soleNode(nodes: readonly ListedNode[], expression: string): ListedNode {
-  const [found, ...others] = selectNodes(nodes, expression);
+export function* soleNode(nodes: readonly ListedNode[], expression: string): Steps<ListedNode> {
+  const [found, ...others] = yield* selectNodes(nodes, expression);
   if (found !== undefined && others.length === 0) return found;
   const text =
     found === undefined
@@ -124,10 +125,14 @@ export function soleNode(nodes: readonly ListedNode[], expression: string): List
  *
  * @throws MasterError `invalid_argument`
  */
-export function selectNodes(nodes: readonly ListedNode[], expression: string): ListedNode[] {
+export function* selectNodes(
+  nodes: readonly ListedNode[],
+  expression: string,
+): Steps<ListedNode[]> {
   const parts = namesIn(expression);
   const selected = new Set<ListedNode>(parts.length === 0 ? nodes : []);
   for (const part of parts) {
+    yield;
     const { isSelected, isRemoved = false } = selectionOf(part);
     for (const node of nodes) {
       if (!isSelected(node)) continue;

@@ -5,6 +5,7 @@
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { errorTable, MasterError } from "../../base/errors.js";
 import { isJsonNumber, parseJson } from "../../base/exact-number.js";
+import { keysOf } from "../../base/large-json.js";
 import { shown } from "./body.js";
 import { RestError, type ErrorCause } from "./errors.js";
 
@@ -21,7 +22,8 @@ export type Fields = Readonly<Record<string, Field>>;
 /** `name` is OpenSearch's name of the object. @throws RestError */
 export function parseObject(name: string, given: unknown, fields: Fields): JsonObject {
   if (!isJsonObject(given)) throw parseFailure(`[${name}] must be an object, not ${shown(given)}`);
-  const entries = Object.entries(given).map(([key, value]) => {
+  const entries = keysOf(given).map((key) => {
+    const value = given[key];
     const field = Object.hasOwn(fields, key) ? fields[key] : undefined;
     if (field === undefined) {
       const known = Object.keys(fields).join(", ");

@@ -160,6 +160,9 @@ function requireFlag(name: string, value: string): void {
   throw new RestError(400, type, text, details);
 }
 
+/** Limits the time for the suggestions, which compare a name with all known ones. */
+const advisedNamesMax = 10;
+
 function unrecognizedError(
   names: readonly string[],
   known: readonly string[],
@@ -167,8 +170,8 @@ function unrecognizedError(
 ): MasterError {
   const [path = ""] = url.split("?", 1);
   const all = [...Object.keys(commonParameters), ...known];
-  const found = names.map((name) => {
-    const similar = all.filter((one) => isSimilar(one, name)).sort();
+  const found = names.map((name, at) => {
+    const similar = at < advisedNamesMax ? all.filter((one) => isSimilar(one, name)).sort() : [];
     if (similar.length === 0) return `[${name}]`;
     const list = similar.join(", ");
     return `[${name}] -> did you mean ${similar.length === 1 ? "" : "any of "}[${list}]?`;

@@ -2,6 +2,8 @@
 import { globOf } from "../../base/glob.js";
 
 export function doOverlap(one: string, other: string): boolean {
+  // Most pairs of patterns already differ in their first character.
+  if (one[0] !== other[0] && !one.startsWith("*") && !other.startsWith("*")) return false;
   if (!one.includes("*")) return globOf(other)(one);
   if (!other.includes("*")) return globOf(one)(other);
   // A name can contain the middle parts of both patterns in a row, so only their ends decide.

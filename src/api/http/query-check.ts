@@ -4,8 +4,9 @@
  * filter.
  */
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
-import { parseJson } from "../../base/exact-number.js";
+import { parseJsonSteps } from "../../base/exact-number.js";
 import { findJsonFault } from "../../base/json-fault.js";
+import type { Steps } from "../../base/steps.js";
 import { limits } from "../../state/limits.js";
 import { type MappingTree, typeOf } from "../../state/mapping.js";
 import { fieldAt } from "../../state/requested-mapping.js";
@@ -73,11 +74,16 @@ const subqueryKeys: Readonly<Record<string, readonly string[] | undefined>> = {
  *
  * @throws RestError if the filter of this alias is not a valid query
  */
-export function requireFilter(alias: string, filter: string, mapping: () => MappingTree): void {
+export function* requireFilter(
+  alias: string,
+  filter: string,
+  mapping: () => MappingTree,
+): Steps<void> {
   if (filter === "") return;
   try {
-    const query = queryOf(filter);
+    const query = yield* queryOf(filter);
     new QueryCheck(filter).check(query);
+    yield;
     if (filter.includes('"nested"')) requireNestedFields(query, mapping());
   } catch (thrown) {
     const what = `failed to parse filter for alias [${alias}]`;
@@ -85,9 +91,10 @@ export function requireFilter(alias: string, filter: string, mapping: () => Mapp
   }
 }
 
-function queryOf(filter: string): JsonObject {
+function* queryOf(filter: string): Steps<JsonObject> {
   const fault = findJsonFault(filter, limits.jsonDepthMax);
-  const query = fault === undefined ? parseJson(filter) : undefined;
+  yield;
+  const query = fault === undefined ? yield* parseJsonSteps(filter) : undefined;
   if (isJsonObject(query)) return query;
   throw illegalArgument(`a filter must be a query as a JSON object, not ${shown(filter)}`);
 }

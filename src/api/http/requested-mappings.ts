@@ -1,6 +1,8 @@
 /** Parses and checks the mappings in requests, with the error types and messages of OpenSearch. */
 import { isJsonObject } from "../../base/canonical-json.js";
 import { MasterError } from "../../base/errors.js";
+import { keysOf } from "../../base/large-json.js";
+import { type Steps, withConvertedErrors } from "../../base/steps.js";
 import { aliasProblem, parseMapping } from "../../state/requested-mapping.js";
 import { requireDefined } from "../../state/mapping-references.js";
 import type { MappingTree } from "../../state/mapping.js";
@@ -11,17 +13,17 @@ import { RestError } from "./errors.js";
  *
  * @throws RestError for an invalid mapping
  */
-export function mappingOf(given: unknown): string {
-  if (isJsonObject(given) && isJsonObject(given["_doc"]) && Object.keys(given).length === 1) {
+export function* mappingOf(given: unknown): Steps<string> {
+  if (isJsonObject(given) && isJsonObject(given["_doc"]) && keysOf(given).length === 1) {
     const text = "The mapping definition cannot be nested under a type [_doc]; remove that level";
     throw new MasterError("invalid_argument", text, { field: "mappings" });
   }
-  return withRestErrors(() => parseMapping(given));
+  return yield* withRestErrors(parseMapping(given));
 }
 
 /** Like {@link mappingOf}, with the errors for a new index. */
-export function newMappingOf(given: unknown): string {
-  return withMappingErrorAsCause(() => mappingOf(given));
+export function newMappingOf(given: unknown): Steps<string> {
+  return withMappingErrorAsCause(mappingOf(given));
 }
 
 /**
@@ -30,39 +32,31 @@ export function newMappingOf(given: unknown): string {
  *
  * @throws RestError
  */
-export function requireValidReferences(
+export function* requireValidReferences(
   added: MappingTree,
   all: MappingTree,
   settings: Readonly<Record<string, string>>,
-): void {
-  withMappingErrorAsCause(() => {
-    withRestErrors(() => {
-      requireDefined(added, settings);
-    });
-  });
-  const problem = aliasProblem(added, all);
+): Steps<void> {
+  yield* withMappingErrorAsCause(withRestErrors(requireDefined(added, settings)));
+  const problem = yield* aliasProblem(added, all);
   if (problem !== undefined) throw mapperParsingError(problem);
 }
 
-export function withRestErrors<T>(check: () => T): T {
-  try {
-    return check();
-  } catch (thrown) {
-    throw thrown instanceof MasterError ? toRestError(thrown) : thrown;
-  }
+export function withRestErrors<T>(check: Steps<T>): Steps<T> {
+  return withConvertedErrors(check, (thrown) =>
+    thrown instanceof MasterError ? toRestError(thrown) : thrown,
+  );
 }
 
-export function withMappingErrorAsCause<T>(parse: () => T): T {
-  try {
-    return parse();
-  } catch (thrown) {
-    if (!(thrown instanceof RestError)) throw thrown;
+export function withMappingErrorAsCause<T>(parse: Steps<T>): Steps<T> {
+  return withConvertedErrors(parse, (thrown) => {
+    if (!(thrown instanceof RestError)) return thrown;
     const { type, message: reason, details } = thrown;
     const { caused_by: inner } = details;
     const cause = { type, reason, ...(inner === undefined ? {} : { caused_by: inner }) };
     const text = `Failed to parse mapping [_doc]: ${reason}`;
-    throw new RestError(400, "mapper_parsing_exception", text, { caused_by: cause });
-  }
+    return new RestError(400, "mapper_parsing_exception", text, { caused_by: cause });
+  });
 }
 
 export function mapperParsingError(reason: string): RestError {

@@ -6,6 +6,7 @@
 import { Metadata } from "@grpc/grpc-js";
 import type { FastifyInstance, FastifyReply, FastifyRequest, HTTPMethods } from "fastify";
 
+import { isJsonObject } from "../../base/canonical-json.js";
 import { hostOf, hostPortText } from "../../base/host-port.js";
 import type { ReadView } from "../../cluster/control-plane.js";
 import type { Permission } from "../../security/access/callers.js";
@@ -22,6 +23,7 @@ import type { ClusterFigures } from "./figures.js";
 import { filtered } from "./filter-path.js";
 import { withReadable } from "./human.js";
 import type { ConnectionCounts } from "./node-statistics.js";
+import { lazyIfLarge } from "./lazy-json.js";
 import type { LongResponses, ResponseText } from "./long-responses.js";
 import { durationMsOf, flagOf, queryOf, type Query } from "./parameters.js";
 import { encoded, requestedFormat, responseFormat, type DataFormat } from "./response-format.js";
@@ -152,17 +154,19 @@ export function apiRoute({
       const query = queryOf(received.query, known, request.url);
       const parts = request.params as Readonly<Record<string, string>>;
       const format = requestedFormat(query["format"], request.headers.accept);
+      const slicer = new Slicer(deps.clock);
       const response = await respondTo({
         query,
         format,
-        context: contextOf(request, reply, query, deps),
+        context: contextOf(request, reply, query, { clock: deps.clock, slicer }),
         part: (name) => parts[name] ?? query[name] ?? "",
         body: received.body,
-        slicer: new Slicer(deps.clock),
+        slicer,
       });
       const { status = successStatus, warnings = [] } = response;
       const isReadable = route.hasFigures === true && flagOf(query, "human");
-      const body = isReadable ? withReadable(response.body) : response.body;
+      const whole = isPlainObject(response.body) ? lazyIfLarge(response.body) : response.body;
+      const body = isReadable ? withReadable(whole) : whole;
       if (warnings.length > 0) reply.header("warning", warningHeaders(warnings));
       const dataFormat = format ?? responseFormat(query["format"], request.headers);
       return deps.responses.send(reply.code(status), responseText(body, query, dataFormat));
@@ -254,7 +258,7 @@ function contextOf(
   request: FastifyRequest,
   reply: FastifyReply,
   query: Query,
-  { clock }: Pick<HttpDeps, "clock">,
+  { clock, slicer }: Pick<HttpDeps, "clock"> & Pick<RouteRequest, "slicer">,
 ): CallContext {
   if (query["cluster_manager_timeout"] !== undefined && query["master_timeout"] !== undefined) {
     throw parseError("use only one of [master_timeout, cluster_manager_timeout]");
@@ -266,6 +270,8 @@ function contextOf(
   const { ip, socket, caller, id: requestId } = request;
   const peerHost = hostOf(`${ip}:0`);
   const peer = hostPortText({ host: peerHost, port: socket.remotePort ?? 0 });
+  const deadlineMs =
+    clock.monotonicMs() + Math.min(Math.max(waitMs, callBudgetMinMs), callBudgetMaxMs);
   return {
     caller,
     peerHost,
@@ -273,7 +279,10 @@ function contextOf(
     metadata: new Metadata(),
     requestId,
     signal: signalOf(reply),
-    deadlineMs: clock.monotonicMs() + Math.min(Math.max(waitMs, callBudgetMinMs), callBudgetMaxMs),
+    // The timeout is for the leader, so the pauses of long checks do not count.
+    get deadlineMs() {
+      return deadlineMs + slicer.pausedMs;
+    },
     callerDeadlineMs: undefined,
     changeFacts: request.changeFacts,
   };
@@ -288,7 +297,11 @@ export function signalOf(reply: FastifyReply): AbortSignal {
   return aborter.signal;
 }
 
-function responseText(body: unknown, query: Query, format: DataFormat): ResponseText {
+function isPlainObject(body: unknown): boolean {
+  return isJsonObject(body) && !(body instanceof PlainText);
+}
+
+export function responseText(body: unknown, query: Query, format: DataFormat): ResponseText {
   return body instanceof PlainText
     ? body
     : encoded(filtered(body, query), format, flagOf(query, "pretty"));

@@ -1,6 +1,9 @@
 /** All routes of the HTTP API, except those of the dashboard. */
+import { lazyIfLarge } from "./lazy-json.js";
 import { openApiDocument } from "./openapi.js";
-import { apiRoute, PlainText, type ApiRoute } from "./route.js";
+import type { Query } from "./parameters.js";
+import { responseFormat } from "./response-format.js";
+import { apiRoute, PlainText, responseText, type ApiRoute } from "./route.js";
 import { aliasRoutes } from "./routes/aliases.js";
 import { allocationExplainRoutes } from "./routes/allocation-explain.js";
 import { awarenessRoutes } from "./routes/awareness.js";
@@ -68,9 +71,13 @@ const openApi: ApiRoute = {
   summary: "This document",
   parameters: [],
   response: responseBody("OpenApi", open),
-  handler: ({ self }) => {
+  handler: ({ self, responses }) => {
     const document = openApiDocument(routes, self.version);
-    return () => document;
+    return (request, reply) => {
+      const query = request.query as Query;
+      const format = responseFormat(query["format"], request.headers);
+      return responses.send(reply, responseText(lazyIfLarge(document), query, format));
+    };
   },
 };
 

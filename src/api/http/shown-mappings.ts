@@ -4,24 +4,28 @@
  * fields.
  */
 import type { JsonObject } from "../../base/canonical-json.js";
+import { entriesOf, objectSteps } from "../../base/large-json.js";
+import type { Steps } from "../../base/steps.js";
 import { withDefaults } from "../../state/field-types.js";
-import { isGroup, type MappingTree, propertiesOf, toMappingTree } from "../../state/mapping.js";
+import { isGroup, type MappingTree, mappingTreeSteps, propertiesOf } from "../../state/mapping.js";
 import type { Mappings } from "../../state/model.js";
 
 /** Matches the JSON text of every mapping from which `tidyMapping` would remove something. */
 const mayNeedTidying = /"type":"object"|"(?:_source|_routing|properties)":\{\}/;
 
-export function shownMapping(mappings: Mappings): JsonObject {
-  const tree = toMappingTree(mappings);
-  return typeof mappings === "string" && !mayNeedTidying.test(mappings) ? tree : tidyMapping(tree);
+export function* shownMapping(mappings: Mappings): Steps<JsonObject> {
+  const tree = yield* mappingTreeSteps(mappings);
+  return typeof mappings === "string" && !mayNeedTidying.test(mappings)
+    ? tree
+    : yield* tidyMapping(tree);
 }
 
-export function tidyMapping(tree: MappingTree): JsonObject {
+export function* tidyMapping(tree: MappingTree): Steps<JsonObject> {
   const {
     _source: source,
     _routing: routing,
     ...others
-  } = tidyGroup(tree) as {
+  } = (yield* tidyGroup(tree)) as {
     readonly _source?: object;
     readonly _routing?: object;
   };
@@ -40,15 +44,18 @@ function isEmpty(value: object | undefined): boolean {
  * At every level, omits an empty `properties`, and omits `"type": "object"` from groups that have
  * fields.
  */
-function tidyGroup(parent: JsonObject): JsonObject {
+function* tidyGroup(parent: JsonObject): Steps<JsonObject> {
   const others = Object.fromEntries(Object.entries(parent).filter(([key]) => key !== "properties"));
-  const fields = Object.entries(propertiesOf(parent)).map(([name, field]) => {
-    if (!isGroup(field)) return [name, field] as const;
-    const { type = "object", ...rest } = tidyGroup(field);
-    const isPlain = type === "object" && rest["properties"] !== undefined;
-    return [name, isPlain ? rest : { type, ...rest }] as const;
-  });
-  return fields.length === 0 ? others : { ...others, properties: Object.fromEntries(fields) };
+  const fields: [string, JsonObject][] = [];
+  for (const [name, field] of entriesOf(propertiesOf(parent))) {
+    fields.push([name, isGroup(field) ? withoutImpliedType(yield* tidyGroup(field)) : field]);
+    yield;
+  }
+  return fields.length === 0 ? others : { ...others, properties: yield* objectSteps(fields) };
+}
+
+function withoutImpliedType({ type = "object", ...rest }: JsonObject): JsonObject {
+  return type === "object" && rest["properties"] !== undefined ? rest : { type, ...rest };
 }
 
 export interface FieldView {
@@ -68,31 +75,34 @@ const metadataFields: readonly string[] = [
  * Returns the fields whose full names pass `isSelected`. A group is never returned, only the fields
  * inside it.
  */
-export function selectedFields(
+export function* selectedFields(
   mappings: Mappings,
   isSelected: (name: string) => boolean,
   includeDefaults: boolean,
-): Readonly<Record<string, FieldView>> {
-  const tree = shownMapping(mappings);
-  const metadata = metadataFields.map((name) => {
+): Steps<Readonly<Record<string, FieldView>>> {
+  const tree = yield* shownMapping(mappings);
+  const selected = metadataFields.filter(isSelected).map((name): [string, FieldView] => {
     const parameters = tree[name];
-    return [name, parameters === undefined ? {} : { [name]: parameters }] as const;
+    return [
+      name,
+      { full_name: name, mapping: parameters === undefined ? {} : { [name]: parameters } },
+    ];
   });
-  const fields = [...fieldsIn(propertiesOf(tree), "")].map(([name, field]) => {
+  for (const [name, field] of fieldsIn(propertiesOf(tree), "")) {
+    yield;
+    if (!isSelected(name)) continue;
     const last = name.slice(name.lastIndexOf(".") + 1);
-    return [name, { [last]: includeDefaults ? withDefaults(field) : field }] as const;
-  });
-  const selected = [...metadata, ...fields].filter(([name]) => isSelected(name));
-  return Object.fromEntries(
-    selected.map(([name, mapping]) => [name, { full_name: name, mapping }]),
-  );
+    const mapping = { [last]: includeDefaults ? withDefaults(field) : field };
+    selected.push([name, { full_name: name, mapping }]);
+  }
+  return yield* objectSteps(selected);
 }
 
 function* fieldsIn(
   fields: Readonly<Record<string, JsonObject>>,
   path: string,
 ): Generator<readonly [string, JsonObject], undefined> {
-  for (const [name, field] of Object.entries(fields)) {
+  for (const [name, field] of entriesOf(fields)) {
     const { fields: multiFields } = field as { readonly fields?: unknown };
     if (!isGroup(field)) yield [path + name, field];
     yield* fieldsIn(

@@ -3,11 +3,13 @@
  * "part" of a template is its settings, mappings and aliases: at the top level of a legacy
  * template, and under the key `template` in the other kinds.
  */
-import { canonicalJson, type JsonObject } from "../../base/canonical-json.js";
+import { canonicalJsonSteps, isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { MasterError } from "../../base/errors.js";
-import { asInteger, isJsonNumber, parseJson } from "../../base/exact-number.js";
+import { asInteger, isJsonNumber, parseJsonSteps } from "../../base/exact-number.js";
+import { keysOf, objectSteps } from "../../base/large-json.js";
+import { mapSteps, type Steps } from "../../base/steps.js";
 import { limits } from "../../state/limits.js";
-import { parseAlias, parseAliases } from "../../state/requested-aliases.js";
+import { parseAlias } from "../../state/requested-aliases.js";
 import { withEmptyForNull, indexSettingsOf } from "../../state/setting-values.js";
 import type { Template, TemplateKind } from "../../state/template.js";
 import { shownAlias } from "./alias-bodies.js";
@@ -23,6 +25,7 @@ import {
   textsField,
 } from "./object-parser.js";
 import { flagOf, type Query } from "./parameters.js";
+import { requireSmallIndexParts } from "./request-sizes.js";
 import { nestedSettings } from "./settings.js";
 
 const partFields = { settings: anyObject, mappings: anyObject, aliases: anyObject };
@@ -59,16 +62,22 @@ const legacyKeys = ["index_patterns", "template", "order", "version", ...partKey
  *
  * @throws MasterError or RestError
  */
-export function templateBodyOf(kind: TemplateKind, given: unknown, order?: string): JsonObject {
+export function* templateBodyOf(
+  kind: TemplateKind,
+  given: unknown,
+  order?: string,
+): Steps<JsonObject> {
   if (given === undefined) throw parseError("request body is required");
-  if (kind === "legacy") return legacyBody(objectAt(given, "request body"), order);
+  if (kind === "legacy") return yield* legacyBody(objectAt(given, "request body"), order);
   const required = kind === "component" ? "template" : "index_patterns";
   const fields = kind === "component" ? componentFields : indexTemplateFields;
   const parsed = parseObject(`${kind}_template`, given, fields) as {
     readonly template?: JsonObject;
   };
   const body: JsonObject =
-    parsed.template === undefined ? parsed : { ...parsed, template: partOf(parsed.template) };
+    parsed.template === undefined
+      ? parsed
+      : { ...parsed, template: yield* partOf(parsed.template) };
   if (body[required] === undefined) throw illegalArgument(`Required [${required}]`);
   if (kind === "component") return body;
   const { index_patterns: patterns, priority = 0, template } = body;
@@ -85,20 +94,20 @@ export function invalidRequest(problem: string): RestError {
 }
 
 /** @throws MasterError if the template is nested too deeply */
-export function templateText(body: JsonObject): string {
-  const text = canonicalJson(body, limits.jsonDepthMax);
+export function* templateText(body: JsonObject): Steps<string> {
+  const text = yield* canonicalJsonSteps(body, limits.jsonDepthMax);
   if (text !== undefined) return text;
   throw new MasterError("invalid_argument", "the template is nested too deeply");
 }
 
 /** In a legacy template, the key `template` is another name for `index_patterns`. */
-function legacyBody(given: JsonObject, queryOrder: string | undefined): JsonObject {
+function* legacyBody(given: JsonObject, queryOrder: string | undefined): Steps<JsonObject> {
   requireKnown(given, legacyKeys, "");
   const { template, index_patterns: patterns = template, order, version, ...rest } = given;
   if (version !== undefined && !isJsonNumber(version)) {
     throw illegalArgument(`Malformed [version] value, should be an integer, not ${shown(version)}`);
   }
-  const content = partOf(Object.fromEntries(partKeys.map((key) => [key, rest[key] ?? {}])));
+  const content = yield* partOf(Object.fromEntries(partKeys.map((key) => [key, rest[key] ?? {}])));
   return {
     order: orderOf(order, queryOrder),
     ...(version === undefined ? {} : { version: integerField.parse(version) }),
@@ -136,11 +145,12 @@ function legacyPatterns(given: unknown): readonly string[] {
   throw illegalArgument(`${text}, not ${shown(given)}`);
 }
 
-function partOf({ settings, mappings, aliases }: JsonObject): JsonObject {
+function* partOf({ settings, mappings, aliases }: JsonObject): Steps<JsonObject> {
+  yield* requireSmallIndexParts({ settings, aliases });
   return {
     ...(settings === undefined ? {} : { settings: settingsOf(settings) }),
     ...(mappings === undefined || isEmpty(mappings) ? {} : { mappings }),
-    ...(aliases === undefined ? {} : { aliases: aliasesOf(objectAt(aliases, "aliases")) }),
+    ...(aliases === undefined ? {} : { aliases: yield* aliasesOf(objectAt(aliases, "aliases")) }),
   };
 }
 
@@ -153,24 +163,27 @@ function settingsOf(given: unknown): JsonObject {
  *
  * @throws MasterError
  */
-export function aliasesOf(given: JsonObject): JsonObject {
-  parseAliases(given);
-  return Object.fromEntries(
-    Object.entries(given).map(([name, options]) => [name, shownAlias(parseAlias(name, options))]),
-  );
+export function* aliasesOf(given: JsonObject): Steps<JsonObject> {
+  const toEntry = (name: string): [string, object] => [
+    name,
+    shownAlias(parseAlias(name, given[name])),
+  ];
+  return yield* objectSteps(yield* mapSteps(keysOf(given), toEntry));
 }
 
 function isEmpty(value: unknown): boolean {
-  return typeof value === "object" && value !== null && Object.keys(value).length === 0;
+  return Array.isArray(value)
+    ? value.length === 0
+    : isJsonObject(value) && keysOf(value).length === 0;
 }
 
-export function shownTemplate({ kind, body }: Template, query: Query): JsonObject {
-  const stored = parseJson(body) as JsonObject;
+export function* shownTemplate({ kind, body }: Template, query: Query): Steps<JsonObject> {
+  const stored = (yield* parseJsonSteps(body)) as JsonObject;
   if (kind !== "legacy") {
     const { template } = stored as { readonly template?: JsonObject };
-    return template === undefined ? stored : { ...stored, template: shownPart(template) };
+    return template === undefined ? stored : { ...stored, template: yield* shownPart(template) };
   }
-  const shown = shownPart(stored);
+  const shown = yield* shownPart(stored);
   if (!flagOf(query, "flat_settings")) return shown;
   return {
     ...shown,
@@ -179,7 +192,7 @@ export function shownTemplate({ kind, body }: Template, query: Query): JsonObjec
 }
 
 /** Normalizes the aliases, because older releases stored them exactly as the client sent them. */
-function shownPart(part: JsonObject): JsonObject {
+function* shownPart(part: JsonObject): Steps<JsonObject> {
   const { aliases } = part as { readonly aliases?: JsonObject };
-  return aliases === undefined ? part : { ...part, aliases: aliasesOf(aliases) };
+  return aliases === undefined ? part : { ...part, aliases: yield* aliasesOf(aliases) };
 }

@@ -5,9 +5,11 @@
  */
 import type { JsonObject } from "../../base/canonical-json.js";
 import { MasterError } from "../../base/errors.js";
+import { filterSteps } from "../../base/steps.js";
 import {
   emptyTemplate,
-  resolved,
+  parsedTemplate,
+  partOf,
   type ResolvedTemplate,
   withPart,
 } from "../../state/apply-templates.js";
@@ -25,13 +27,7 @@ import { failureBecauseOf, rootReasonOf, illegalArgument } from "./object-parser
 import { doOverlap } from "./pattern-overlap.js";
 import { mappingOf, requireValidReferences, withRestErrors } from "./requested-mappings.js";
 import { newSettings } from "./setting-checks.js";
-import {
-  parsedTemplate,
-  partOf,
-  readOutlines,
-  type Steps,
-  TemplateComposer,
-} from "./template-composer.js";
+import { readOutlines, type Steps, TemplateComposer } from "./template-composer.js";
 import { exceededLimit } from "./template-limits.js";
 
 const illegalArgumentType = "illegal_argument_exception";
@@ -49,7 +45,7 @@ export function* requireValidTemplate(template: Template, state: ClusterState): 
   const problem = patternProblem(template);
   if (problem !== undefined) throw invalidTemplate(name, problem);
   yield;
-  const part = partOf(template);
+  const part = yield* partOf(template);
   yield* requireAliasNames(template, part, state);
   if (part["settings"] !== undefined) requireSettings(template, part["settings"]);
   yield;
@@ -64,17 +60,18 @@ export function* requireValidTemplate(template: Template, state: ClusterState): 
     // `mappingOf` throws for a mapping that is nested under the type name `_doc`. It is called
     // before `requireMapping`, which would wrap the error, because OpenSearch returns this error
     // unwrapped for legacy templates.
-    if (mappings?.["_doc"] !== undefined) mappingOf(mappings);
-    requireMapping(mappings ?? {});
+    if (mappings?.["_doc"] !== undefined) yield* mappingOf(mappings);
+    yield* requireMapping(mappings ?? {});
     yield* requireDefinedSomewhere(template, state);
     rejectGlobalHidden(template, indexSettingsOf(part["settings"] ?? {}, "settings"));
   } else {
-    if (mappings !== undefined) requireMapping(mappings);
+    if (mappings !== undefined) yield* requireMapping(mappings);
     yield* requireDefinedSomewhere(template, state);
     yield* requireValidDependents(template, state);
   }
   yield;
-  yield* requireIndicesWithinLimits(template, resolved([part]), state);
+  const composed = yield* withPart(emptyTemplate, yield* parsedTemplate(template));
+  yield* requireIndicesWithinLimits(template, composed, state);
 }
 
 function* requireIndicesWithinLimits(
@@ -175,7 +172,7 @@ function* requireComposedAliases(composed: ResolvedTemplate, state: ClusterState
   for (const [name, definition] of Object.entries(composed.aliases)) {
     yield;
     const { aliases } = parseAliases(Object.fromEntries([[name, definition]]));
-    requireNewAliases({ aliases, mapping: () => composed.mapping }, state);
+    yield* requireNewAliases({ aliases, mapping: () => composed.mapping }, state);
   }
 }
 
@@ -185,9 +182,9 @@ function composition(
   composer: TemplateComposer,
 ): Steps<ResolvedTemplate> {
   function* steps(): Steps<ResolvedTemplate> {
-    const { mappings } = partOf(template);
+    const { mappings } = yield* partOf(template);
     yield;
-    if (mappings !== undefined) requireMapping(mappings);
+    if (mappings !== undefined) yield* requireMapping(mappings);
     yield;
     const composed = yield* composer.compose(template, state);
     yield;
@@ -200,11 +197,8 @@ function composition(
 /** Checks the references in `own`, and the limits that the settings put on the whole mapping. */
 function* requireUsableMapping(own: MappingTree, whole: ResolvedTemplate): Steps {
   const settings = Object.fromEntries(whole.settings);
-  requireValidReferences(own, whole.mapping, settings);
-  yield;
-  withRestErrors(() => {
-    requireWithinLimits(whole.mapping, settings);
-  });
+  yield* requireValidReferences(own, whole.mapping, settings);
+  yield* withRestErrors(requireWithinLimits(whole.mapping, settings));
 }
 
 /**
@@ -214,28 +208,28 @@ function* requireUsableMapping(own: MappingTree, whole: ResolvedTemplate): Steps
 function* requireDefinedSomewhere(template: Template, { templates }: ClusterState): Steps {
   const own = yield* parsedTemplate(template);
   function* requireUsableOver(below: ResolvedTemplate): Steps {
-    yield* requireUsableMapping(own.mapping, withPart(below, own));
+    yield* requireUsableMapping(own.mapping, yield* withPart(below, own));
   }
   try {
     yield* requireUsableOver(emptyTemplate);
   } catch (thrown) {
     for (const other of templates.values()) {
       if (other.kind !== template.kind || other.name === template.name) continue;
-      const below = withPart(emptyTemplate, yield* parsedTemplate(other));
+      const below = yield* withPart(emptyTemplate, yield* parsedTemplate(other));
       if (yield* succeeds(requireUsableOver(below))) return;
     }
     throw thrown;
   }
 }
 
-function requireMapping(mappings: unknown): void {
-  withErrorContext("mapper_parsing_exception", "Failed to parse mapping [_doc]", () => {
-    try {
-      mappingOf(mappings);
-    } catch (thrown) {
-      throw new RestError(400, "mapper_parsing_exception", rootReasonOf(thrown));
-    }
-  });
+function* requireMapping(mappings: unknown): Steps {
+  const type = "mapper_parsing_exception";
+  try {
+    yield* mappingOf(mappings);
+  } catch (thrown) {
+    const cause = new RestError(400, type, rootReasonOf(thrown));
+    throw failureBecauseOf(type, "Failed to parse mapping [_doc]", cause);
+  }
 }
 
 /** Rejects `index.hidden` in a template for `*`, because it would hide every new index. */
@@ -292,14 +286,6 @@ function* inErrorContext<T>(messageStart: string, check: Steps<T>): Steps<T> {
   }
 }
 
-function withErrorContext<T>(type: string, messageStart: string, check: () => T): T {
-  try {
-    return check();
-  } catch (thrown) {
-    throw failureBecauseOf(type, messageStart, thrown);
-  }
-}
-
 export function* overlappingTemplates(
   kind: "index" | "legacy",
   patterns: readonly string[],
@@ -315,10 +301,9 @@ export function* overlappingTemplates(
 
 function* doAnyOverlap(patterns: readonly string[], others: readonly string[]): Steps<boolean> {
   for (const one of patterns) {
-    for (const other of others) {
-      if (doOverlap(one, other)) return true;
-      yield;
-    }
+    const overlapping = yield* filterSteps(others, (other) => doOverlap(one, other));
+    if (overlapping.length > 0) return true;
+    yield;
   }
   return false;
 }

@@ -1,10 +1,8 @@
 /** Merges templates in steps, so that many or large templates do not block the event loop. */
-import type { JsonObject } from "../../base/canonical-json.js";
 import {
-  bodyOf,
   emptyTemplate,
-  parsedPart,
   type ParsedPart,
+  parsedTemplate,
   type ResolvedTemplate,
   withPart,
 } from "../../state/apply-templates.js";
@@ -30,25 +28,10 @@ export class TemplateComposer {
       if (component === undefined) continue;
       const part = this.#components.get(component) ?? (yield* parsedTemplate(component));
       this.#components.set(component, part);
-      composed = withPart(composed, part);
-      yield;
+      composed = yield* withPart(composed, part);
     }
-    return withPart(composed, yield* parsedTemplate(template));
+    return yield* withPart(composed, yield* parsedTemplate(template));
   }
-}
-
-export function* parsedTemplate(template: Template): Steps<ParsedPart> {
-  const part = partOf(template);
-  yield;
-  const parsed = parsedPart(part);
-  yield;
-  return parsed;
-}
-
-/** Returns the settings, mappings and aliases of one template, without those of its components. */
-export function partOf(template: Template): JsonObject {
-  const body = bodyOf(template);
-  return template.kind === "legacy" ? body : ((body["template"] ?? {}) as JsonObject);
 }
 
 /** Fills the cache of `outlineOf`, which is empty after a start. */

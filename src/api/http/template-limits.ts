@@ -4,7 +4,7 @@ import type { ResolvedTemplate } from "../../state/apply-templates.js";
 import { newAliasesProblem } from "../../state/commands/aliases.js";
 import { mappingsProblem } from "../../state/commands/mappings.js";
 import { limits } from "../../state/limits.js";
-import { mappingText } from "../../state/mapping.js";
+import { mappingTextSteps } from "../../state/mapping.js";
 import type { ClusterState } from "../../state/model.js";
 import { parseAliases } from "../../state/requested-aliases.js";
 import { indexFields } from "../../state/settings-table.js";
@@ -33,7 +33,7 @@ export function* exceededLimit(
   const ofAliases = newAliasesProblem({ name: "", ...parsed }, featureVersion);
   if (ofAliases !== undefined) return ofAliases.message;
   yield;
-  const text = mappingText(mapping) ?? "";
+  const text = (yield* mappingTextSteps(mapping)) ?? "";
   yield;
   const ofMapping = mappingsProblem(text);
   if (ofMapping !== undefined) return ofMapping.message;

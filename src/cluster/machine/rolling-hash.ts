@@ -108,13 +108,14 @@ export class RollingHash {
     const { deltas } = this.#open;
     deltas.push(pastOf(delta, deltas.at(-1)));
     this.#changesCount += delta.changes.length;
-    for (const change of delta.changes) this.#length += encodedLength(change);
+    const length = delta.changes.reduce((sum, change) => sum + encodedLength(change), 0);
+    this.#length += length;
     const isFull = this.#changesCount >= unhashedChangesMax || this.#length >= this.#sliceLength;
     // While a job runs, the open segment grows, so that repeated changes are hashed once.
     if (!isFull || this.#jobs.length > 0) return;
     this.#close();
     // Applying a large entry has used up this iteration of the event loop.
-    if (delta.changes.length < unhashedChangesMax) this.#work();
+    if (delta.changes.length < unhashedChangesMax && length < this.#sliceLength) this.#work();
     else this.#schedule();
   }
 

@@ -161,7 +161,9 @@ export interface MemberPosition {
   readonly commitLogIndex: number;
   readonly appliedLogIndex: number;
   readonly lastLogIndex: number;
+  /** Computed when it is read, which can take long before `hashed` resolves. */
   readonly stateHash: string;
+  readonly hashed?: () => Promise<void>;
 }
 
 export interface MemberStatus extends MemberPosition {

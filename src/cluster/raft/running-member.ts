@@ -136,14 +136,14 @@ export function statusOf(
   oldMasters: readonly OldMaster[],
 ): MemberStatus {
   const { connectedPeers, droppedMessages } = transport.stats();
-  return {
-    ...replica.standing(),
+  // Spreading the position would compute its hash.
+  return Object.assign(replica.standing(), {
     votersCount: replica.directory.membership.voters.length,
     care: { ...selfCheck.figures(), oldMasters },
     connectedPeers,
     droppedMessages: droppedMessages + replica.driver.droppedMessages,
     wal: wal.stats(),
-  };
+  });
 }
 
 /** All parts must be stopped first. */

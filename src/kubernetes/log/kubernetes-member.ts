@@ -19,6 +19,7 @@ import { StateBackups } from "../../cluster/backup/state-backups.js";
 import { retryAfterMsOf } from "../client/retry-after.js";
 import { featureVersionMax } from "../../state/versions.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
+import { hashed } from "../../cluster/machine/machine.js";
 import { checkAccess } from "./access-check.js";
 import { KubernetesAdmin } from "./kubernetes-admin.js";
 import { KubernetesControlPlane } from "./kubernetes-control-plane.js";
@@ -194,13 +195,17 @@ export class KubernetesMember implements ClusterMember {
   status(): KubernetesStatus | undefined {
     if (!this.#hasJoined) return undefined;
     const { machine, follower, writer } = this.#plane;
+    const { state } = machine;
     const { epoch, isSelf } = this.#plane.leader();
     return {
       memberId: this.#memberId,
       isLeader: isSelf,
       epoch,
       position: follower.position,
-      stateHash: machine.state.hash,
+      get stateHash() {
+        return state.hash;
+      },
+      hashed: () => hashed(state),
       mastersCount: this.#masters.known.length,
       writes: writer.figures,
     };
@@ -347,7 +352,9 @@ export interface KubernetesStatus {
   readonly epoch: number;
   /** Last applied position of the log. */
   readonly position: number;
+  /** Computed when it is read, which can take long before `hashed` resolves. */
   readonly stateHash: string;
+  readonly hashed?: () => Promise<void>;
   /** Number of active masters, including this one. */
   readonly mastersCount: number;
   readonly writes: WriteFigures;

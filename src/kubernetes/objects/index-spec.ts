@@ -20,6 +20,7 @@ import { withTemplates } from "../../state/apply-templates.js";
 import { requireValid } from "../../state/commands.js";
 import { isJsonObject } from "../../base/canonical-json.js";
 import { MasterError } from "../../base/errors.js";
+import { runToEnd } from "../../base/steps.js";
 import { requireNodeWithoutOldFiles } from "../../state/index-outlook.js";
 import type {
   ClusterState,
@@ -53,7 +54,7 @@ export function creationOf(object: IndexObject, state: ClusterState): IndexCreat
   const settings = { fields: fieldsOf(spec, 0), named: namedSettingsOf(spec, {}) };
   const mappings = newMappingsOf(spec.mappings);
   const requested = { settings, mappings, aliases: {} };
-  const merged = withTemplates(name, requested, state);
+  const merged = runToEnd(withTemplates(name, requested, state));
   const validated = newIndexSettings(merged.settings, state);
   const command: IndexCreate = {
     kind: "index.create",
@@ -142,7 +143,7 @@ function wrongSetting(setting: string, text: string): MasterError {
 function newMappingsOf(given: unknown): Mappings {
   const fields = toMappings(given);
   if (!isJsonObject(given)) return fields;
-  return toFieldMappings(parseMapping(given));
+  return toFieldMappings(runToEnd(parseMapping(given)));
 }
 
 /**

@@ -117,11 +117,14 @@ export function* encodePlacement(
   leaderStats: LeaderStats,
 ): Generator<SnapshotPortion, undefined> {
   let items: Item[] = [];
+  let length = 0;
   for (const item of placementItemsOf(state)) {
     items.push(item);
-    if (items.length < limits.snapshotPortionItemsCountMax) continue;
+    length += item[1].length;
+    if (!isFull(items.length, length)) continue;
     yield { items, nodes: [], sizes: [] };
     items = [];
+    length = 0;
   }
   let nodes: NodeStats[] = [];
   for (const { nodeId } of state.nodes.sortedValues()) {
@@ -212,4 +215,10 @@ export class PlacementDecoder {
       },
     };
   }
+}
+
+function isFull(itemsCount: number, length: number): boolean {
+  return (
+    itemsCount >= limits.snapshotPortionItemsCountMax || length >= limits.snapshotPortionLengthMax
+  );
 }

@@ -166,12 +166,12 @@ function actionProblem(action: AliasAction, featureVersion: number): Rejection |
   if (problem !== undefined || action.action === "removeIndex") return problem;
   const { alias } = action;
   if (action.action === "remove") return wordProblem("alias name", alias, nameLengthMax);
-  const filter = { [alias]: action.filter };
+  const { filter, options } = action;
   const max = { count: 1, valueLength: valueLimits(featureVersion).aliasFilterLengthMax };
-  return firstOf(
-    () => aliasNameProblem(alias, featureVersion),
-    () => recordProblem("alias filter", filter, max),
-    () => optionsProblem(action.options),
+  return (
+    aliasNameProblem(alias, featureVersion) ??
+    (filter === "" ? undefined : recordProblem("alias filter", { [alias]: filter }, max)) ??
+    optionsProblem(options)
   );
 }
 

@@ -2,12 +2,21 @@
  * The command that extends the mapping of an index, and the validation of mappings. A mapping is
  * either a record of fields from the gRPC API, or JSON text in OpenSearch's format.
  */
-import { isJsonObject, parseCanonical, type JsonObject } from "../../base/canonical-json.js";
+import { assertDefined } from "../../base/assert.js";
+import { canonicalJson, isJsonObject, type JsonObject } from "../../base/canonical-json.js";
+import { canonicalMembers, joinedMembers, parsedMembers } from "../../base/canonical-text.js";
+import { entriesOf, keysOf } from "../../base/large-json.js";
 import { lastResult } from "../../base/last-result.js";
 import { natural, optional, string } from "../codec.js";
 import { findIndex, type Draft, type IndexTarget } from "../draft.js";
 import { limits } from "../limits.js";
-import { mappingText, mergeMappings, toMappingTree } from "../mapping.js";
+import {
+  mappingText,
+  fixedRootKeys,
+  propertiesOf,
+  mergeMappings,
+  toMappingTree,
+} from "../mapping.js";
 import type { FieldMapping, Mappings } from "../model.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
 import { changeBlock } from "../protections.js";
@@ -48,23 +57,69 @@ function extendMapping(draft: Draft, command: IndexMappings): CommandResult {
   const found = findIndex(draft, command);
   if (!found.found) return rejected(found.why);
   const { name, uuid, mappings } = found.index;
-  const before = toMappingTree(mappings);
-  const result = mergeMappings(before, toMappingTree(command.mapping));
-  if ("problem" in result) {
-    return rejected(rejection("invalid_argument", result.problem, { index: name }));
-  }
-  const why = mappingTreeProblem(result.merged);
-  if (why !== undefined) return rejected(why);
-  const text = mappingText(result.merged);
+  const added = membersOf(command.mapping);
+  const before = membersOf(mappings);
+  const result = mergedText(before, added, name);
+  if ("why" in result) return rejected(result.why);
+  const { text } = result;
   const limit = limits.mappingLengthMax;
   if (text === undefined || text.length > limit) {
     const problem = `the mapping of index [${name}] would have more than ${String(limit)} characters`;
     return rejected(rejection("limit_exceeded", problem, { index: name, limit }));
   }
-  if (text !== mappingText(before)) {
+  if (text !== joinedMembers(before)) {
     draft.setMetadata(name, { mappings: sharedMappings(draft.before, text) });
   }
   return done(uuid);
+}
+
+/** The canonical JSON of each member of a mapping. */
+type Members = ReadonlyMap<string, string>;
+
+/** `text` is undefined if the merged mapping is nested too deeply. */
+type MergedText = { readonly text: string | undefined } | { readonly why: Rejection };
+
+/**
+ * Parses only the members and top-level fields that the merge reads, and copies the text of all
+ * others.
+ */
+function mergedText(was: Members, is: Members, index: string): MergedText {
+  const [oldText, newText] = [was.get("properties"), is.get("properties")];
+  const mergesFields = oldText !== undefined && newText !== undefined && oldText !== newText;
+  const fields = new Map(mergesFields ? canonicalMembers(oldText, limits.jsonDepthMax) : []);
+  const added = parsedMembers(is, mergesFields ? [...fixedRootKeys, "properties"] : fixedRootKeys);
+  const properties = parsedMembers(fields, keysOf(propertiesOf(added)));
+  const result = mergeMappings({ ...parsedMembers(was, fixedRootKeys), properties }, added);
+  if ("problem" in result) return { why: rejection("invalid_argument", result.problem, { index }) };
+  const members = new Map([...was, ...is]);
+  if (!mergesFields) return { text: joinedMembers(members) };
+  for (const [name, field] of entriesOf(propertiesOf(result.merged))) {
+    const text = canonicalJson(field, limits.jsonDepthMax - 2);
+    if (text === undefined) return { text };
+    fields.set(name, text);
+  }
+  const text = joinedMembers(fields);
+  members.set("properties", text);
+  // Both mappings are valid, so only the number of fields can exceed a limit.
+  const isFew = objectsCountMax(text) <= limits.mappingFieldsCountMax + 1;
+  const why = isFew ? undefined : mappingTreeProblem(parsedMembers(members, ["properties"]));
+  return why === undefined ? { text: joinedMembers(members) } : { why };
+}
+
+/** An upper bound for the number of objects in a JSON text. */
+function objectsCountMax(text: string): number {
+  let count = 0;
+  for (let at = text.indexOf("{"); at >= 0; at = text.indexOf("{", at + 1)) count += 1;
+  return count;
+}
+
+function membersOf(mappings: Mappings): Members {
+  const split = (text = ""): Members | undefined => canonicalMembers(text, limits.jsonDepthMax);
+  const stored = typeof mappings === "string" ? split(mappings) : undefined;
+  return assertDefined(
+    stored ?? split(mappingText(toMappingTree(mappings))),
+    "a mapping is an object",
+  );
 }
 
 /** Number of further fields that the validation accepts, shared by all nesting levels. */
@@ -82,13 +137,15 @@ export function mappingsProblem(mappings: Mappings): Rejection | undefined {
 }
 
 function mappingTextProblem(text: string): Rejection | undefined {
-  const tree =
-    text.length <= limits.mappingLengthMax ? parseCanonical(text, limits.jsonDepthMax) : undefined;
-  if (tree === undefined) {
+  const members =
+    text.length <= limits.mappingLengthMax
+      ? canonicalMembers(text, limits.jsonDepthMax)
+      : undefined;
+  if (members === undefined) {
     const max = `${String(limits.mappingLengthMax)} characters`;
     return invalid("mappings", `must be canonical JSON of an object, of at most ${max}`);
   }
-  return mappingTreeProblem(tree);
+  return mappingTreeProblem(parsedMembers(members, ["properties"]));
 }
 
 function mappingTreeProblem(tree: JsonObject): Rejection | undefined {
@@ -120,8 +177,8 @@ function jsonFieldsProblem(fields: unknown, depth: number, budget: Budget): Reje
     return invalid("mappings", "must list fields in an object, keyed by name");
   const problem = levelProblem(fields, depth, budget);
   if (problem !== undefined) return problem;
-  for (const [name, field] of Object.entries(fields)) {
-    const wrong = nameProblem(name) ?? jsonFieldProblem(name, field, depth, budget);
+  for (const name of keysOf(fields)) {
+    const wrong = nameProblem(name) ?? jsonFieldProblem(name, fields[name], depth, budget);
     if (wrong !== undefined) return wrong;
   }
   return undefined;
@@ -145,7 +202,7 @@ function jsonFieldProblem(
 }
 
 function levelProblem(fields: object, depth: number, budget: Budget): Rejection | undefined {
-  const count = Object.keys(fields).length;
+  const count = keysOf(fields).length;
   if (count === 0) return undefined;
   if (depth > limits.mappingDepthMax) {
     const text = `nest too deep; use at most ${String(limits.mappingDepthMax)} levels`;

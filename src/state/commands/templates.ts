@@ -1,5 +1,4 @@
 /** Commands that create, replace and delete index, component and legacy templates. */
-import { parseCanonical } from "../../base/canonical-json.js";
 import { counted } from "../../base/counted.js";
 import { boolean, list, string } from "../codec.js";
 import type { Draft } from "../draft.js";
@@ -9,6 +8,7 @@ import { changeBlock } from "../protections.js";
 import {
   bodyProblem,
   outlineOf,
+  shallowBody,
   templateKey,
   templateKindCodec,
   type Template,
@@ -44,7 +44,7 @@ export const templateCommands: CommandTable<TemplateSet | TemplateDelete> = {
       const problem = templateNameProblem(name);
       if (problem !== undefined) return problem;
       const where = `${template} template [${name}]`;
-      const tree = parseCanonical(body, limits.jsonDepthMax);
+      const tree = shallowBody(body);
       if (tree === undefined) return invalid(where, "must be canonical JSON of an object");
       const wrong = bodyProblem(template, tree);
       return wrong === undefined ? undefined : invalid(where, `is invalid: ${wrong}`);
@@ -115,6 +115,7 @@ function deleteTemplates(draft: Draft, { template: kind, names }: TemplateDelete
 }
 
 function componentsProblem(draft: Draft, template: Template): Rejection | undefined {
+  if (template.kind !== "index") return undefined;
   const { templates } = draft.before;
   const { composedOf } = outlineOf(template);
   const missing = composedOf.filter((name) => !templates.has(templateKey("component", name)));
@@ -128,6 +129,7 @@ function componentsProblem(draft: Draft, template: Template): Rejection | undefi
 function stillInUseProblem(draft: Draft, names: ReadonlySet<string>): Rejection | undefined {
   const users = draft.before.templates
     .sortedValues()
+    .filter(({ kind }) => kind === "index")
     .filter((template) => outlineOf(template).composedOf.some((name) => names.has(name)));
   if (users.length === 0) return undefined;
   const text =

@@ -39,6 +39,8 @@ import { itemsWithin, listOf, membersWithin, nested, recordOf, word } from "./sh
 const fieldsCount = limits.mappingFieldsCountMax;
 /** A command contains its JSON as a text, in which each quotation mark takes two bytes. */
 const storedBytes = Math.floor(bodyBytes * 0.7);
+/** A change of thousands of indices can take longer than the default timeout. */
+const longTimeout = "cluster_manager_timeout=60s";
 const newIndex = `${scratch}-new`;
 
 function fields(count: number, field: (position: number) => readonly [string, object]): object {
@@ -204,12 +206,20 @@ const changeInputs: readonly Input[] = [
     put(`/${scratch}/_settings`, manySettings()),
   ]),
   valid("PUT /_settings", "all indices", () =>
-    ["5s", null].map((value) => put("/index-*/_settings", { "index.refresh_interval": value })),
+    ["5s", null].map((value) =>
+      put(`/index-*/_settings?${longTimeout}`, { "index.refresh_interval": value }),
+    ),
   ),
-  valid("PUT /:index/_mapping", "all indices", () => [put("/index-*/_mapping", mappingWith(51))]),
+  valid("PUT /:index/_mapping", "last possible field", () => [
+    put(`/${scratch}/_mapping`, mappingWith(fieldsCount - 1)),
+    put(`/${scratch}/_mapping`, mappingWith(1, "last")),
+  ]),
+  valid("PUT /:index/_mapping", "all indices", () => [
+    put(`/index-*/_mapping?${longTimeout}`, mappingWith(51)),
+  ]),
   valid("POST /:index/_close", "all indices", () => [
-    post("/index-*/_close"),
-    post("/index-*/_open"),
+    post(`/index-*/_close?${longTimeout}`),
+    post(`/index-*/_open?${longTimeout}`),
   ]),
   valid("PUT /_cluster/settings", "most settings", () => [
     put("/_cluster/settings", { persistent: clusterSettings(longValue) }),
@@ -318,4 +328,6 @@ export function limitInputs(): readonly Input[] {
 }
 
 /** Deletes most of the state, so it must be the last input. */
-export const finalInput: Input = valid("DELETE /:index", "all indices", () => [remove("/index-*")]);
+export const finalInput: Input = valid("DELETE /:index", "all indices", () => [
+  remove(`/index-*?${longTimeout}`),
+]);

@@ -1,5 +1,6 @@
 /** Three masters with a large state, in which the pauses that an input causes can be measured. */
 import { assert, assertDefined } from "../../../src/base/assert.js";
+import type { MasterClient } from "../../support/master-client.js";
 import { eventually } from "../../support/processes.js";
 import type { Run } from "../compare.js";
 import { Masters } from "../masters.js";
@@ -48,15 +49,17 @@ export class ProbedCluster {
     const probed = new ProbedCluster(masters, meter, sender);
     for (const requests of largeStateRequests()) await probed.#sendAll(requests);
     say("starting the copies");
+    const client = assertDefined(masters.clients(leader)[0], "a master has clients");
     for (let at = 0; at < dataNodesCount; at += 1) {
       const node = await WillingNode.start(lifetime, dataNodeName(at));
-      await node.register(assertDefined(masters.clients(leader)[0], "a master has clients"));
+      await node.register(client);
     }
     const health = { method: "GET", path: "/_cluster/health?wait_for_status=green" };
     const isGreen = async (): Promise<true | undefined> =>
       (await sender.send(health)) === undefined || undefined;
     await eventually("all copies are started", isGreen, startedWithinMs);
     assert(meter.mastersCount === cluster.masters.length, "each master has a probe");
+    watch(client);
     await probed.#reset();
     await meter.longestPauseMs();
     return probed;
@@ -94,4 +97,11 @@ export class ProbedCluster {
     };
     await Promise.all(Array.from({ length: parallelCount }, sendNext));
   }
+}
+
+/** Makes the master encode each change, as it does for coordination nodes. */
+function watch(client: MasterClient): void {
+  const stream = client.raw.WatchClusterState({});
+  // The watch ends with an error when the masters stop.
+  stream.on("error", () => undefined).resume();
 }

@@ -79,7 +79,7 @@ export const valueShapes: Readonly<Record<ShapeName, Shape>> = {
 
 /** Patterns that compare many characters with each name, and then match none. */
 export function widePatterns(count: number = indexPatternsMax): string {
-  return listOf(count, (at) => `*e*-*${word(at)}*`).join(",");
+  return listOf(count, (at) => `*e*-*${word(at)}!*`).join(",");
 }
 
 /** Texts for the path or the query, each with at most `length` characters. */

@@ -2,6 +2,8 @@
 import { expect, it } from "vitest";
 
 import { selectNodes, type ListedNode } from "../../../src/api/http/node-list.js";
+import { runToEnd } from "../../../src/base/steps.js";
+import { countedSteps } from "../../support/counted-steps.js";
 import { nodeRegister } from "../../support/state/commands.js";
 import { TestCluster } from "../../support/state/test-cluster.js";
 
@@ -38,16 +40,22 @@ it.each([
   ["_all,data:false", "m1 m2 proxy"],
   ["_all,-m*", "data-1 data-2 proxy"],
 ])("%j selects %j", (expression, ids) => {
-  const found = selectNodes(nodes, expression).map(({ id }) => id);
+  const found = runToEnd(selectNodes(nodes, expression)).map(({ id }) => id);
   expect(found.join(" ")).toBe(ids);
 });
 
 it("rejects a role that is neither true nor false", () => {
-  expect(() => selectNodes(nodes, "data:yes")).toThrow("only [true] or [false] are allowed");
+  expect(() => runToEnd(selectNodes(nodes, "data:yes"))).toThrow(
+    "only [true] or [false] are allowed",
+  );
 });
 
 it.each([2, 100_000])("treats %i leading dashes as one", (count) => {
-  const found = selectNodes(nodes, `_all,${"-".repeat(count)}m*`);
+  const found = runToEnd(selectNodes(nodes, `_all,${"-".repeat(count)}m*`));
   expect(found.map(({ id }) => id)).toEqual(["data-1", "data-2", "proxy"]);
-  expect(selectNodes(nodes, "-".repeat(count))).toEqual([]);
+  expect(runToEnd(selectNodes(nodes, "-".repeat(count)))).toEqual([]);
+});
+
+it("can pause after each part of a list", () => {
+  expect(countedSteps(selectNodes(nodes, "a*,".repeat(100))).stepsCount).toBe(100);
 });

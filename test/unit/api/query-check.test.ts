@@ -1,15 +1,18 @@
 /** The filter of an alias is checked in every clause. */
 import { expect, it } from "vitest";
 import { requireFilter } from "../../../src/api/http/query-check.js";
+import { runToEnd } from "../../../src/base/steps.js";
 
 it.each(["must", "filter", "should", "must_not", "mustNot"])("checks nested paths in %s", (key) => {
   const nested = { nested: { path: "comments", query: { match_all: {} } } };
   const filter = JSON.stringify({ bool: { [key]: [nested] } });
   expect(() => {
-    requireFilter("recent", filter, () => ({ properties: { comments: { type: "nested" } } }));
+    runToEnd(
+      requireFilter("recent", filter, () => ({ properties: { comments: { type: "nested" } } })),
+    );
   }).not.toThrow();
   expect(() => {
-    requireFilter("recent", filter, () => ({}));
+    runToEnd(requireFilter("recent", filter, () => ({})));
   }).toThrow("failed to parse filter for alias [recent]");
 });
 
@@ -23,9 +26,9 @@ it.each([
   const filter = JSON.stringify({ bool: { must: [query, nested] } });
   const mapping = { properties: { title, book: { properties: { title } } } };
   expect(() => {
-    requireFilter("recent", filter, () => mapping);
+    runToEnd(requireFilter("recent", filter, () => mapping));
   }).toThrow("failed to parse filter for alias [recent]");
   expect(() => {
-    requireFilter("recent", filter, () => ({ properties: { title: { type: "text" } } }));
+    runToEnd(requireFilter("recent", filter, () => ({ properties: { title: { type: "text" } } })));
   }).not.toThrow();
 });

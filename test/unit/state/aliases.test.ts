@@ -114,7 +114,7 @@ describe("aliases", () => {
       [aliasAdd("a", "x", { isHidden: true }), aliasAdd("b", "x")],
       ...(["invalid_argument", "must be the same on all its indices"] as const),
     ],
-    ["too many", many, "limit_exceeded", "10001 aliases"],
+    ["too many", many, "limit_exceeded", "5001 aliases"],
     ["too long filters", long, "limit_exceeded", "use shorter filters"],
     ["no actions", [], "invalid_argument", "name at least one"],
     ["a bad name", [aliasAdd("a", "x,y")], "invalid_argument", "must not contain [,]"],

@@ -1,6 +1,7 @@
 /** Date formats in mappings are accepted and rejected as in OpenSearch. */
 import { describe, expect, it } from "vitest";
 
+import { runToEnd } from "../../../src/base/steps.js";
 import { mappingOfTemplate, parseMapping } from "../../../src/state/requested-mapping.js";
 import { recordedDates } from "../../opensearch/recorded-dates.js";
 
@@ -16,18 +17,18 @@ describe("a date format", () => {
 
   it.each(rows.filter(([, result]) => result === "ok"))("%j is stored unchanged", (format) => {
     for (const mapping of mappingsWith(format)) {
-      expect(JSON.parse(parseMapping(mapping))).toEqual(mapping);
+      expect(JSON.parse(runToEnd(parseMapping(mapping)))).toEqual(mapping);
     }
   });
 
   it.each(rows.filter(([, result]) => result !== "ok"))("%j is rejected", (format, result) => {
     for (const mapping of mappingsWith(format)) {
-      expect(() => parseMapping(mapping)).toThrow(result.slice(1));
+      expect(() => runToEnd(parseMapping(mapping))).toThrow(result.slice(1));
     }
   });
 
   it("that an earlier release accepted in a template still applies", () => {
     const mapping = { properties: { d: { type: "date", format: "yyyy-MM-ddd" } } };
-    expect(mappingOfTemplate(mapping)).toEqual(mapping);
+    expect(runToEnd(mappingOfTemplate(mapping))).toEqual(mapping);
   });
 });

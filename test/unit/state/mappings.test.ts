@@ -1,5 +1,6 @@
 /** Mappings in OpenSearch's form: kept as sent, merged by its rules, read by gRPC clients. */
 import { describe, expect, it } from "vitest";
+import { runToEnd } from "../../../src/base/steps.js";
 import { parseMapping } from "../../../src/state/requested-mapping.js";
 import { limits } from "../../../src/state/limits.js";
 import { toFieldMappings, toMappingTree } from "../../../src/state/mapping.js";
@@ -10,7 +11,7 @@ import { TestCluster } from "../../support/state/test-cluster.js";
 function withMapping(mapping: unknown): TestCluster {
   const cluster = new TestCluster();
   cluster.upgrade();
-  cluster.ok(indexCreate("books", {}, { mappings: parseMapping(mapping) }));
+  cluster.ok(indexCreate("books", {}, { mappings: runToEnd(parseMapping(mapping)) }));
   return cluster;
 }
 
@@ -18,7 +19,7 @@ function put(
   mapping: unknown,
   name = "books",
 ): { kind: "index.mappings"; name: string; mapping: string } {
-  return { kind: "index.mappings", name, mapping: parseMapping(mapping) };
+  return { kind: "index.mappings", name, mapping: runToEnd(parseMapping(mapping)) };
 }
 
 function leaf(type: string, more: Partial<FieldMapping> = {}): FieldMapping {
@@ -153,7 +154,7 @@ describe("a mapping in OpenSearch's form", () => {
     [JSON.parse(`{"_meta":${"[".repeat(200)}${"]".repeat(200)}}`), "nest too deep"],
     [{ properties: { [`a${".a".repeat(60)}`]: { type: "text" } } }, "too many dots"],
   ])("is refused before it is proposed: %j", (given, text) => {
-    expect(() => parseMapping(given)).toThrow(text);
+    expect(() => runToEnd(parseMapping(given))).toThrow(text);
   });
 
   it.each<readonly [string, string]>([

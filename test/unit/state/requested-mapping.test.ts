@@ -1,6 +1,7 @@
 /** Mappings of several templates, combined as OpenSearch combines them. */
 import { describe, expect, it } from "vitest";
 
+import { runToEnd } from "../../../src/base/steps.js";
 import { overlaid } from "../../../src/state/requested-mapping.js";
 
 const keyword = { type: "keyword" };
@@ -48,9 +49,9 @@ describe("the mapping of a later template", () => {
       { dynamic: "strict", _source: { enabled: true }, date_detection: false },
     ],
   ])("%s", (_what, below, above, expected) => {
-    expect(overlaid(below, above)).toEqual(expected);
-    expect(overlaid(below, {})).toEqual(below);
-    expect(overlaid({}, above)).toEqual(above);
+    expect(runToEnd(overlaid(below, above))).toEqual(expected);
+    expect(runToEnd(overlaid(below, {}))).toEqual(below);
+    expect(runToEnd(overlaid({}, above))).toEqual(above);
   });
 
   it.each([
@@ -59,7 +60,7 @@ describe("the mapping of a later template", () => {
     [{ type: "nested" }, { type: "object" }, "[nested] and [object]"],
   ])("cannot turn %j into %j", (below, above, types) => {
     const within = (field: object): object => ({ properties: { o: { properties: { f: field } } } });
-    expect(() => overlaid(within(below) as never, within(above) as never)).toThrow(
+    expect(() => runToEnd(overlaid(within(below) as never, within(above) as never))).toThrow(
       `templates define field [o.f] with the types ${types}`,
     );
   });

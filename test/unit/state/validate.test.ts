@@ -142,8 +142,8 @@ describe("index settings", () => {
   });
 
   it("bounds aliases and their filters", () => {
-    expect(problem(indexCreate("logs", {}, { aliases: keys(10_000) }))).toBeUndefined();
-    expect(problem(indexCreate("logs", {}, { aliases: keys(10_001) }))).toContain("aliases");
+    expect(problem(indexCreate("logs", {}, { aliases: keys(5_000) }))).toBeUndefined();
+    expect(problem(indexCreate("logs", {}, { aliases: keys(5_001) }))).toContain("aliases");
     const filter = { a: "x".repeat(limits.aliasFilterLengthMax + 1) };
     expect(problem(indexCreate("logs", {}, { aliases: filter }))).toContain("aliases");
   });

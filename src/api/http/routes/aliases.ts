@@ -1,11 +1,13 @@
 /** `/_alias` and `/_aliases`: lists, adds and removes the aliases of indices. */
+import { objectSteps } from "../../../base/large-json.js";
+import { filterSteps, mapSteps, type Steps } from "../../../base/steps.js";
 import { optionsOf } from "../../../state/commands/aliases.js";
 import type { IndexRecord } from "../../../state/model.js";
 import { writeOptions } from "../../grpc/indices.js";
 import { resolveActions } from "../alias-actions.js";
 import { actionsOf, addActionOf, type RequestedAction, shownAlias } from "../alias-bodies.js";
 import { aliasConflictOf, aliasMatcher, aliasNamesIn, missingAliasNames } from "../alias-checks.js";
-import { eachIndex, selectedIndices, selectionParameters } from "../index-selection.js";
+import { eachIndexInSteps, selectedIndices, selectionParameters } from "../index-selection.js";
 import { LazyJson, type Member, type Step } from "../lazy-json.js";
 import {
   changeRoute,
@@ -85,7 +87,8 @@ export const aliasRoutes: readonly ApiRoute[] = [
       }),
     ),
     response: acknowledged,
-    respond: (change, deps) => updateAliases(actionsOf(change.body), change, deps),
+    respond: async (change, deps) =>
+      updateAliases(await change.slicer.runAll(actionsOf(change.body)), change, deps),
   }),
   changeRoute({
     ...addAliasRoute,
@@ -130,7 +133,7 @@ async function aliasesResponse(request: ReadRequest): Promise<RouteResponse> {
     (function* (): Generator<undefined, IndexRecord[]> {
       const matching: IndexRecord[] = [];
       for (const index of indices) {
-        const selected = Object.keys(index.aliases).filter(isSelected);
+        const selected = yield* filterSteps(Object.keys(index.aliases), isSelected);
         for (const name of selected) foundNames.add(name);
         if (expression === "" || selected.length > 0) matching.push(index);
         yield;
@@ -138,8 +141,10 @@ async function aliasesResponse(request: ReadRequest): Promise<RouteResponse> {
       return matching;
     })(),
   );
-  const response = eachIndex(found, (index) => ({ aliases: aliasesOf(index, isSelected) }));
-  const missing = missingAliasNames(names, foundNames);
+  const response = eachIndexInSteps(found, function* (index) {
+    return { aliases: yield* aliasesOf(index, (name) => foundNames.has(name)) };
+  });
+  const missing = await request.slicer.runAll(missingAliasNames(names, foundNames));
   if (missing.length === 0) return response;
   const { members } = response.body as LazyJson;
   const head: readonly Member[] = [
@@ -159,9 +164,14 @@ export function withHiddenIndices<R extends Pick<ReadRequest, "query">>(request:
   return { ...request, query: { expand_wildcards: "all", ...request.query } };
 }
 
-export function aliasesOf(index: IndexRecord, isSelected: (alias: string) => boolean): object {
+export function* aliasesOf(
+  index: IndexRecord,
+  isSelected: (alias: string) => boolean,
+): Steps<object> {
   const names = Object.keys(index.aliases).filter(isSelected).sort();
-  return Object.fromEntries(names.map((alias) => [alias, aliasOf(index, alias)]));
+  return yield* objectSteps(
+    yield* mapSteps(names, (alias) => [alias, aliasOf(index, alias)] as const),
+  );
 }
 
 function aliasOf(index: IndexRecord, alias: string): object {

@@ -14,6 +14,7 @@ import type { CopyExplanation__Output } from "../../../net/protocol/gen/quidditc
 import type { ExplainShardResponse__Output } from "../../../net/protocol/gen/quidditch/master/ExplainShardResponse.js";
 import type { NodeExplanation__Output } from "../../../net/protocol/gen/quidditch/master/NodeExplanation.js";
 import { isJsonObject } from "../../../base/canonical-json.js";
+import { keysOf } from "../../../base/large-json.js";
 import { shown } from "../body.js";
 import { contentError, flagField, integerField, textField } from "../content-fields.js";
 import { shownDeciders, decisionWordOf } from "../deciders.js";
@@ -87,7 +88,10 @@ async function explain(request: ReadRequest, deps: HttpDeps): Promise<RouteRespo
   const requested = requestedCopy(request.body);
   if (requested !== undefined) requireShard(requested, view.state);
   const listed = knownNodes(view, deps);
-  const node = requested?.node === undefined ? undefined : soleNode(listed, requested.node).id;
+  const node =
+    requested?.node === undefined
+      ? undefined
+      : (await request.slicer.runAll(soleNode(listed, requested.node))).id;
   const message = requested && { index_name: requested.index, shard_id: requested.shard };
   const explained = await deps.api
     .call("ExplainShard", message ?? {}, context)
@@ -140,7 +144,7 @@ function requestedCopy(body: unknown): RequestedCopy | undefined {
   if (body === undefined) return undefined;
   if (!isJsonObject(body)) throw contentError(`the body must be an object, not ${shown(body)}`);
   const keys = ["index", "shard", "primary", "current_node"];
-  const unknown = Object.keys(body).find((name) => !keys.includes(name));
+  const unknown = keysOf(body).find((name) => !keys.includes(name));
   if (unknown !== undefined) {
     throw contentError(`unknown field [${unknown}] in the request body; use [${keys.join(", ")}]`);
   }

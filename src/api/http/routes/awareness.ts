@@ -4,6 +4,7 @@
  */
 import { MasterError } from "../../../base/errors.js";
 import { isJsonObject } from "../../../base/canonical-json.js";
+import { entriesOf, keysOf } from "../../../base/large-json.js";
 import { allocationSettings } from "../../../state/allocation-settings.js";
 import type { ClusterState } from "../../../state/model.js";
 import { parseError, shown } from "../body.js";
@@ -115,17 +116,17 @@ function unsupported(alternative: string): MasterError {
 
 /** Reports the same errors as OpenSearch. @throws RestError */
 function requireWeights(body: unknown): void {
-  if (!isJsonObject(body) || Object.keys(body).length === 0) {
+  if (!isJsonObject(body) || keysOf(body).length === 0) {
     throw parseError("the request body must contain [weights] and [_version]");
   }
-  const unknown = Object.keys(body).find((key) => !["weights", "_version"].includes(key));
+  const unknown = keysOf(body).find((key) => !["weights", "_version"].includes(key));
   if (unknown !== undefined) {
     throw parseError(`unknown field [${unknown}] in the request body; use [weights, _version]`);
   }
   const { weights = {}, _version: version } = body;
   if (!isJsonObject(weights))
     throw parseError(`[weights] must be an object, not ${shown(weights)}`);
-  for (const [zone, weight] of Object.entries(weights)) {
+  for (const [zone, weight] of entriesOf(weights)) {
     const place = `[weights.${zone}]`;
     if (typeof weight !== "string") {
       throw parseError(`${place} must be a string that contains a number, not ${shown(weight)}`);
@@ -134,6 +135,6 @@ function requireWeights(body: unknown): void {
     const text = `${place} must be a number, not ${shown(weight)}`;
     throw new RestError(400, "number_format_exception", text);
   }
-  if (Object.keys(weights).length === 0) throw invalid("Weights are missing");
+  if (keysOf(weights).length === 0) throw invalid("Weights are missing");
   if (version === undefined) throw invalid("Version is missing");
 }

@@ -30,6 +30,7 @@ export const catAliases: ApiRoute = tableRoute({
         for (const index of indices) {
           for (const alias of Object.keys(index.aliases)) {
             if (isSelected(alias)) rows.push(aliasRow(index, alias));
+            yield;
           }
           yield;
         }

@@ -33,7 +33,8 @@ export const catAllocation: ApiRoute = tableRoute({
       usageByNode(request, await deps.figures.shards(context)),
     );
     const dataNodes = listedNodes(view, deps).filter(({ roles }) => roles.includes("data"));
-    const rows = selectNodes(dataNodes, part("nodes")).map(({ id, host }): Row => {
+    const selected = await request.slicer.runAll(selectNodes(dataNodes, part("nodes")));
+    const rows = selected.map(({ id, host }): Row => {
       const { copiesCount = 0, bytes = 0 } = usage.get(id) ?? {};
       const { disk_total_bytes: total, disk_used_bytes: used = 0 } = figures.get(id) ?? {};
       return {

@@ -3,6 +3,7 @@
  * details that data nodes do not report, such as segments. They have all columns, but no rows.
  */
 import { MasterError } from "../../../base/errors.js";
+import { jsonStart } from "../../../base/large-json.js";
 import {
   listed,
   right,
@@ -97,11 +98,11 @@ const snapshots = emptyTable(
 
 const pointInTimeSegments = emptyTable(segmentColumns, ["id"], ({ body }) => {
   const { pit_id: given = [] } = (body ?? {}) as { readonly pit_id?: unknown };
-  const [id] = [given].flat() as readonly unknown[];
+  const [id] = (Array.isArray(given) ? given : [given]) as readonly unknown[];
   if (id === undefined) throw invalid("no pit ids specified");
   throw new MasterError(
     "invalid_argument",
-    `invalid id: ${JSON.stringify(id)}; masters have no PITs`,
+    `invalid id: ${jsonStart(id, 1_000)}; masters have no PITs`,
   );
 });
 

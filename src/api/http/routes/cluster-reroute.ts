@@ -3,6 +3,8 @@
  * commands of a request, or none.
  */
 import { isJsonObject, type JsonObject } from "../../../base/canonical-json.js";
+import { keysOf } from "../../../base/large-json.js";
+import { mapSteps, type Steps } from "../../../base/steps.js";
 import type { RerouteAnswer__Output } from "../../../net/protocol/gen/quidditch/master/RerouteAnswer.js";
 import type { RerouteCommand__Output } from "../../../net/protocol/gen/quidditch/master/RerouteCommand.js";
 import { primaryOf, type ClusterState, type ShardRecord } from "../../../state/model.js";
@@ -58,7 +60,9 @@ export const rerouteRoutes: readonly ApiRoute[] = [
 
 async function reroute(request: ChangeRequest, deps: HttpDeps): Promise<unknown> {
   const { query, context } = request;
-  const { commands, isDryRun: isDryRunInBody } = rerouteBodyOf(request.body);
+  const { commands, isDryRun: isDryRunInBody } = await request.slicer.runAll(
+    rerouteBodyOf(request.body),
+  );
   const isDryRun = isDryRunInBody || flagOf(query, "dry_run");
   const explains = flagOf(query, "explain");
   const results = await execute(commands, { isDryRun, explains }, request, deps);
@@ -97,13 +101,15 @@ interface Result {
 async function execute(
   commands: readonly RequestedCommand[],
   { isDryRun, explains }: { readonly isDryRun: boolean; readonly explains: boolean },
-  { context, read }: ChangeRequest,
+  { context, read, slicer }: ChangeRequest,
   deps: HttpDeps,
 ): Promise<readonly Result[]> {
   if (commands.length === 0) return [];
   const view = await read();
-  const nodes = knownNodes(view, deps);
-  const refusals = commands.map((command) => localRefusalOf(command, nodes, view.state));
+  const nodes = await slicer.runAll(namedNodes(commands, knownNodes(view, deps)));
+  const refusals = await slicer.runAll(
+    mapSteps(commands, (command) => localRefusalOf(command, nodes, view.state)),
+  );
   const refused = refusals.find((one) => one !== undefined && !(explains && one.isExplained));
   if (refused !== undefined) throw refused.error;
   const sent = commands.filter((_, at) => refusals[at] === undefined);
@@ -143,7 +149,7 @@ function illegalArgumentError(reason: string): RestError {
 
 function localRefusalOf(
   command: RequestedCommand,
-  nodes: readonly ListedNode[],
+  nodes: NamedNodes,
   { indices }: ClusterState,
 ): Refusal | undefined {
   const { name, parameters } = command;
@@ -155,7 +161,9 @@ function localRefusalOf(
     const resource = { "resource.id": index, "resource.type": "index_or_alias" };
     return { error: missingIndex(index, resource), isExplained: false };
   }
-  const [nodeError] = nodesOf(parameters).flatMap((node) => nodeErrorOf(node, nodes) ?? []);
+  const nodeError = nodesOf(parameters)
+    .map((node) => nodes.get(node))
+    .find((found) => found instanceof RestError);
   if (nodeError !== undefined) return { error: nodeError, isExplained: isAllocation };
   // For a move, the leader checks that the index and the shard exist.
   if (name === "move") return undefined;
@@ -173,12 +181,12 @@ function nodesOf({ node, from_node: from, to_node: to }: CommandParameters): rea
 function primaryRefusal(
   { parameters }: RequestedCommand,
   found: ShardRecord,
-  nodes: readonly ListedNode[],
+  nodes: NamedNodes,
 ): Refusal | undefined {
   const { index, shard, node = "", allow_primary: isAllowed } = parameters;
   const primary = primaryOf(found);
   const isRecoveringPrimary =
-    primary?.state === "INITIALIZING" && primary.nodeId === soleNode(nodes, node).id;
+    primary?.state === "INITIALIZING" && primary.nodeId === nodes.get(node);
   if (isAllowed === true || !isRecoveringPrimary) return undefined;
   const text =
     `[cancel] can't cancel [${index}][${String(shard)}] on node [${node}]: ` +
@@ -186,22 +194,31 @@ function primaryRefusal(
   return { error: illegalArgumentError(text), isExplained: true };
 }
 
-function nodeErrorOf(name: string, nodes: readonly ListedNode[]): RestError | undefined {
-  try {
-    soleNode(nodes, name);
-    return undefined;
-  } catch (thrown) {
-    if (thrown instanceof RestError) return thrown;
-    throw thrown;
+/** For each node expression in the commands, the ID of its node, or the error. */
+type NamedNodes = ReadonlyMap<string, string | RestError>;
+
+function* namedNodes(
+  commands: readonly RequestedCommand[],
+  nodes: readonly ListedNode[],
+): Steps<NamedNodes> {
+  const named = new Map<string, string | RestError>();
+  for (const expression of new Set(commands.flatMap(({ parameters }) => nodesOf(parameters)))) {
+    try {
+      named.set(expression, (yield* soleNode(nodes, expression)).id);
+    } catch (thrown) {
+      if (!(thrown instanceof RestError)) throw thrown;
+      named.set(expression, thrown);
+    }
   }
+  return named;
 }
 
 function messageOf(
   { name, parameters }: RequestedCommand,
-  nodes: readonly ListedNode[],
+  nodes: NamedNodes,
 ): RerouteCommand__Output {
   const { index, shard, node = "", from_node: from = "", to_node: to = "" } = parameters;
-  const idOf = (expression: string): string => soleNode(nodes, expression).id;
+  const idOf = (expression: string): string => String(nodes.get(expression));
   const named = { index_name: index, shard_id: shard };
   if (name === "move") return { move: { ...named, from_node: idOf(from), to_node: idOf(to) } };
   const onNode = { ...named, node_id: idOf(node) };
@@ -265,10 +282,10 @@ interface RerouteBody {
 }
 
 /** @throws RestError `x_content_parse_exception` */
-export function rerouteBodyOf(body: unknown): RerouteBody {
+export function* rerouteBodyOf(body: unknown): Steps<RerouteBody> {
   const fields = body ?? {};
   if (!isJsonObject(fields)) throw contentError(`the body must be an object, not ${shown(fields)}`);
-  const unknown = Object.keys(fields).find((key) => key !== "commands" && key !== "dry_run");
+  const unknown = keysOf(fields).find((key) => key !== "commands" && key !== "dry_run");
   if (unknown !== undefined) {
     throw contentError(`unknown field [${unknown}] in the request body; use [commands, dry_run]`);
   }
@@ -277,7 +294,7 @@ export function rerouteBodyOf(body: unknown): RerouteBody {
   if (Array.isArray(commands)) {
     const toCommand = (one: unknown, at: number): RequestedCommand =>
       commandOf(one, `commands[${String(at)}]`);
-    return { commands: commands.map(toCommand), isDryRun };
+    return { commands: yield* mapSteps(commands, toCommand), isDryRun };
   }
   const text = `[commands] must be a list, not ${shown(commands)}`;
   throw isJsonObject(commands) ? commandError("parse_exception", text) : contentError(text);
@@ -296,14 +313,14 @@ function commandOf(given: unknown, where: string): RequestedCommand {
     const text = `[${where}] must be an object with one command, not ${shown(given)}`;
     throw commandError("parse_exception", text);
   }
-  const [[name, value] = ["", undefined], ...others] = Object.entries(given);
+  const [name = "", other] = keysOf(given);
   if (!isCommandName(name)) {
     const known = Object.keys(commandKeys).join(", ");
     const text = `unknown command [${name}] in [${where}]; use one of [${known}]`;
     throw commandError("named_object_not_found_exception", text);
   }
-  const command = { name, parameters: parametersOf(name, value, `${where}.${name}`) };
-  if (others.length === 0) return command;
+  const command = { name, parameters: parametersOf(name, given[name], `${where}.${name}`) };
+  if (other === undefined) return command;
   const text = `[${where}] must have only one command; put each into its own object`;
   throw commandError("parse_exception", text);
 }
@@ -320,7 +337,7 @@ function parametersOf(name: CommandName, value: unknown, path: string): CommandP
   }
   const fields = isJsonObject(value) ? value : {};
   const keys = commandKeys[name];
-  const unknown = Object.keys(fields).find((key) => !keys.includes(key));
+  const unknown = keysOf(fields).find((key) => !keys.includes(key));
   if (unknown !== undefined) {
     const text = `unknown key [${unknown}] in [${path}]; use [${keys.join(", ")}]`;
     throw commandError(invalid, text);

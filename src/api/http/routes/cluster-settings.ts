@@ -14,6 +14,7 @@ import { permanentSettings } from "../../../state/settings-history.js";
 import { isEnabled } from "../../../state/versions.js";
 import { parseError } from "../body.js";
 import { flagOf } from "../parameters.js";
+import { requireSmallSettings } from "../request-sizes.js";
 import {
   changeRoute,
   readRoute,
@@ -79,6 +80,8 @@ async function updateSettings(request: ChangeRequest, { api }: HttpDeps): Promis
   const { body, query, context } = request;
   if (body === undefined) throw parseError("request body is required");
   const { persistent = {}, transient = {} } = isJsonObject(body) ? body : {};
+  for (const layer of [transient, persistent])
+    await request.slicer.runAll(requireSmallSettings(layer));
   const given = {
     transient: flatSettings(transient, "transient"),
     persistent: flatSettings(persistent, "persistent"),
@@ -107,6 +110,7 @@ async function updateSettings(request: ChangeRequest, { api }: HttpDeps): Promis
   );
   requireOneKindOfWatermark(withoutResets({ ...settings, ...Object.fromEntries(changes) }));
   if (isLayered) request.warn(ineffectiveResets(layered, settingLayers(permanent)));
+  if (request.slicer.due()) await request.slicer.pause();
   if (changes.length > 0) {
     const message = {
       changes: changes.map(([key, value]) => (value === null ? { key } : { key, value })),

@@ -2,7 +2,9 @@
  * `/_cluster/state`: the cluster state in OpenSearch's format, filtered by part (metric) and index.
  * Large parts are generated while they are sent.
  */
-import { parseJson } from "../../../base/exact-number.js";
+import { parseJsonSteps } from "../../../base/exact-number.js";
+import { isLongerThan, smallJsonLength } from "../../../base/large-json.js";
+import { runToEnd, type Steps } from "../../../base/steps.js";
 import type { ReadView } from "../../../cluster/control-plane.js";
 import type { ClusterState, IndexRecord } from "../../../state/model.js";
 import { isBlockOn } from "../../../state/protections.js";
@@ -11,7 +13,15 @@ import { awaitState } from "../../await-state.js";
 import { healthWaitDefaultMs, healthWaitMaxMs } from "../../limits.js";
 import { RestError } from "../errors.js";
 import { expandWildcardsOf, selectIndices, selectionParameters } from "../index-selection.js";
-import { compactText, LazyJson, TextRun, type Member, type Step } from "../lazy-json.js";
+import {
+  lazyIfLarge,
+  membersInSteps,
+  compactText,
+  LazyJson,
+  TextRun,
+  type Member,
+  type Step,
+} from "../lazy-json.js";
 import { attributesOf, listedNodes, type ListedNode } from "../node-list.js";
 import { durationMsOf, flagOf, type Query } from "../parameters.js";
 import { readRoute, type ApiRoute, type HttpDeps, type ReadRequest } from "../route.js";
@@ -305,8 +315,12 @@ function metadataBody(
   const voters = members.filter(({ suffrage }) => suffrage === "voter").map(({ nodeId }) => nodeId);
   const { clusterUuid } = state;
   const form = flagOf(query, "flat_settings") ? "flat" : "nested";
-  function* bodies(): Generator<TextRun, undefined> {
+  function* bodies(): Generator<Step, undefined> {
     for (const index of indices) {
+      if (isLarge(index)) {
+        yield [index.name, lazyIfLarge(yield* indexBody(index, query))];
+        continue;
+      }
       const members = indexMember(index, query);
       const part = `metadata/${form}/${index.name}`;
       // `texts` caches the JSON text of an index until the index changes.
@@ -338,19 +352,27 @@ function metadataBody(
 
 function composableTemplateMembers(state: ClusterState): readonly Member[] {
   return [
-    ["component_template", { component_template: templatesOf(state, "component") }],
-    ["index_template", { index_template: templatesOf(state, "index") }],
+    [
+      "component_template",
+      new LazyJson("{}", [["component_template", templatesOf(state, "component")]]),
+    ],
+    ["index_template", new LazyJson("{}", [["index_template", templatesOf(state, "index")]])],
   ];
 }
 
 function* indexMember(index: IndexRecord, query: Query): Generator<Member, undefined> {
-  yield [index.name, indexBody(index, query)];
+  yield [index.name, lazyIfLarge(runToEnd(indexBody(index, query)))];
   return undefined;
 }
 
-function indexBody(index: IndexRecord, query: Query): object {
+/** The text of a large index is not cached, because the cache builds a text without a pause. */
+function isLarge({ mappings }: IndexRecord): boolean {
+  return isLongerThan(mappings, 2 * smallJsonLength);
+}
+
+function* indexBody(index: IndexRecord, query: Query): Steps<object> {
   const { version, shards } = index;
-  const mappings = shownMapping(index.mappings);
+  const mappings = yield* shownMapping(index.mappings);
   return {
     version,
     mapping_version: version,
@@ -370,9 +392,12 @@ function indexBody(index: IndexRecord, query: Query): object {
   };
 }
 
-function templatesOf({ templates }: ClusterState, kind: string): object {
+function templatesOf({ templates }: ClusterState, kind: string): LazyJson {
   const found = templates.sortedValues().filter((one) => one.kind === kind);
-  return Object.fromEntries(found.map(({ name, body }) => [name, parseJson(body)]));
+  return new LazyJson(
+    "{}",
+    membersInSteps(found, ({ body }) => parseJsonSteps(body)),
+  );
 }
 
 function tombstonesOf({ tombstones }: ClusterState): object[] {

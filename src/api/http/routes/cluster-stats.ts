@@ -84,7 +84,7 @@ export const clusterStatsRoutes: readonly ApiRoute[] = [
       durationMsOf(request.query, "timeout");
       const metrics = selectedMetrics(request);
       const listed = listedNodes(view, deps);
-      const nodes = selectNodes(listed, part("nodeId"));
+      const nodes = await slicer.runAll(selectNodes(listed, part("nodeId")));
       const isAllNodes = nodes.length === listed.length;
       const { length: total } = nodes;
       const indices = metrics.ofIndices.size > 0 && {

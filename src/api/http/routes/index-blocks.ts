@@ -43,7 +43,7 @@ async function addBlock(change: ChangeRequest, deps: HttpDeps): Promise<unknown>
   );
   const indices = selected.filter(({ settings }) => settings.custom[key] !== "true");
   const warnings = new Set<string>();
-  await changeEach(indices, async ({ name, uuid }) => {
+  await changeEach(indices, deps.clock, async ({ name, uuid }) => {
     const settings = { ...unchangedSettings, custom: { [key]: "true" } };
     const request = { index_name: name, expected_index_uuid: uuid, settings };
     const answer = await deps.api.call("UpdateIndexSettings", request, change.context);

@@ -2,6 +2,7 @@
 import { isJsonObject } from "../../../base/canonical-json.js";
 import { changedIndexSettings } from "../../../state/requested-settings.js";
 import { MasterError } from "../../../base/errors.js";
+import { filterSteps, type Steps } from "../../../base/steps.js";
 import {
   withEmptyForNull,
   type FlatSettings,
@@ -11,21 +12,21 @@ import type { IndexRecord } from "../../../state/model.js";
 import { parseError } from "../body.js";
 import {
   changeEach,
-  eachIndex,
+  eachIndexInSteps,
   matcherOf,
   requireUnblocked,
   selectedIndices,
   selectionParameters,
   withDefaultWildcards,
 } from "../index-selection.js";
-import { flagOf } from "../parameters.js";
+import { flagOf, type Query } from "../parameters.js";
+import { requireSmallSettings } from "../request-sizes.js";
 import {
   changeRoute,
   readRoute,
   type ApiRoute,
   type ChangeRequest,
   type HttpDeps,
-  type ReadRequest,
 } from "../route.js";
 import {
   acknowledged,
@@ -62,8 +63,9 @@ export const indexSettingsRoutes: readonly ApiRoute[] = [
     response: responseBody("IndexSettings", mapOf(object({ settings: open, "defaults?": open }))),
     respond: async (request) => {
       const indices = await selectedIndices(withDefaultWildcards(request, "open"), "read");
-      return eachIndex(indices, (index) => {
-        const body = settingsBody(index, request);
+      const isSelected = matcherOf(request.part("name"));
+      return eachIndexInSteps(indices, function* (index) {
+        const body = yield* settingsBody(index, request.query, isSelected);
         const isEmpty = body.defaults === undefined && Object.keys(body.settings).length === 0;
         return isEmpty ? undefined : body;
       });
@@ -81,20 +83,22 @@ export const indexSettingsRoutes: readonly ApiRoute[] = [
   }),
 ];
 
-export function settingsBody(
+export function* settingsBody(
   index: IndexRecord,
-  { query, part }: Pick<ReadRequest, "query" | "part">,
-): { readonly settings: object; readonly defaults?: object } {
-  const isSelected = matcherOf(part("name"));
-  const selected = (flat: Readonly<Record<string, string>>): object =>
-    shownSettings(
-      Object.fromEntries(Object.entries(flat).filter(([key]) => isSelected(key))),
-      query,
-    );
+  query: Query,
+  isSelected: (key: string) => boolean,
+): Steps<{ readonly settings: object; readonly defaults?: object }> {
+  function* selected(flat: Readonly<Record<string, string>>): Steps<object> {
+    const entries = yield* filterSteps(Object.entries(flat), ([key]) => isSelected(key));
+    return shownSettings(Object.fromEntries(entries), query);
+  }
   const set = openSearchSettingsOf(index);
-  const settings = selected({ ...set, ...(flagOf(query, "human") ? readableTexts(index) : {}) });
+  const settings = yield* selected({
+    ...set,
+    ...(flagOf(query, "human") ? readableTexts(index) : {}),
+  });
   return flagOf(query, "include_defaults")
-    ? { settings, defaults: selected(unsetDefaults(set, "index")) }
+    ? { settings, defaults: yield* selected(unsetDefaults(set, "index")) }
     : { settings };
 }
 
@@ -116,10 +120,17 @@ export const unchangedSettings = {
   tiering: null,
 };
 
+interface SettingsRequest {
+  readonly index_name: string;
+  readonly expected_index_uuid: string;
+  readonly settings: typeof unchangedSettings & { readonly custom: Record<string, string> };
+}
+
 async function updateSettings(change: ChangeRequest, deps: HttpDeps): Promise<unknown> {
   const { body, query, context } = change;
   if (body === undefined) throw parseError("request body is required");
   const inner = isJsonObject(body) && isJsonObject(body["settings"]) ? body["settings"] : body;
+  await change.slicer.runAll(requireSmallSettings(inner));
   const given = isJsonObject(inner) ? indexSettingsOf(inner, "settings") : new Map();
   if (given.size === 0) throw nothingToUpdate();
   const keepsExisting = flagOf(query, "preserve_existing");
@@ -134,7 +145,7 @@ async function updateSettings(change: ChangeRequest, deps: HttpDeps): Promise<un
   );
   if (!isChangeOfBlock(given)) requireUnblocked(indices, "write");
   requireClosed(indices, nonDynamicSettingNames(given));
-  const changes = indices.map((index) => {
+  const requestFor = (index: IndexRecord): SettingsRequest => {
     const custom = withEmptyForNull(settingsFor(given, index, keepsExisting));
     // The changes of all indices are validated before any index is changed.
     const { patch } = changedIndexSettings({ fields: {}, named: custom }, index.settings, state);
@@ -144,9 +155,14 @@ async function updateSettings(change: ChangeRequest, deps: HttpDeps): Promise<un
       expected_index_uuid: index.uuid,
       settings: { ...unchangedSettings, custom },
     };
-  });
+  };
+  const changes: SettingsRequest[] = [];
+  for (const index of indices) {
+    if (change.slicer.due()) await change.slicer.pause();
+    changes.push(requestFor(index));
+  }
   const warnings = new Set<string>();
-  await changeEach(changes, async (request) => {
+  await changeEach(changes, deps.clock, async (request) => {
     if (Object.keys(request.settings.custom).length === 0) return;
     const answer = await deps.api.call("UpdateIndexSettings", request, context);
     for (const text of answer.warnings) warnings.add(text);

@@ -1,9 +1,15 @@
 /** `/{index}`: reads, creates, deletes, opens and closes indices. */
 import type { JsonObject } from "../../../base/canonical-json.js";
 import { MasterError } from "../../../base/errors.js";
+import type { Steps } from "../../../base/steps.js";
 import { withEmptyForNull, indexSettingsOf } from "../../../state/setting-values.js";
 import { parseAliases, requireExactFilters } from "../../../state/requested-aliases.js";
-import { mappingText, toFieldMappings, toMappingTree } from "../../../state/mapping.js";
+import {
+  fieldsTreeOf,
+  mappingText,
+  toFieldMappings,
+  toMappingTree,
+} from "../../../state/mapping.js";
 import { indexNamesOfAlias } from "../../../state/health.js";
 import type { ClusterState, IndexRecord, Mappings } from "../../../state/model.js";
 import type { RequestedIndex } from "../../../state/apply-templates.js";
@@ -21,7 +27,7 @@ import { objectAt, requireKnown } from "../body.js";
 import { RestError } from "../errors.js";
 import {
   changeEach,
-  eachIndex,
+  eachIndexInSteps,
   requireExplicitIndexNames,
   requireUnblocked,
   selectedIndices,
@@ -31,6 +37,7 @@ import {
 } from "../index-selection.js";
 import { requireValidMergedMapping } from "../merged-mapping-checks.js";
 import { durationMsOf, type Query } from "../parameters.js";
+import { requireSmallIndexParts } from "../request-sizes.js";
 import {
   changeRoute,
   readRoute,
@@ -67,12 +74,16 @@ export const indexRoutes: readonly ApiRoute[] = [
       "Indices",
       mapOf(object({ aliases: mapOf(open), mappings: open, settings: open })),
     ),
-    respond: async (request) =>
-      eachIndex(await selectedIndices(withDefaultWildcards(request, "open"), "read"), (index) => ({
-        aliases: aliasesOf(index, () => true),
-        mappings: shownMapping(index.mappings),
-        ...settingsBody(index, request),
-      })),
+    respond: async (request) => {
+      const indices = await selectedIndices(withDefaultWildcards(request, "open"), "read");
+      return eachIndexInSteps(indices, function* (index) {
+        return {
+          aliases: yield* aliasesOf(index, () => true),
+          mappings: yield* shownMapping(index.mappings),
+          ...(yield* settingsBody(index, request.query, () => true)),
+        };
+      });
+    },
   }),
   changeRoute({
     methods: ["PUT"],
@@ -126,7 +137,7 @@ async function createIndex(change: ChangeRequest, deps: HttpDeps): Promise<unkno
   const { state } = deps.controlPlane.local();
   // The local state can be stale, so a rejection is confirmed with the newest state.
   if (nameProblem(name, state) !== undefined) requireFreeName(name, (await change.read()).state);
-  const requested = indexBodyOf(change.body, state);
+  const requested = await change.slicer.runAll(indexBodyOf(change.body, state));
   const providedName = change.part("givenName") || undefined;
   const waitMaxMs = durationMsOf(change.query, "timeout");
   const index = { name, asked: requested, copiesMin, providedName, waitMaxMs };
@@ -149,12 +160,13 @@ export async function addIndex(
     requireValidMergedMapping(index.name, index.asked, local),
   );
   const checkAliases: NewIndex["checkAliases"] = ({ aliases, mappings }, state) => {
-    const mapping = (): JsonObject => toMappingTree(mappings);
+    let tree: JsonObject | undefined;
+    const mapping = (): JsonObject => (tree ??= fieldsTreeOf(mappings));
     // Checks only the filters in the request, not those from templates, because earlier releases
     // stored filters in templates without checking them.
     const filters = Object.keys(aliases).map((name) => [name, index.asked.aliases[name] ?? ""]);
     const checked = Object.fromEntries(filters) as Readonly<Record<string, string>>;
-    requireNewAliases({ index: index.name, aliases: checked, mapping }, state);
+    return requireNewAliases({ index: index.name, aliases: checked, mapping }, state);
   };
   try {
     const created = await makeIndex({ ...index, checkAliases }, change.context, deps);
@@ -172,7 +184,7 @@ async function removeIndices(change: ChangeRequest, deps: HttpDeps): Promise<unk
   const steps = selectNamedIndices(expression, change.query, state);
   const indices = await change.slicer.runAll(steps);
   requireUnblocked(indices, "delete");
-  await changeEach(indices, async ({ name, uuid }) => {
+  await changeEach(indices, deps.clock, async ({ name, uuid }) => {
     const request = { index_name: name, expected_index_uuid: uuid };
     try {
       await deps.api.call("DeleteIndex", request, change.context);
@@ -188,7 +200,7 @@ async function openIndices(change: ChangeRequest, deps: HttpDeps): Promise<unkno
   const isAwaited = change.query["wait_for_completion"] !== "false";
   const copiesMin = copiesMinOf(change.query);
   const indices = await indicesToChange(change, "closed", deps);
-  await changeEach(indices, ({ name, uuid }) => {
+  await changeEach(indices, deps.clock, ({ name, uuid }) => {
     const request = { index_name: name, expected_index_uuid: uuid };
     return deps.api.call("OpenIndex", request, change.context);
   });
@@ -200,7 +212,7 @@ async function closeIndices(change: ChangeRequest, deps: HttpDeps): Promise<unkn
   const copiesMin = copiesMinOf(change.query);
   const selected = await indicesToChange(change, "open", deps);
   const indices = selected.filter(({ state }) => state === "open");
-  await changeEach(indices, ({ name, uuid }) => {
+  await changeEach(indices, deps.clock, ({ name, uuid }) => {
     const request = { index_name: name, expected_index_uuid: uuid };
     return deps.api.call("CloseIndex", request, change.context);
   });
@@ -239,7 +251,7 @@ export async function areCopiesActive(
   const deadlineMs = Math.min(deps.clock.monotonicMs() + waitMs, context.deadlineMs);
   const limits = { signal: context.signal, deadlineMs };
   let isActive = true;
-  await changeEach(indices, async (index) => {
+  await changeEach(indices, deps.clock, async (index) => {
     const { name: indexName, uuid: indexUuid } = index;
     const awaited = { indexName, indexUuid, copiesMin: copiesFor(copiesMin, index) };
     isActive = (await waitForActiveShards(awaited, limits, deps)) && isActive;
@@ -295,15 +307,18 @@ function requireIndexFields(body: unknown): JsonObject {
 }
 
 /** @throws MasterError or RestError */
-export function indexBodyOf(body: unknown, state: ClusterState): RequestedIndex {
+export function* indexBodyOf(body: unknown, state: ClusterState): Steps<RequestedIndex> {
   const { settings = {}, mappings = {}, aliases = {} } = requireIndexFields(body);
+  yield* requireSmallIndexParts({ settings, aliases });
   const flat = indexSettingsOf(settings, "settings");
+  yield;
   const named = withEmptyForNull(newSettings(flat));
+  yield;
   const parsedAliases = parseAliases(objectAt(aliases ?? {}, "aliases"));
   requireExactFilters(Object.values(parsedAliases.aliases), state);
   return {
     settings: { fields: {}, named },
-    mappings: mappingsFor(newMappingOf(objectAt(mappings ?? {}, "mappings")), state),
+    mappings: mappingsFor(yield* newMappingOf(objectAt(mappings ?? {}, "mappings")), state),
     ...parsedAliases,
   };
 }

@@ -1,14 +1,16 @@
 /** `/_mapping`: reads the mappings of indices, and adds fields to them. */
 import type { JsonObject } from "../../../base/canonical-json.js";
 import { MasterError } from "../../../base/errors.js";
+import { entriesOf } from "../../../base/large-json.js";
+import type { Steps } from "../../../base/steps.js";
 import { textOf } from "../../../state/field-types.js";
 import { aliasProblem } from "../../../state/requested-mapping.js";
 import {
   isGroup,
   type MappingTree,
-  mergeMappings,
+  mappingTreeSteps,
+  mergeSteps,
   propertiesOf,
-  toMappingTree,
   typeOf,
 } from "../../../state/mapping.js";
 import { requireDefined, requireWithinLimits } from "../../../state/mapping-references.js";
@@ -18,7 +20,7 @@ import { parseError } from "../body.js";
 import { RestError } from "../errors.js";
 import {
   changeEach,
-  eachIndex,
+  eachIndexInSteps,
   matcherOf,
   requireUnblocked,
   selectedIndices,
@@ -53,13 +55,12 @@ export const mappingRoutes: readonly ApiRoute[] = [
     summary: "Mappings of indices",
     parameters: [...selectionParameters, "index"],
     response: responseBody("IndexMappings", mapOf(object({ mappings: open }))),
-    respond: async (request) =>
-      eachIndex(
-        await selectedIndices(withDefaultWildcards(request, "open"), "read"),
-        ({ mappings }) => ({
-          mappings: shownMapping(mappings),
-        }),
-      ),
+    respond: async (request) => {
+      const indices = await selectedIndices(withDefaultWildcards(request, "open"), "read");
+      return eachIndexInSteps(indices, function* ({ mappings }) {
+        return { mappings: yield* shownMapping(mappings) };
+      });
+    },
   }),
   readRoute({
     paths: ["/_mapping/field/:fields", "/:index/_mapping/field/:fields"],
@@ -73,9 +74,9 @@ export const mappingRoutes: readonly ApiRoute[] = [
       const indices = await selectedIndices(withDefaultWildcards(request, "open"), "read");
       const isSelected = matcherOf(request.part("fields"));
       const hasDefaults = flagOf(request.query, "include_defaults");
-      const response = eachIndex(indices, ({ mappings }) => ({
-        mappings: selectedFields(mappings, isSelected, hasDefaults),
-      }));
+      const response = eachIndexInSteps(indices, function* ({ mappings }) {
+        return { mappings: yield* selectedFields(mappings, isSelected, hasDefaults) };
+      });
       return indices.length === 0 ? { ...response, status: 404 } : response;
     },
   }),
@@ -93,8 +94,8 @@ export const mappingRoutes: readonly ApiRoute[] = [
 
 async function addFields(change: ChangeRequest, deps: HttpDeps): Promise<unknown> {
   if (change.body === undefined) throw parseError("request body is required");
-  const mapping = mappingOf(change.body);
-  const added = toMappingTree(mapping);
+  const mapping = await change.slicer.runAll(mappingOf(change.body));
+  const added = await change.slicer.runAll(mappingTreeSteps(mapping));
   const view = await change.read();
   const isWriteIndexOnly = flagOf(change.query, "write_index_only");
   const names = change.part("index").split(",");
@@ -106,26 +107,24 @@ async function addFields(change: ChangeRequest, deps: HttpDeps): Promise<unknown
   const indices = await selectedIndices({ ...change, query, view, part });
   requireUnblocked(indices, "write");
   // The changes of all indices are validated before any index is changed.
-  for (const index of indices) requireMergeable(index, added);
-  await changeEach(indices, ({ name, uuid: expectedUuid }) => {
+  for (const index of indices) await change.slicer.runAll(requireMergeable(index, added));
+  await changeEach(indices, deps.clock, ({ name, uuid: expectedUuid }) => {
     const command = { kind: "index.mappings", name, mapping, expectedUuid } as const;
     return deps.writer.write(command, writeOptions(change.context));
   });
   return { acknowledged: true };
 }
 
-function requireMergeable({ mappings, settings }: IndexRecord, added: MappingTree): void {
-  const existing = toMappingTree(mappings);
-  requireSameObjects(existing, added, "");
+function* requireMergeable({ mappings, settings }: IndexRecord, added: MappingTree): Steps<void> {
+  const existing = yield* mappingTreeSteps(mappings);
+  yield* requireSameObjects(existing, added, "");
   requireSameSource(existing, added);
-  const result = mergeMappings(existing, added);
+  const result = yield* mergeSteps(existing, added);
   if ("problem" in result) throw new MasterError("invalid_argument", result.problem);
-  const problem = aliasProblem(added, result.merged);
+  const problem = yield* aliasProblem(added, result.merged);
   if (problem !== undefined) throw mapperParsingError(problem);
-  withRestErrors(() => {
-    requireDefined(added, settings.custom);
-    requireWithinLimits(result.merged, settings.custom);
-  });
+  yield* withRestErrors(requireDefined(added, settings.custom));
+  yield* withRestErrors(requireWithinLimits(result.merged, settings.custom));
 }
 
 /** Field parameters that cannot change, in addition to those that the state machine checks. */
@@ -160,15 +159,20 @@ const fixedObjectDefaults = { enabled: true, include_in_parent: false, include_i
  *
  * @throws RestError or MasterError
  */
-function requireSameObjects(existing: JsonObject, added: JsonObject, path: string): void {
+function* requireSameObjects(existing: JsonObject, added: JsonObject, path: string): Steps<void> {
   const known = propertiesOf(existing);
-  for (const [name, field] of Object.entries(propertiesOf(added))) {
+  for (const [name, field] of entriesOf(propertiesOf(added))) {
+    yield;
     const old = Object.hasOwn(known, name) ? known[name] : undefined;
     if (old === undefined || typeOf(old) !== typeOf(field)) continue;
     requireSameParameters(old, field, `${path}${name}`);
     if (!isGroup(old)) {
       const [oldFields, newFields] = [old["fields"], field["fields"]];
-      requireSameObjects({ properties: oldFields }, { properties: newFields }, `${path}${name}.`);
+      yield* requireSameObjects(
+        { properties: oldFields },
+        { properties: newFields },
+        `${path}${name}.`,
+      );
       continue;
     }
     const [changed] =
@@ -179,7 +183,7 @@ function requireSameObjects(existing: JsonObject, added: JsonObject, path: strin
       const text = `the [${changed}] parameter can't be updated for the object mapping [${path}${name}]`;
       throw new RestError(500, "mapper_exception", text);
     }
-    requireSameObjects(old, field, `${path}${name}.`);
+    yield* requireSameObjects(old, field, `${path}${name}.`);
   }
 }
 

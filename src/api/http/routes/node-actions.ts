@@ -5,6 +5,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { isJsonObject } from "../../../base/canonical-json.js";
+import { keysOf } from "../../../base/large-json.js";
 import { RestError } from "../errors.js";
 import { threadTimes } from "../machine-stats.js";
 import { namedMetrics } from "../metric-selection.js";
@@ -70,7 +71,8 @@ export const nodeActionRoutes: readonly ApiRoute[] = [
     response: plainText,
     respond: async (request, deps) => {
       const options = threadOptionsOf(request.query);
-      const nodes = selectNodes(listedNodes(request.view, deps), request.part("nodeId"));
+      const listed = listedNodes(request.view, deps);
+      const nodes = await request.slicer.runAll(selectNodes(listed, request.part("nodeId")));
       // If `type` is unknown, OpenSearch responds with an empty text.
       if (!threadTypes.includes(options.type)) return { body: new PlainText([""]) };
       const startedAt = new Date(deps.clock.wallMs()).toISOString();
@@ -105,7 +107,7 @@ export const nodeActionRoutes: readonly ApiRoute[] = [
     ),
     respond: (request, deps) => {
       const { body = {} } = request;
-      const names = isJsonObject(body) ? Object.keys(body) : [];
+      const names = isJsonObject(body) ? keysOf(body) : [];
       const unknown = names.find((name) => name !== "secure_settings_password");
       if (unknown !== undefined) {
         const text = `[reload_secure_settings] unknown field [${unknown}]; use [secure_settings_password]`;

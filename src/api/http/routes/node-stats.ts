@@ -71,7 +71,7 @@ export const nodeStatsRoutes: readonly ApiRoute[] = [
 ];
 
 async function statsResponse(request: ReadRequest, deps: HttpDeps): Promise<RouteResponse> {
-  const { query, context, view } = request;
+  const { query, context } = request;
   const metrics = selectMetrics(request.part("metric"), nodeMetrics);
   const ofIndices = selectIndexMetrics(request, metrics);
   const level = query["level"]?.toLowerCase() ?? "node";
@@ -88,7 +88,7 @@ async function statsResponse(request: ReadRequest, deps: HttpDeps): Promise<Rout
   const indices = ofIndices && (await indicesOfNodes(request, deps, { metrics: ofIndices, level }));
   const timestamp = deps.clock.wallMs();
   const statistics = new NodeStatistics(metrics, timestamp);
-  return nodesResponse({ view, query }, deps, nodes, (node) => [
+  return nodesResponse(request, deps, nodes, (node) => [
     ...joinedMembers(Object.entries({ timestamp, ...headOf(node), ip: node.address })),
     ...(indices === undefined ? [] : [indices(node.id)]),
     ...(node.isSelf
@@ -112,12 +112,13 @@ function selectIndexMetrics(
 }
 
 /** Reports an unknown `level` as a failure of each selected node, as OpenSearch does. */
-function unknownLevelResponse(
-  { view, part }: ReadRequest,
+async function unknownLevelResponse(
+  { view, part, slicer }: ReadRequest,
   deps: HttpDeps,
   level: string,
-): RouteResponse {
-  const failures = selectNodes(listedNodes(view, deps), part("nodeId")).map(({ id }) => ({
+): Promise<RouteResponse> {
+  const nodes = await slicer.runAll(selectNodes(listedNodes(view, deps), part("nodeId")));
+  const failures = nodes.map(({ id }) => ({
     type: "failed_node_exception",
     reason: `Failed node [${id}]`,
     node_id: id,

@@ -113,15 +113,15 @@ function selectionOf({ part }: ReadRequest): {
 }
 
 /** @throws MasterError `invalid_argument` */
-export function nodesResponse(
-  { view, query }: Pick<ReadRequest, "view" | "query">,
+export async function nodesResponse(
+  { view, query, slicer }: Pick<ReadRequest, "view" | "query" | "slicer">,
   deps: HttpDeps,
   expression: string,
   toMembers: (node: ListedNode) => readonly Step[],
-): RouteResponse {
+): Promise<RouteResponse> {
   // `timeout` is only validated, because this master does not call other nodes.
   durationMsOf(query, "timeout");
-  const nodes = selectNodes(listedNodes(view, deps), expression);
+  const nodes = await slicer.runAll(selectNodes(listedNodes(view, deps), expression));
   function* bodies(): Generator<Step, undefined> {
     for (const node of nodes) yield [node.id, new LazyJson("{}", toMembers(node))];
     return undefined;

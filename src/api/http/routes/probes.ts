@@ -54,7 +54,8 @@ export const probeRoutes: readonly ApiRoute[] = [
     problemStatus: 503,
     handler:
       ({ controlPlane, memberStatus, upgradeAdmin, isStopping }) =>
-      (_request, reply) => {
+      async (_request, reply) => {
+        await memberStatus().hashed?.();
         const checks = checksOf(controlPlane, memberStatus(), isStopping());
         const healthy = allPass(checks);
         const status = healthy ? "healthy" : "unhealthy";

@@ -1,5 +1,6 @@
 /** `/_resolve/index`: the indices and aliases that an expression names. */
 import { globOf } from "../../../base/glob.js";
+import { filterSteps } from "../../../base/steps.js";
 import { aliasNames, indexNamesOfAlias } from "../../../state/health.js";
 import type { ClusterState, IndexRecord } from "../../../state/model.js";
 import { resolveNames } from "../date-math.js";
@@ -67,7 +68,9 @@ function* selectedNames(
   const expandsPatterns = kinds.has("open") || kinds.has("closed");
   const selected = new Set<string>();
   let isAfterPattern = false;
-  for (const part of expression.split(",")) {
+  const parts = expression.split(",");
+  // Repeating a part changes nothing, and each pattern is compared with all names.
+  for (const part of parts.filter((one, at) => one !== parts[at - 1] || one.startsWith("-"))) {
     const isExcluded = isAfterPattern && part.startsWith("-");
     const given = isExcluded ? part.slice(1) : part;
     const name = resolveNames(given, nowMs);
@@ -92,18 +95,16 @@ function* matching(
 ): Generator<undefined, readonly string[]> {
   const matches = globOf(pattern);
   const isVisible = isVisibleTo(pattern, kinds);
-  const found: string[] = [];
-  for (const [name, index] of state.indices.entries()) {
-    if (matches(name) && kinds.has(index.state) && isVisible(name, isHidden(index))) {
-      found.push(name);
-    }
-    yield;
-  }
-  for (const alias of aliasNames(state)) {
-    if (matches(alias) && isVisible(alias, isHiddenAlias(alias, state))) found.push(alias);
-    yield;
-  }
-  return found;
+  const indices = yield* filterSteps(
+    [...state.indices.values()],
+    (index) =>
+      matches(index.name) && kinds.has(index.state) && isVisible(index.name, isHidden(index)),
+  );
+  const aliases = yield* filterSteps(
+    [...aliasNames(state)],
+    (alias) => matches(alias) && isVisible(alias, isHiddenAlias(alias, state)),
+  );
+  return [...indices.map(({ name }) => name), ...aliases];
 }
 
 function exists(name: string, state: ClusterState): boolean {

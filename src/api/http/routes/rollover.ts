@@ -3,6 +3,7 @@
  * both creates the index and changes the alias.
  */
 import { MasterError } from "../../../base/errors.js";
+import type { Steps } from "../../../base/steps.js";
 import { templateFor } from "../../../state/apply-templates.js";
 import { writeIndexOf } from "../../../state/commands/rollover.js";
 import { indexNamesOfAlias } from "../../../state/health.js";
@@ -72,7 +73,7 @@ async function rollOver(change: ChangeRequest, deps: HttpDeps): Promise<unknown>
   const providedName = change.part("newIndex") || nextName(old, deps);
   const name = resolveNames(providedName, deps.clock.wallMs());
   requireFreeName(name, state);
-  requireAliasNotInTemplate(alias, name, state);
+  await change.slicer.runAll(requireAliasNotInTemplate(alias, name, state));
   const amounts = await amountsOf(old, change, deps);
   const results = conditions.map(
     (one) => [`[${one.name}: ${one.value}]`, one.isMet(amounts)] as const,
@@ -94,7 +95,7 @@ async function rollOver(change: ChangeRequest, deps: HttpDeps): Promise<unknown>
     .map((condition) => [condition.name, condition.value] as const);
   const next = {
     name,
-    asked: indexBodyOf(indexBody, state),
+    asked: await change.slicer.runAll(indexBodyOf(indexBody, state)),
     // `addIndex` does not wait for copies, because `areCopiesActive` does that below.
     copiesMin: 0,
     providedName: providedName === name ? undefined : providedName,
@@ -140,8 +141,8 @@ function nextName({ name, settings }: IndexRecord, { clock }: Pick<HttpDeps, "cl
   throw new MasterError("invalid_argument", text);
 }
 
-function requireAliasNotInTemplate(alias: string, name: string, state: ClusterState): void {
-  if (!Object.hasOwn(templateFor(name, state).aliases, alias)) return;
+function* requireAliasNotInTemplate(alias: string, name: string, state: ClusterState): Steps<void> {
+  if (!Object.hasOwn((yield* templateFor(name, state)).aliases, alias)) return;
   const text =
     `Rollover alias [${alias}] can point to multiple indices, because a template adds it to ` +
     `[${name}]; remove it from the template`;

@@ -1,6 +1,7 @@
 /** `POST /_search`: counts documents. Clients send this search to test whether a server works. */
 import { isJsonObject } from "../../../base/canonical-json.js";
 import { asInteger } from "../../../base/exact-number.js";
+import { keysOf } from "../../../base/large-json.js";
 import { indexHealth } from "../../../state/health.js";
 import { coordinationError } from "../errors.js";
 import { indexTotals } from "../figures.js";
@@ -61,8 +62,7 @@ async function countDocuments(
   { figures, coordinationUrl }: HttpDeps,
 ): Promise<RouteResponse> {
   const { body, context, slicer, query } = request;
-  const isCount =
-    isJsonObject(body) && asInteger(body["size"]) === 0 && Object.keys(body).length === 1;
+  const isCount = isJsonObject(body) && asInteger(body["size"]) === 0 && keysOf(body).length === 1;
   if (!isCount) {
     const text = `masters only serve [POST /_search] with {"size": 0}, which counts all documents`;
     throw coordinationError(text, coordinationUrl);

@@ -17,7 +17,7 @@ import {
 } from "../../../state/template.js";
 import { writeOptions } from "../../grpc/indices.js";
 import { RestError } from "../errors.js";
-import { LazyJson, type Member } from "../lazy-json.js";
+import { LazyJson, membersInSteps } from "../lazy-json.js";
 import { illegalArgument } from "../object-parser.js";
 import { flagOf } from "../parameters.js";
 import {
@@ -176,12 +176,10 @@ async function putTemplate(
 ): Promise<unknown> {
   const { query, context, slicer } = change;
   const name = change.part("name");
-  if (slicer.due()) await slicer.pause();
-  const body = templateBodyOf(kind, change.body, query["order"]);
+  const body = await slicer.runAll(templateBodyOf(kind, change.body, query["order"]));
   requireTemplateName(name);
   const { state } = await change.read();
-  if (slicer.due()) await slicer.pause();
-  const template = { kind, name, body: templateText(body) };
+  const template = { kind, name, body: await slicer.runAll(templateText(body)) };
   const mustBeNew = flagOf(query, "create");
   if (mustBeNew) requireNew(template, state);
   await slicer.runAll(requireValidTemplate(template, state));
@@ -243,10 +241,9 @@ function templateList(
     const text = `${kind} template matching [${expression}] not found`;
     throw new RestError(404, "resource_not_found_exception", text);
   }
-  const items = membersOf(found, (one) => ({
-    name: one.name,
-    [`${kind}_template`]: shownTemplate(one, query),
-  }));
+  const items = membersInSteps(found, function* (one) {
+    return { name: one.name, [`${kind}_template`]: yield* shownTemplate(one, query) };
+  });
   const status = found.length === 0 && expression !== "" ? 404 : 200;
   return { body: new LazyJson("{}", [[`${kind}_templates`, new LazyJson("[]", items)]]), status };
 }
@@ -259,19 +256,11 @@ async function legacyTemplatesOf(request: ReadRequest): Promise<RouteResponse> {
     for (const one of selectedTemplates("legacy", name, view.state)) found.add(one);
     if (slicer.due()) await slicer.pause();
   }
-  const members = membersOf(found, (one) => shownTemplate(one, query));
+  const members = membersInSteps(found, (one) => shownTemplate(one, query));
   return {
     body: new LazyJson("{}", members),
     status: found.size === 0 && names !== "" ? 404 : 200,
   };
-}
-
-function* membersOf(
-  templates: Iterable<Template>,
-  toBody: (template: Template) => object,
-): Generator<Member, undefined> {
-  for (const one of templates) yield [one.name, toBody(one)];
-  return undefined;
 }
 
 function* simulateTemplate(change: ChangeRequest, state: ClusterState): Steps<unknown> {
@@ -282,7 +271,7 @@ function* simulateTemplate(change: ChangeRequest, state: ClusterState): Steps<un
       ? storedTemplate(name, state)
       : yield* requestedTemplate(name, change, state);
   const composed = yield* new TemplateComposer().compose(template, state);
-  return simulationBody(composed, yield* othersOverlapping(template, state));
+  return yield* simulationBody(composed, yield* othersOverlapping(template, state));
 }
 
 /** A template in the body counts as if it were stored. */
@@ -298,10 +287,10 @@ function* simulateIndex(change: ChangeRequest, state: ClusterState): Steps<unkno
           ...state,
           templates: state.templates.set(templateKey("index", requested.name), requested),
         };
-  const best = bestTemplate(name, simulatedState);
+  const best = yield* bestTemplate(name, simulatedState);
   if (best === undefined) return {};
   const composed = withIndexName(yield* new TemplateComposer().compose(best, simulatedState), name);
-  return simulationBody(composed, yield* othersOverlapping(best, state));
+  return yield* simulationBody(composed, yield* othersOverlapping(best, state));
 }
 
 function* requestedTemplate(
@@ -309,9 +298,8 @@ function* requestedTemplate(
   { body, query }: ChangeRequest,
   state: ClusterState,
 ): Steps<Template> {
-  const parsed = templateBodyOf("index", body);
-  yield;
-  const text = templateText(parsed);
+  const parsed = yield* templateBodyOf("index", body);
+  const text = yield* templateText(parsed);
   const template = { kind: "index", name: name || unusedName(state), body: text } as const;
   if (flagOf(query, "create")) requireNew(template, state);
   yield* requireValidTemplate(template, state);
@@ -345,13 +333,13 @@ function* othersOverlapping(template: Template, state: ClusterState): Steps<read
   ];
 }
 
-function simulationBody(template: ResolvedTemplate, others: readonly Template[]): unknown {
+function* simulationBody(template: ResolvedTemplate, others: readonly Template[]): Steps<unknown> {
   const { settings, mapping, aliases } = template;
   return {
     template: {
       settings: nestedSettings(Object.fromEntries(settings)),
-      ...(Object.keys(mapping).length === 0 ? {} : { mappings: tidyMapping(mapping) }),
-      aliases: aliasesOf(aliases),
+      ...(Object.keys(mapping).length === 0 ? {} : { mappings: yield* tidyMapping(mapping) }),
+      aliases: yield* aliasesOf(aliases),
     },
     overlapping: others.map((one) => ({
       name: one.name,

@@ -122,6 +122,8 @@ const readysPerIterationMax = 16;
  * wait for the next iteration.
  */
 const changesPerIterationCount = 100;
+/** The remaining entries also wait after this time, because one change can be expensive. */
+const applyPerIterationMs = 10;
 /** With at least this many uncommitted entries, new proposals are batched. */
 const combineEntriesMin = 8;
 /** Maximum time that an entry waits for others, to share messages and disk syncs with them. */
@@ -511,11 +513,13 @@ export class Driver {
 
   #applyEntries(): void {
     if (this.#unapplied.length === 0) return;
-    const { events, machine, node, writeTimer } = this.#deps;
+    const { clock, events, machine, node, writeTimer } = this.#deps;
+    const endMs = clock.monotonicMs() + applyPerIterationMs;
     let changesCount = 0;
     let appliedCount = 0;
     for (const entry of this.#unapplied) {
       if (changesCount >= changesPerIterationCount) break;
+      if (appliedCount > 0 && clock.monotonicMs() >= endMs) break;
       const applied = machine.applyEntry(entry);
       events.onApplied(entry, applied);
       changesCount += applied.delta?.changes.length ?? 0;

@@ -19,6 +19,7 @@ import {
 import type { PeerSet, StateReport, Transport } from "../../../net/peers/types.js";
 import type { CommandBytes } from "../../machine/log-entry.js";
 import {
+  hashed,
   type AppliedEntry,
   ClusterTime,
   type EpochLeader,
@@ -181,9 +182,19 @@ export class Replica implements DriverEvents {
 
   standing(): MemberPosition {
     const { memberId, role, term, commit, lastLogIndex } = this.#deps.node.standing();
-    const { logIndex: appliedLogIndex, hash: stateHash } = this.#deps.machine.state;
-    const commitLogIndex = commit;
-    return { memberId, role, term, commitLogIndex, appliedLogIndex, lastLogIndex, stateHash };
+    const { state } = this.#deps.machine;
+    return {
+      memberId,
+      role,
+      term,
+      commitLogIndex: commit,
+      appliedLogIndex: state.logIndex,
+      lastLogIndex,
+      get stateHash() {
+        return state.hash;
+      },
+      hashed: () => hashed(state),
+    };
   }
 
   /** Like {@link leader}, but reports no leader if the cluster has moved to Kubernetes. */

@@ -3,8 +3,9 @@
  * member started again from each of the things its disk may still hold.
  */
 import { rmSync } from "node:fs";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 
+import { RollingHash } from "../../../../src/cluster/machine/rolling-hash.js";
 import { assertDefined } from "../../../../src/base/assert.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import { SnapshotStore } from "../../../../src/storage/snapshot/snapshot-store.js";
@@ -324,3 +325,18 @@ async function copySnapshot(
   }
   await writer.finish();
 }
+
+it("the status of a member computes the hash only if it is read", async () => {
+  const members = await formed();
+  const leader = await members.leader();
+  await write(members, leader, ["one"]);
+  const hashAt = vi.spyOn(RollingHash.prototype, "hashAt");
+  try {
+    const status = members.status(leader);
+    expect(hashAt).not.toHaveBeenCalled();
+    expect(status.stateHash).toMatch(/^[\da-f]{32}$/);
+    expect(hashAt).toHaveBeenCalledOnce();
+  } finally {
+    hashAt.mockRestore();
+  }
+});

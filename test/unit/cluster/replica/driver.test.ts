@@ -2,7 +2,7 @@
  * What the loop around the core does when the core itself fails, when much is committed, and which
  * of its answers go out.
  */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 
 import { Driver, type DriverEvents } from "../../../../src/cluster/raft/replica/driver.js";
 import { WriteTimer } from "../../../../src/cluster/raft/replica/write-timer.js";
@@ -143,6 +143,27 @@ describe("many entries that are committed at once", () => {
     expect(node.inspect().applied).toBe(entries.length);
     expect(told).toEqual(changesMembers ? [451] : []);
     expect(Math.max(...appliedPerTurn)).toBeLessThanOrEqual(100);
+  });
+
+  it("are applied one in each iteration if each takes long", () => {
+    const { membership } = foundingDirectory(founders);
+    const entries = [1, 2, 3].map((n) => entryOf(n, nodeRegister(`n${String(n)}`)));
+    const node = new RaftNode(defaultRaftConfig(1, createRandom(1)), {
+      hardState: { term: 1, vote: 1, commit: entries.length },
+      snapshot: { logIndex: 0, term: 0, membership },
+      entries,
+      applied: 0,
+      membership,
+    });
+    const { driver, machine, later, clock } = loopOf(node);
+    vi.spyOn(clock, "monotonicMs").mockImplementation(() => 20 * machine.state.logIndex);
+    driver.start();
+    const applied = new Set([machine.state.logIndex]);
+    for (let turn = later.shift(); turn !== undefined; turn = later.shift()) {
+      turn();
+      applied.add(machine.state.logIndex);
+    }
+    expect([...applied].filter((logIndex) => logIndex > 0)).toEqual([1, 2, 3]);
   });
 });
 

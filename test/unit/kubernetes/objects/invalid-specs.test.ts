@@ -1,5 +1,6 @@
 /** Rejects in a QuidditchIndex what `PUT /{index}` rejects. */
 import { beforeEach, describe, expect, it } from "vitest";
+import { runToEnd } from "../../../../src/base/steps.js";
 import { indexBodyOf } from "../../../../src/api/http/routes/indices.js";
 import { KubectlHarness } from "../../../support/kubernetes/kubectl-harness.js";
 import { indexCreate } from "../../../support/state/commands.js";
@@ -33,7 +34,7 @@ describe("a QuidditchIndex", () => {
     [{ settings: { priority: "1", "index.priority": "2" } }, "[index.priority] is given twice"],
   ])("is rejected like the body of a REST request: %j", async (body, reason) => {
     const { state } = kubectl.leader.plane.cluster;
-    expect(() => indexBodyOf(body, state)).toThrow();
+    expect(() => runToEnd(indexBodyOf(body, state))).toThrow();
     kubectl.create("products", { shards: 1, ...body });
     await kubectl.pass(1_000);
     expect(kubectl.status("products")).toMatchObject({ state: "ERROR" });

@@ -1,0 +1,119 @@
+/** Large requests and responses are handled in slices, or rejected by their size first. */
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+
+import { limits } from "../../../../src/state/limits.js";
+import { HttpWrites } from "../../../support/api/http-writes.js";
+
+let http: HttpWrites;
+
+beforeEach(async () => {
+  http = new HttpWrites();
+  await http.start();
+});
+
+afterEach(async () => {
+  http.clock.ticks = false;
+  await http.stop();
+});
+
+function record(count: number, value: unknown): Record<string, unknown> {
+  return Object.fromEntries(Array.from({ length: count }, (_, at) => [`k${String(at)}`, value]));
+}
+
+/** Each reading of this clock takes 1 ms, so its time counts the points at which work can pause. */
+async function pausesOf(request: string, body?: object): Promise<number> {
+  const startMs = http.clock.monotonicMs();
+  http.clock.ticks = true;
+  const { status } = await http.send(request, body && JSON.stringify(body));
+  http.clock.ticks = false;
+  expect(status).toBe(200);
+  return http.clock.monotonicMs() - startMs;
+}
+
+const count = 250;
+const mappings = { properties: record(count, { type: "keyword", null_value: "x".repeat(300) }) };
+const aliases = record(count, { routing: "x".repeat(50) });
+const create = "PUT /logs?wait_for_active_shards=0";
+
+it.each([
+  [create, { mappings }],
+  [create, { aliases }],
+  ["PUT /_component_template/t", { template: { mappings } }],
+  ["PUT /_template/t", { index_patterns: ["x"], mappings }],
+  ["GET /_openapi.json?filter_path=**.none", undefined],
+])("%s pauses for each item", async (request, body) => {
+  expect(await pausesOf(request, body)).toBeGreaterThanOrEqual(count);
+});
+
+it.each([
+  ...["/logs", "/logs/_mapping?filter_path=**.type", "/logs/_mapping/field/x*", "/logs/_alias"],
+  ...["/_cat/aliases/x*", "/_cluster/state/metadata/logs", "/_template/t"],
+  "/_cluster/state/metadata?filter_path=metadata.templates",
+])("GET %s pauses within one index or template", async (path) => {
+  await http.ask(create, { mappings, aliases });
+  await http.ask("PUT /_template/t", { index_patterns: ["x"], mappings });
+  expect(await pausesOf(`GET ${path}`)).toBeGreaterThanOrEqual(count);
+});
+
+it("a large mapping is returned like a small one in each view", async () => {
+  await http.ask(create, { mappings });
+  const views = {
+    "/logs/_mapping?pretty": { logs: { mappings } },
+    "/_cluster/state?filter_path=**._doc": {
+      metadata: { indices: { logs: { mappings: { _doc: mappings } } } },
+    },
+    "/logs/_mapping?filter_path=**.k1.type": {
+      logs: { mappings: { properties: { k1: { type: "keyword" } } } },
+    },
+    "/logs/_mapping?filter_path=none": {},
+  };
+  for (const [path, expected] of Object.entries(views))
+    expect((await http.ask(`GET ${path}`)).json).toEqual(expected);
+});
+
+// A later check would reject the first value for another reason.
+const settings = { a: [{}], ...record(limits.settingsCountMax, 1) };
+const tooManyAliases = { a: 1, ...record(limits.aliasesPerIndexCountMax, {}) };
+const filter = { unknown: "x".repeat(limits.aliasFilterLengthMax) };
+
+it.each([
+  [create, { settings }, "has 1001 settings"],
+  ["PUT /_settings", settings, "has 1001 settings"],
+  ["PUT /_cluster/settings", { transient: settings }, "has 1001 settings"],
+  ["PUT /_template/t", { index_patterns: ["x"], settings }, "has 1001 settings"],
+  ["PUT /_component_template/t", { template: { aliases: tooManyAliases } }, "aliases has"],
+  [create, { aliases: { a: { filter } } }, "an alias filter has more than"],
+  ["PUT /logs/_alias/a", { filter }, "an alias filter has more than"],
+  [
+    "POST /_aliases",
+    { actions: [{ add: { index: "logs", alias: "a", filter } }] },
+    "an alias filter has more than",
+  ],
+])("%s checks sizes first", async (request, body, message) => {
+  const { status, text } = await http.send(request, JSON.stringify(body));
+  expect([status, text]).toEqual([400, expect.stringContaining(message)]);
+});
+
+it("only the first unknown parameters get a suggestion", async () => {
+  const names = Object.keys(record(50, "")).map((name) => `pretty${name}`);
+  const { json } = await http.ask(`GET /?${names.join("&")}`);
+  const { reason } = (json as { error: { reason: string } }).error;
+  expect(reason.match(/did you mean/g)).toHaveLength(10);
+  expect(reason).toContain("[prettyk9]");
+});
+
+it("the pauses of long checks do not use up the time to wait for the leader", async () => {
+  const propose = vi.spyOn(http.controlPlane, "propose");
+  const startMs = http.clock.monotonicMs();
+  await pausesOf("PUT /_template/t?master_timeout=30s", { index_patterns: ["x"], mappings });
+  expect(propose.mock.calls[0]?.[1].deadlineMs).toBeGreaterThan(startMs + 30_000 + count);
+});
+
+it("a reroute pauses between its commands", async () => {
+  const commands = Array.from({ length: count }, (_, at) => ({
+    allocate_replica: { index: "logs", shard: 0, node: `none-${String(at)}` },
+  }));
+  expect(
+    await pausesOf("POST /_cluster/reroute?explain&metric=none", { commands }),
+  ).toBeGreaterThanOrEqual(count);
+});

@@ -1,0 +1,156 @@
+import fc from "fast-check";
+import { describe, expect, it } from "vitest";
+
+import {
+  canonicalJson,
+  canonicalJsonSteps,
+  isJsonObject,
+} from "../../../src/base/canonical-json.js";
+import { canonicalMembers, joinedMembers } from "../../../src/base/canonical-text.js";
+import { ExactNumber, parseJson, parseJsonSteps } from "../../../src/base/exact-number.js";
+import {
+  isLongerThan,
+  jsonStart,
+  keysOf,
+  objectSteps,
+  smallJsonLength,
+} from "../../../src/base/large-json.js";
+import { compareNumbers, sortSteps } from "../../../src/base/sorted.js";
+import { runToEnd } from "../../../src/base/steps.js";
+import { countedSteps } from "../../support/counted-steps.js";
+
+const depthMax = 4;
+const keys = fc.constantFrom(
+  ...["", "a", "b", "-1", "0", "00", "9", "10", "4294967294", "4294967295", "__proto__", "toJSON"],
+  ...['"', "\\", "\n", "\u007f", "é", "\ud800", "😀", "\uffff"],
+);
+const numbers = ["1.0", "-0", "1e400", "1E5", "12345678901234567890"].map(
+  (text) => new ExactNumber(text),
+);
+const { object: objects } = fc.letrec<{ value: unknown; object: object }>((tie) => ({
+  value: fc.oneof(
+    { maxDepth: 6 },
+    fc.oneof(
+      keys,
+      fc.double({ noNaN: true, noDefaultInfinity: true }),
+      fc.constantFrom(null, true, ...numbers),
+    ),
+    fc.array(tie("value"), { maxLength: 3 }),
+    tie("object"),
+  ),
+  object: fc
+    .array(fc.tuple(keys, tie("value")), { maxLength: 4 })
+    .map((entries) => Object.fromEntries(entries)),
+}));
+
+function isCanonicalByParsing(text: string): boolean {
+  try {
+    const value = parseJson(text);
+    return isJsonObject(value) && canonicalJson(value, depthMax) === text;
+  } catch {
+    return false;
+  }
+}
+
+function manyKeys(count: number): Record<string, number> {
+  return Object.fromEntries(
+    Array.from({ length: count }, (_, at) => [`k${String(count - at)}`, at]),
+  );
+}
+
+describe("the check of a canonical text", () => {
+  it("accepts exactly the texts that parsing and writing leave unchanged", () => {
+    const insertions = fc.constantFrom(
+      ...[
+        "",
+        " ",
+        "0",
+        ".",
+        "e",
+        "-",
+        ",",
+        ":",
+        '"',
+        "\\",
+        "\\/",
+        "\\u0041",
+        "\\ud800",
+        "\ud800",
+        "\t",
+      ],
+      ...["{", "}", "[", "]", '"a":1,', "null"],
+    );
+    const edits = fc.option(fc.tuple(fc.nat(), fc.nat(2), insertions), { freq: 3 });
+    const property = fc.property(objects, fc.boolean(), edits, (value, isSorted, edit) => {
+      const whole = (isSorted ? canonicalJson(value, Infinity) : JSON.stringify(value)) ?? "";
+      const [position, removedCount, inserted] = edit ?? [0, 0, ""];
+      const at = position % (whole.length + 1);
+      const text = whole.slice(0, at) + inserted + whole.slice(at + removedCount);
+      const members = canonicalMembers(text, depthMax);
+      expect(members !== undefined, text).toBe(isCanonicalByParsing(text));
+      if (members !== undefined) expect(joinedMembers(new Map([...members].reverse()))).toBe(text);
+    });
+    fc.assert(property, { seed: 1, numRuns: 5_000 });
+  }, 60_000);
+
+  it.each(['{"a":1,"a":1}', '{"a":1,"0":1}', '{"10":1,"9":1}', '{"a":01}', '{"a":1}x', "[]", ""])(
+    "rejects %s",
+    (text) => {
+      expect(canonicalMembers(text, depthMax)).toBeUndefined();
+    },
+  );
+});
+
+describe("a large value", () => {
+  it("gets the same canonical text in steps", () => {
+    const long = "x".repeat(smallJsonLength);
+    const property = fc.property(objects, objects, (one, other) => {
+      const value = { ...one, z: [other, undefined, { ...other, long }], omitted: undefined };
+      expect(runToEnd(canonicalJsonSteps(value, 6))).toBe(canonicalJson(value, 6));
+    });
+    fc.assert(property, { seed: 1, numRuns: 300 });
+  });
+
+  it("is written, parsed, built and sorted in many steps", () => {
+    const value = manyKeys(20_000);
+    const written = countedSteps(canonicalJsonSteps(value, 1));
+    const parsed = countedSteps(parseJsonSteps(written.result ?? ""));
+    const built = countedSteps(objectSteps(Object.entries(value)));
+    const sorted = countedSteps(sortSteps(Object.values(value).reverse(), compareNumbers));
+    expect([parsed.result, built.result]).toEqual([value, value]);
+    expect(sorted.result).toEqual(Object.values(value));
+    for (const { stepsCount } of [written, parsed, built, sorted])
+      expect(stepsCount).toBeGreaterThan(15);
+  });
+
+  it("keeps its list of keys after it was parsed, without duplicates", () => {
+    const text = JSON.stringify(manyKeys(5_000)).replace(/\}$/, ',"k1":0,"__proto__":0}');
+    const value = runToEnd(parseJsonSteps(text)) as object;
+    const expected = Object.keys(value);
+    // A listing of the keys would find this one.
+    Object.assign(value, { late: 0 });
+    expect(keysOf(value)).toEqual(expected);
+  });
+
+  it("is read only in part for a message or a check of its size", () => {
+    let readsCount = 0;
+    const item = {
+      get a(): number {
+        return (readsCount += 1);
+      },
+    };
+    const list = Array.from({ length: 10_000 }, () => item);
+    expect(jsonStart(list, 12)).toBe('[{"a":1},{"a');
+    expect(isLongerThan(list, 100)).toBe(true);
+    expect(readsCount).toBeLessThan(30);
+  });
+
+  it("is never estimated as longer than its JSON, and starts like it", () => {
+    const property = fc.property(objects, fc.nat(60), (value, length) => {
+      const text = JSON.stringify(value);
+      expect(isLongerThan(value, text.length)).toBe(false);
+      expect(jsonStart(value, length)).toBe(text.slice(0, length));
+    });
+    fc.assert(property, { seed: 1, numRuns: 1_000 });
+  });
+});
