@@ -5,7 +5,7 @@
  */
 import { MasterError } from "../base/errors.js";
 import type { Finding } from "../base/finding.js";
-import type { Command } from "../state/commands.js";
+import { type Command, dryRun } from "../state/commands.js";
 import type { ClusterState } from "../state/model.js";
 import { growthBytes, isRoutine } from "../state/state-growth.js";
 import { purgedBytes, stateBytes } from "../state/state-size.js";
@@ -43,11 +43,24 @@ export class MemoryGuard {
         known,
         isRoutine(command, addedBytes) ? routineMemoryPercent : 100,
       );
-      if (purge !== undefined) await propose(purge);
+      if (purge !== undefined) {
+        // A purge cannot be undone, so a command that fails anyway must not cause one.
+        this.#requireSuccess(command);
+        await propose(purge);
+      }
       return await propose(command);
     } finally {
       this.#pendingBytes -= addedBytes;
     }
+  }
+
+  /** @throws MasterError with the reason for which the cluster would reject the command. */
+  #requireSuccess(command: Command): void {
+    const { controlPlane } = this.#deps;
+    const { state, leader } = controlPlane.local();
+    const nowMs = Math.max(0, Math.round(controlPlane.nowMs()));
+    const { result } = dryRun(state, command, { nowMs, epoch: leader.epoch, uuid: "-".repeat(22) });
+    if (!result.ok) throw new MasterError(result.code, result.message, result.details);
   }
 
   /** Returns undefined if the pending commands fit without a purge. */

@@ -32,6 +32,9 @@ export const storeFlushDelayMs = 50;
  * that a slightly slower follower does not need the snapshot.
  */
 export const compactionTrailingEntries = 2000;
+/** These entries also take at most so many steps of this size. */
+export const trailingStepsCount = 8;
+export const trailingStepBytes: number = 1024 * 1024;
 /**
  * Maximum number of pages (batches of stored records) that reading-worker.ts may send before the
  * main thread handles them.

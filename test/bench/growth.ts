@@ -32,6 +32,7 @@ export async function benchGrowth(run: Run): Promise<Part> {
       ([name, mappingOf]) => [name, (filled: Filled) => fillUp(filled, mappingOf)] as const,
     ),
     ["one template", share] as const,
+    ["one long setting", replace] as const,
   ];
   const verdicts: Verdict[] = [];
   for (const [name, fill] of cases.filter(([one]) => one.includes(run.only ?? ""))) {
@@ -76,6 +77,18 @@ async function share(filled: Filled): Promise<Verdict[]> {
       met: rejection === undefined && filled.areAllRunning && peakMib < sharedBarMib,
     },
   ];
+}
+
+/** The state stays small, but the log and the history for watchers do not. */
+async function replace(filled: Filled): Promise<Verdict[]> {
+  let failure = await filled.create(1, () => ({}));
+  for (let count = 0; count < 1200 && failure === undefined; count += 1) {
+    const settings = { "index.query.default_field": String(count).padEnd(500_000, "x") };
+    failure = await filled.ask("PUT", "/logs-1/_settings", settings);
+  }
+  const measured = failure ?? `peak ${filled.peakMib().toFixed(0)} MiB`;
+  const met = failure === undefined && filled.areAllRunning;
+  return [{ bar: "no master ends after 1200 changes", measured, met }];
 }
 
 class Filled {

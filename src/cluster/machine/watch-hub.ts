@@ -7,6 +7,8 @@
 import { assert } from "../../base/assert.js";
 import { pastOf, type PastDelta, type StateDelta } from "../../state/changes.js";
 import type { ClusterState, IndexRecord } from "../../state/model.js";
+import { bytesOfMappings, bytesOfText } from "../../state/shared-mappings.js";
+import { bytesOfMetadata, entryBytes } from "../../state/state-size.js";
 import type { ResumingSink, Subscription } from "../control-plane.js";
 import { historyBytesMax, historyVersionsMax } from "../limits.js";
 
@@ -17,12 +19,11 @@ interface Watcher {
 }
 
 const changeBytesEstimate = 512;
-const fieldBytesEstimate = 256;
 
 export class WatchHub {
   readonly #watchers = new Set<Watcher>();
   #state: ClusterState;
-  #history: PastDelta[] = [];
+  #history: (PastDelta | undefined)[] = [];
   /** Position in `#history` of the oldest delta that has not been dropped. */
   #historyStart = 0;
   #historyBytes = 0;
@@ -94,7 +95,7 @@ export class WatchHub {
     const first = this.#historyStart + (watcher.version - oldest);
     for (const delta of this.#history.slice(first)) {
       if (!this.#watchers.has(watcher)) return;
-      assert(delta.before.version === watcher.version, "history has no gap");
+      assert(delta?.before.version === watcher.version, "history has no gap");
       watcher.version = delta.after.version;
       watcher.sink.onDelta(delta);
     }
@@ -108,8 +109,8 @@ export class WatchHub {
       const oldest = this.#history[this.#historyStart];
       assert(oldest !== undefined, "a history over its bound is not empty");
       this.#historyBytes -= bytesOf(oldest);
-      // The changes can be the last reference to the mappings of a deleted index.
-      this.#history[this.#historyStart] = { ...oldest, changes: [] };
+      // The delta can be the last reference to long settings, or to the mappings of an index.
+      this.#history[this.#historyStart] = undefined;
       this.#historyStart += 1;
     }
     // Releases memory when more than half of the array is unused, so that the cost per version is
@@ -121,43 +122,34 @@ export class WatchHub {
   }
 }
 
-function bytesOf(delta: PastDelta): number {
+function bytesOf({ before, after, changes }: PastDelta): number {
   let bytes = changeBytesEstimate;
-  for (const change of delta.changes) {
+  for (const change of changes) {
     bytes += changeBytesEstimate;
     if (change.kind === "index") bytes += bytesOfIndex(change.before, change.after);
-    if (change.kind === "tombstone") bytes += bytesOfIndex(undefined, change.before?.kept);
-    if (change.kind === "template") {
-      bytes += (change.before?.body.length ?? 0) + (change.after?.body.length ?? 0);
-    }
+    if (change.kind === "tombstone") bytes += bytesOfIndex(change.before?.kept, undefined);
+    if (change.kind === "template") bytes += bytesOfText(change.before?.body ?? "");
+    if (change.kind === "settings") bytes += replacedBytes(before.settings, after.settings);
   }
   return bytes;
 }
 
 /**
- * Estimates the bytes of an index change, most of which are often mappings. Mappings and aliases
- * count only if the change replaces them, because otherwise both versions share the same object.
+ * Estimates what only the history keeps of an index. The new values are in the state, and count
+ * when a later change replaces them.
  */
 function bytesOfIndex(before: IndexRecord | undefined, after: IndexRecord | undefined): number {
   let bytes = (after?.shards.length ?? 0) * changeBytesEstimate;
-  if (before?.mappings !== after?.mappings) {
-    bytes += bytesOfMappings(before?.mappings) + bytesOfMappings(after?.mappings);
-  }
-  if (before?.aliases !== after?.aliases) {
-    bytes += bytesOfAliases(before?.aliases) + bytesOfAliases(after?.aliases);
-  }
-  return bytes;
+  if (before === undefined) return bytes;
+  if (before.mappings !== after?.mappings) bytes += bytesOfMappings(before.mappings);
+  const isShared = before.settings === after?.settings && before.aliases === after.aliases;
+  return isShared ? bytes : bytes + bytesOfMetadata(before);
 }
 
-function bytesOfMappings(mappings: IndexRecord["mappings"] = {}): number {
-  if (typeof mappings === "string") return mappings.length;
+function replacedBytes(before: ClusterState["settings"], after: ClusterState["settings"]): number {
   let bytes = 0;
-  for (const { properties } of Object.values(mappings)) {
-    bytes += fieldBytesEstimate + bytesOfMappings(properties);
+  for (const [key, value] of Object.entries(before)) {
+    bytes += entryBytes + (value === after[key] ? 0 : bytesOfText(value));
   }
   return bytes;
-}
-
-function bytesOfAliases(aliases: IndexRecord["aliases"] = {}): number {
-  return Object.values(aliases).reduce((bytes, filter) => bytes + filter.length, 0);
 }

@@ -5,6 +5,7 @@ import type { Capacity } from "../../../src/api/deps.js";
 import type { StateDelta } from "../../../src/state/changes.js";
 import { stateBytes } from "../../../src/state/state-size.js";
 import { keywordFields } from "../../support/state/commands.js";
+import { isClusterReadOnly } from "./protections.js";
 import type { Scene, Step } from "./scene.js";
 
 export const requiredOfMemory: readonly string[] = [
@@ -53,6 +54,7 @@ export class Memory {
     const command = cluster.plane.proposed.at(-1);
     if (command?.kind === "index.purge" && command.reasons?.[0]?.reason.includes("memory")) {
       coverage.count("purge for memory");
+      findings.expect(!isClusterReadOnly(after), "memory", () => "a blocked request has purged");
     }
     if (command?.kind !== "index.create") return;
     const { name, mappingsOf: source } = command;

@@ -14,7 +14,13 @@ import type { StateStore } from "../../../storage/state-store.js";
 import type { Wal } from "../../../storage/wal/wal.js";
 import type { SnapshotId } from "../../../net/peers/types.js";
 import type { SnapshotPolicy } from "../member-options.js";
-import { compactionTrailingEntries, logBeyondStateBytes, snapshotRetryMs } from "../../limits.js";
+import {
+  compactionTrailingEntries,
+  logBeyondStateBytes,
+  snapshotRetryMs,
+  trailingStepBytes,
+  trailingStepsCount,
+} from "../../limits.js";
 import { afterHashing, hashed, type Machine, type MachineState } from "../../machine/machine.js";
 import { encodeMeta, type MachineMeta, metaOf } from "../../machine/machine-codec.js";
 import { openSnapshotFile, writeSnapshot } from "./snapshots.js";
@@ -52,6 +58,9 @@ export class Persistence {
   #bytesSince = 0;
   #lastSnapshot: SnapshotSize;
   #isLastDamaged = false;
+  /** Positions at which the log has grown by another `trailingStepBytes`, the newest last. */
+  readonly #steps: number[] = [];
+  #bytesSinceStep = 0;
   /**
    * Earliest monotonic time for the next snapshot. It is in the future after a snapshot failed on a
    * full disk, and infinite after `close`.
@@ -87,6 +96,11 @@ export class Persistence {
     this.#entriesSince += 1;
     this.#bytesSince += entry.data.length;
     this.#writer.onApplied();
+    this.#bytesSinceStep += entry.data.length;
+    if (this.#bytesSinceStep < trailingStepBytes) return;
+    this.#bytesSinceStep = 0;
+    this.#steps.push(entry.logIndex);
+    if (this.#steps.length > trailingStepsCount) this.#steps.shift();
   }
 
   onBatchApplied(): void {
@@ -173,6 +187,7 @@ export class Persistence {
     const isForward = logIndex > previous.logIndex || this.#isLastDamaged;
     assert(isForward, "a snapshot is newer than the last one, or replaces it");
     const started = clock.monotonicMs();
+    const oldestStep = this.#steps.at(-trailingStepsCount) ?? 0;
     const bytes = await this.#write(state);
     // Gives up if the disk was full, or if a snapshot from the leader has replaced the state and
     // the log during the write.
@@ -185,7 +200,7 @@ export class Persistence {
     if (previous.logIndex > 0 && !this.#isLastDamaged) wal.truncatePrefix(previous.logIndex);
     this.#isLastDamaged = false;
     const trailing = this.#deps.policy.trailingEntries ?? compactionTrailingEntries;
-    const compactTo = Math.max(0, logIndex - trailing);
+    const compactTo = Math.max(oldestStep, logIndex - trailing);
     const { membership } = directory;
     this.#deps.onCompacted({ logIndex, term, membership }, compactTo);
   }

@@ -130,7 +130,14 @@ it("purges the oldest deleted index if a new one needs its memory", async () => 
     controlPlane.accept({ kind: "shard.assign", ...cause, assignments });
     await http.ask(`DELETE /${name}`);
   }
-  for (let at = 0; at < 18; at += 1) expect((await create(`a${String(at)}`)).status).toBe(200);
+  for (let at = 0; at < 17; at += 1) expect((await create(`a${String(at)}`)).status).toBe(200);
+  const block = (value: boolean): unknown =>
+    http.ask("PUT /_cluster/settings", { persistent: { "cluster.blocks.read_only": value } });
+  await block(true);
+  expect((await create("last")).status).toBe(403);
+  expect(controlPlane.state.purges).toEqual([]);
+  await block(false);
+  expect((await create("last")).status).toBe(200);
   expect(controlPlane.state.purges).toMatchObject([{ indexName: "old", isEarly: true }]);
   const rebuilt = stateFromItems(itemsOf(controlPlane.state));
   expect(rebuilt.ok && stateBytes(rebuilt.state)).toBe(stateBytes(controlPlane.state));

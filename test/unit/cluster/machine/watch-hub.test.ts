@@ -10,6 +10,9 @@ import { WatchHub } from "../../../../src/cluster/machine/watch-hub.js";
 import type { StateDelta } from "../../../../src/state/changes.js";
 import { type ClusterState, type IndexRecord, initialState } from "../../../../src/state/model.js";
 import { RecordingSink } from "../../../contract/control-plane.suite.js";
+import { apply, type Command } from "../../../../src/state/commands.js";
+import { featureVersionMax } from "../../../../src/state/versions.js";
+import { aliasAdd, indexAliases, indexCreate } from "../../../support/state/commands.js";
 
 function at(version: number): ClusterState {
   return { ...initialState(), version };
@@ -94,7 +97,7 @@ function churnMappings(hub: WatchHub, count: number): void {
   const field = { type: "text", index: true, store: false, analyzer: "", properties: {} };
   const fields = Array.from({ length: 5000 }, (_, i) => [`f${String(i)}`, field] as const);
   const mappings = { all: { ...field, properties: Object.fromEntries(fields) } };
-  const index = { name: "logs", mappings, shards: [] } as unknown as IndexRecord;
+  const index = { ...indexCreate("logs"), mappings, shards: [] } as unknown as IndexRecord;
   let state = at(0);
   hub.replace(state);
   for (let n = 0; n < count; n += 1) {
@@ -109,11 +112,43 @@ function churnMappings(hub: WatchHub, count: number): void {
 describe("the weight of the history", () => {
   it("counts mappings, which may be all of it", () => {
     const hub = new WatchHub(at(0));
-    churnMappings(hub, 200);
+    churnMappings(hub, 400);
     const sink = new RecordingSink();
     hub.subscribe(1, sink);
-    expect(sink.got).toEqual(["=200"]);
+    expect(sink.got).toEqual(["=400"]);
   });
+
+  const long = (n: number): string => String(n).padEnd(500_000, "x");
+  it.each<(n: number) => Command>([
+    (n) => ({ kind: "cluster.settings", changes: { "cluster.metadata.a": long(n) } }),
+    (n) => ({ kind: "index.settings", name: "a", patch: { custom: { "index.a": long(n) } } }),
+    (n) => indexAliases(aliasAdd("a", "x", { indexRouting: String(n) })),
+  ])(
+    "counts what change %# replaces",
+    (commandOf) => {
+      const context = { nowMs: 1, epoch: 0, uuid: "u".repeat(22) };
+      const aliases = Object.fromEntries(
+        Array.from({ length: 5000 }, (_, n) => [`a${String(n)}`, ""]),
+      );
+      const start: Command[] = [
+        { kind: "cluster.init", clusterUuid: "c".repeat(22), clusterName: "c" },
+        { kind: "cluster.upgrade", featureVersion: featureVersionMax },
+        indexCreate("a", {}, { aliases: commandOf(0).kind === "index.aliases" ? aliases : {} }),
+      ];
+      let before = start.reduce((state, one) => apply(state, one, context).state, initialState());
+      const { version } = before;
+      const hub = new WatchHub(before);
+      for (let n = 0; n < 150; n += 1) {
+        const { state: after, changes } = apply(before, commandOf(n), context);
+        hub.publish({ before, after, changes });
+        before = after;
+      }
+      const sink = new RecordingSink();
+      hub.subscribe(version, sink);
+      expect(sink.got).toEqual([`=${String(version + 150)}`]);
+    },
+    30_000,
+  );
 
   it("is given back as it is trimmed", async () => {
     setFlagsFromString("--expose-gc");

@@ -27,7 +27,9 @@ class Scene {
   state: MachineState = emptyMachineState(founders);
   readonly onItems = (): void => undefined;
 
-  constructor() {
+  readonly compactedTo: number[] = [];
+
+  constructor(trailingEntries = 0) {
     const { disk, clock } = this;
     this.snapshots = new SnapshotStore({ disk, directory: "/snapshots", clusterUuid: "c" });
     const log = (fields: LogFields): void => {
@@ -40,11 +42,14 @@ class Scene {
         store: { write: () => never, replaceAll: () => never },
         snapshots: this.snapshots,
         wal: { truncatePrefix: (logIndex) => this.truncated.push(logIndex) },
-        policy: { entriesCount: 10, logBytes: 2 ** 30, trailingEntries: 0 },
+        policy: { entriesCount: 10, logBytes: 2 ** 30, trailingEntries },
         clock,
         log: { ...silentLogger, error: log, info: log },
         machine: this,
-        onCompacted: ({ logIndex }) => this.compacted.push(logIndex),
+        onCompacted: ({ logIndex }, to) => {
+          this.compacted.push(logIndex);
+          this.compactedTo.push(to);
+        },
         onError: (error) => this.errors.push(error),
       },
       { logIndex: 0, bytes: 0 },
@@ -52,11 +57,11 @@ class Scene {
     );
   }
 
-  async applyTen(): Promise<void> {
+  async applyTen(bytes = 100): Promise<void> {
     for (let n = 0; n < 10; n += 1) {
       const logIndex = this.state.logIndex + 1;
       this.state = { ...this.state, logIndex, term: 1 };
-      const entry = { logIndex, term: 1, kind: "normal" as const, data: new Uint8Array(100) };
+      const entry = { logIndex, term: 1, kind: "normal" as const, data: new Uint8Array(bytes) };
       this.persistence.onApplied(entry);
     }
     this.persistence.onBatchApplied();
@@ -104,6 +109,16 @@ describe("snapshots", () => {
     await scene.applyTen();
     await scene.applyTen();
     expect(scene).toMatchObject({ compacted: [10, 20], truncated: [10], errors: [] });
+  });
+
+  it.each([
+    { bytes: 100, compactedTo: 5 },
+    { bytes: 2 ** 20, compactedTo: 13 },
+  ])("keep only some megabytes of entries with $bytes bytes", async ({ bytes, compactedTo }) => {
+    const scene = new Scene(15);
+    await scene.applyTen(bytes);
+    await scene.applyTen(bytes);
+    expect(scene.compactedTo.at(-1)).toBe(compactedTo);
   });
 
   it("that do not fit the disk are tried again later; the process goes on", async () => {
