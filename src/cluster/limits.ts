@@ -1,4 +1,5 @@
 /** Limits and intervals of the replicated state, the Raft members and backups. */
+import { limits } from "../state/limits.js";
 import { assert } from "../base/assert.js";
 
 /** While this many messages from peers are queued, new ones are dropped and counted. */
@@ -14,7 +15,7 @@ export const waitingReadsMax = 50_000;
  * proposals.ts.
  */
 export const rememberedTagsMax: number = 100_000;
-export const commandBytesMax: number = 1024 * 1024;
+export const commandBytesMax: number = limits.commandBytesMax;
 export const forwardTimeoutMs = 2000;
 export const proposalRetryMs = 20;
 /** Time after which a read index without a response is requested again. */

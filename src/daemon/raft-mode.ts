@@ -22,6 +22,9 @@ import { takeOver } from "../kubernetes/moving/takeover.js";
 import { MoveToKubernetes } from "../kubernetes/moving/move-to-kubernetes.js";
 import { raftSideOf } from "../kubernetes/moving/raft-side.js";
 import { KubeClient } from "../kubernetes/client/client.js";
+import { logCapacityBytes, memoryLimits } from "../host/memory-capacity.js";
+
+const logBytesMax = logCapacityBytes(memoryLimits());
 
 export interface RaftModeDeps extends ModeDeps {
   /** Initial members, from the configuration or from the masters that invited this one. */
@@ -155,7 +158,7 @@ function memberOptions(
         return running.config.raft.snapshotEntriesCount;
       },
       get logBytes() {
-        return running.config.raft.snapshotSizeBytes;
+        return Math.min(running.config.raft.snapshotSizeBytes, logBytesMax);
       },
     },
   };

@@ -32,6 +32,11 @@ export function stateCapacityBytes({ heapBytes, cgroupBytes }: MemoryLimits): nu
   return Math.floor(Math.max(capacityBytesMin, Math.min(inHeap, inProcess)));
 }
 
+/** The log stays in memory until the next snapshot, which is therefore due earlier in a small cgroup. */
+export function logCapacityBytes({ cgroupBytes }: MemoryLimits): number {
+  return (cgroupBytes || Infinity) / 32;
+}
+
 /** Lowers the calculated capacity if the heap is fuller than the estimate of the state explains. */
 export class MeasuredCapacity {
   readonly #limits: MemoryLimits;

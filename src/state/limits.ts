@@ -13,6 +13,8 @@ export const limits = {
   shardCopiesCountMax: 2_000_000,
   aliasesPerIndexCountMax: 5_000,
   aliasFilterLengthMax: 262_144,
+  /** An encoded command, in both backends. */
+  commandBytesMax: 1_048_576,
   aliasRoutingLengthMax: 1_024,
   /**
    * Total length of all aliases of an index, limited because each response about the index contains

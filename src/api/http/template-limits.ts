@@ -1,5 +1,4 @@
 /** Rejects a template whose indices would exceed a limit of the cluster state. */
-import { commandBytesMax } from "../../cluster/limits.js";
 import type { ResolvedTemplate } from "../../state/apply-templates.js";
 import { newAliasesProblem } from "../../state/commands/aliases.js";
 import { mappingsProblem } from "../../state/commands/mappings.js";
@@ -39,7 +38,7 @@ export function* exceededLimit(
   if (ofMapping !== undefined) return ofMapping.message;
   yield;
   const bytes = Buffer.byteLength(JSON.stringify([Object.fromEntries(settings), parsed, text]));
-  const bytesMax = commandBytesMax - otherFieldsBytes;
+  const bytesMax = limits.commandBytesMax - otherFieldsBytes;
   if (bytes <= bytesMax) return undefined;
   return `settings, aliases and mappings take ${String(bytes)} bytes together; use at most ${String(bytesMax)}`;
 }

@@ -19,6 +19,8 @@ interface Watcher {
 }
 
 const changeBytesEstimate = 512;
+/** A replaced value is also in the encoded events, and V8 lets a fuller heap collect more garbage. */
+const valueWeight = 4;
 
 export class WatchHub {
   readonly #watchers = new Set<Watcher>();
@@ -128,7 +130,7 @@ function bytesOf({ before, after, changes }: PastDelta): number {
     bytes += changeBytesEstimate;
     if (change.kind === "index") bytes += bytesOfIndex(change.before, change.after);
     if (change.kind === "tombstone") bytes += bytesOfIndex(change.before?.kept, undefined);
-    if (change.kind === "template") bytes += bytesOfText(change.before?.body ?? "");
+    if (change.kind === "template") bytes += valueWeight * bytesOfText(change.before?.body ?? "");
     if (change.kind === "settings") bytes += replacedBytes(before.settings, after.settings);
   }
   return bytes;
@@ -141,15 +143,15 @@ function bytesOf({ before, after, changes }: PastDelta): number {
 function bytesOfIndex(before: IndexRecord | undefined, after: IndexRecord | undefined): number {
   let bytes = (after?.shards.length ?? 0) * changeBytesEstimate;
   if (before === undefined) return bytes;
-  if (before.mappings !== after?.mappings) bytes += bytesOfMappings(before.mappings);
+  if (before.mappings !== after?.mappings) bytes += valueWeight * bytesOfMappings(before.mappings);
   const isShared = before.settings === after?.settings && before.aliases === after.aliases;
-  return isShared ? bytes : bytes + bytesOfMetadata(before);
+  return isShared ? bytes : bytes + valueWeight * bytesOfMetadata(before);
 }
 
 function replacedBytes(before: ClusterState["settings"], after: ClusterState["settings"]): number {
   let bytes = 0;
   for (const [key, value] of Object.entries(before)) {
-    bytes += entryBytes + (value === after[key] ? 0 : bytesOfText(value));
+    bytes += entryBytes + (value === after[key] ? 0 : valueWeight * bytesOfText(value));
   }
   return bytes;
 }

@@ -5,8 +5,8 @@ import type { Capacity } from "../../../src/api/deps.js";
 import type { StateDelta } from "../../../src/state/changes.js";
 import { stateBytes } from "../../../src/state/state-size.js";
 import { keywordFields } from "../../support/state/commands.js";
-import { isClusterReadOnly } from "./protections.js";
-import type { Scene, Step } from "./scene.js";
+import type { Fault } from "../plan.js";
+import type { World } from "./world.js";
 
 export const requiredOfMemory: readonly string[] = [
   "growth rejected",
@@ -18,6 +18,8 @@ export const requiredOfMemory: readonly string[] = [
 export function mappingsOf(indexName: string): ReturnType<typeof keywordFields> {
   return keywordFields(indexName === "i3" ? 7 : 6);
 }
+
+type Scene = World & { createIndex(name: string, replicasCount: number): Promise<unknown> };
 
 export class Memory {
   readonly #scene: Scene;
@@ -32,7 +34,7 @@ export class Memory {
   }
 
   /** The capacity is a little below or above the size of the state. */
-  async limit({ amount, lastsMs }: Step, names: readonly string[]): Promise<void> {
+  async limit({ amount, lastsMs }: Fault<string>, names: readonly string[]): Promise<void> {
     if (this.#capacityBytes < Infinity) return;
     this.#capacityBytes = stateBytes(this.#scene.state) + Math.round((amount - 0.3) * 4000);
     this.#scene.note(`m2 has memory for ${String(this.#capacityBytes)} bytes`);
@@ -54,7 +56,8 @@ export class Memory {
     const command = cluster.plane.proposed.at(-1);
     if (command?.kind === "index.purge" && command.reasons?.[0]?.reason.includes("memory")) {
       coverage.count("purge for memory");
-      findings.expect(!isClusterReadOnly(after), "memory", () => "a blocked request has purged");
+      const isReadOnly = after.settings["cluster.blocks.read_only"] === "true";
+      findings.expect(!isReadOnly, "memory", () => "a blocked request has purged");
     }
     if (command?.kind !== "index.create") return;
     const { name, mappingsOf: source } = command;

@@ -97,12 +97,12 @@ async function exclude(request: ChangeRequest, deps: HttpDeps): Promise<unknown>
     const staying = stayingVoters(members, leavingNames(await newestSettings(context, deps)));
     if (leaving.some(({ isLeader }) => isLeader))
       await transferLeadership(staying, memberAdmin, context);
+    const ofMembers = Object.fromEntries(added.map((name) => [exclusionKey(name), memberKind]));
+    await store({ ...ofAbsent, ...ofMembers, [key]: null }, context, deps);
   } catch (thrown) {
     await store({ [key]: null }, context, deps);
     throw thrown;
   }
-  const ofMembers = Object.fromEntries(added.map((name) => [exclusionKey(name), memberKind]));
-  await store({ ...ofAbsent, ...ofMembers, [key]: null }, context, deps);
   return noBody;
 }
 

@@ -51,6 +51,11 @@ it("accepts at most one of two concurrent exclusions, and lists only that one", 
   expect(await listed()).toHaveLength(acceptedCount);
 });
 
+it("leaves nothing of a request that is rejected in its last step", async () => {
+  expect(await statusOf(`POST ${path}?node_names=m2,${"x".repeat(250)}`)).toBe(400);
+  expect(await statusOf(`POST ${path}?node_names=m3`)).toBe(200);
+});
+
 it("lists masters that have not joined, like OpenSearch", async () => {
   await http.ask(`POST ${path}?node_names=a`);
   await http.ask(`POST ${path}?node_ids=b`);
