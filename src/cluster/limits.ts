@@ -117,6 +117,9 @@ export const comparedPositionsCount: number = 16_384;
  * can be computed. The oldest are dropped first.
  */
 export const comparedChangesMax = 131_072;
+/** From this length on, a change also counts as one record for each `comparedRecordLength`. */
+export const longChangeLength = 32_768;
+export const comparedRecordLength = 256;
 export const rememberedReportsCount = 8;
 /**
  * An error is logged after this many consecutive self-checks in which members have different state

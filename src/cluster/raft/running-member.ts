@@ -41,7 +41,7 @@ import { openStores, restoreMachine, type Stores } from "./persistence/restore.j
 import { isEmptyAfterReplay } from "./recovery/single-member-cluster.js";
 import type { QuarantinedMember } from "./recovery/data-trust.js";
 import { reportOverwritten } from "./recovery/revival.js";
-import { SelfCheck } from "./recovery/self-check.js";
+import { SelfCheck, weightOfChanges } from "./recovery/self-check.js";
 import { SnapshotReceiver } from "./persistence/snapshots.js";
 import type { WatchHub } from "../machine/watch-hub.js";
 import type { Clock } from "../../base/clock.js";
@@ -390,7 +390,10 @@ function memberEvents(
     },
     onApplied: (entry, { delta }) => {
       persistence.onApplied(entry);
-      selfCheck.onApplied(comparablePosition(machine), delta?.changes.length);
+      selfCheck.onApplied(
+        comparablePosition(machine),
+        weightOfChanges(entry.data.length, delta?.changes),
+      );
     },
     onBatchApplied: () => {
       persistence.onBatchApplied();

@@ -2,6 +2,8 @@
  * Periodic checks of a running member: free disk space, the lag of followers, and whether its state
  * hash matches those of its peers.
  */
+import type { Change } from "../../../state/changes.js";
+import { encodedLength } from "../../../state/state-size.js";
 import { type Suspicion } from "../../../storage/set-aside.js";
 import type { Clock, TimerHandle } from "../../../base/clock.js";
 import type { Logger } from "../../../base/log.js";
@@ -12,6 +14,8 @@ import type { DurablePosition, StateReport, Transport } from "../../../net/peers
 import type { DiskWatch } from "../replica/disk-watch.js";
 import {
   comparedChangesMax,
+  comparedRecordLength,
+  longChangeLength,
   comparedChecksCount,
   comparedPositionsCount,
   lagSamplesCount,
@@ -307,6 +311,15 @@ class OwnHash implements PositionHash {
     this.#source = undefined;
     return this.#hash;
   }
+}
+
+/** The number of changed records, in which long values count as further records. */
+export function weightOfChanges(entryBytes: number, changes: readonly Change[] = []): number {
+  let length = entryBytes;
+  for (const change of changes) length += encodedLength(change);
+  return (
+    changes.length + (length < longChangeLength ? 0 : Math.floor(length / comparedRecordLength))
+  );
 }
 
 interface HashSource {

@@ -1,0 +1,16 @@
+/** The positions that members can still compare keep their changed values in memory. */
+import { expect, it } from "vitest";
+
+import { StateHashes, weightOfChanges } from "../../../../src/cluster/raft/recovery/self-check.js";
+
+it.each([
+  { entryBytes: 500, reportedLogIndex: 1 },
+  { entryBytes: 500_000, reportedLogIndex: 100 },
+])("reports position $reportedLogIndex after entries of $entryBytes bytes", (one) => {
+  const hashes = new StateHashes(1);
+  for (let logIndex = 1; logIndex <= 100; logIndex += 1) {
+    const changesCount = weightOfChanges(one.entryBytes, [{ kind: "settings" }]);
+    hashes.onApplied(logIndex, { changesCount, read: () => "hash" });
+  }
+  expect(hashes.toReport(1).logIndex).toBe(one.reportedLogIndex);
+});
