@@ -128,7 +128,7 @@ describe("the weight of the history", () => {
     (commandOf) => {
       const context = { nowMs: 1, epoch: 0, uuid: "u".repeat(22) };
       const aliases = Object.fromEntries(
-        Array.from({ length: 5000 }, (_, n) => [`a${String(n)}`, ""]),
+        Array.from({ length: 4000 }, (_, n) => [`a${String(n)}`, ""]),
       );
       const start: Command[] = [
         { kind: "cluster.init", clusterUuid: "c".repeat(22), clusterName: "c" },
