@@ -6,6 +6,7 @@
 import { MasterError } from "../base/errors.js";
 import type { Finding } from "../base/finding.js";
 import { type Command, dryRun } from "../state/commands.js";
+import type { IndexPurge } from "../state/commands/deleted-indices.js";
 import type { ClusterState } from "../state/model.js";
 import { growthBytes, isRoutine } from "../state/state-growth.js";
 import { purgedBytes, stateBytes } from "../state/state-size.js";
@@ -39,14 +40,13 @@ export class MemoryGuard {
     this.#pendingBytes += addedBytes;
     try {
       const known = await capacities(stateBytes(state) + this.#pendingBytes);
-      const purge = this.#purgeFor(
-        known,
-        isRoutine(command, addedBytes) ? routineMemoryPercent : 100,
-      );
+      const percent = isRoutine(command, addedBytes) ? routineMemoryPercent : 100;
+      const purge = this.#purgeFor(known, percent);
       if (purge !== undefined) {
         // A purge cannot be undone, so a command that fails anyway must not cause one.
         this.#requireSuccess(command);
         await propose(purge);
+        this.#requirePurged(purge);
       }
       return await propose(command);
     } finally {
@@ -63,8 +63,17 @@ export class MemoryGuard {
     if (!result.ok) throw new MasterError(result.code, result.message, result.details);
   }
 
+  /** @throws MasterError if the cluster has rejected the purge, for example during a move. */
+  #requirePurged({ uuids }: IndexPurge): void {
+    const { tombstones } = this.#deps.controlPlane.local().state;
+    if (uuids.every((uuid) => tombstones.get(uuid)?.kept === undefined)) return;
+    const text =
+      "the cluster state cannot grow, because a purge of deleted indices failed; try again";
+    throw new MasterError("limit_exceeded", text);
+  }
+
   /** Returns undefined if the pending commands fit without a purge. */
-  #purgeFor(capacities: readonly Capacity[], percent: number): Command | undefined {
+  #purgeFor(capacities: readonly Capacity[], percent: number): IndexPurge | undefined {
     const { state } = this.#deps.controlPlane.local();
     const [least] = [...capacities].sort((a, b) => a.bytes - b.bytes);
     const allowedBytes = ((least?.bytes ?? Infinity) * percent) / 100;

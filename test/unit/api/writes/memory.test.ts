@@ -137,6 +137,13 @@ it("purges the oldest deleted index if a new one needs its memory", async () => 
   expect((await create("last")).status).toBe(403);
   expect(controlPlane.state.purges).toEqual([]);
   await block(false);
+  const propose = controlPlane.propose.bind(controlPlane);
+  controlPlane.propose = (command, options) =>
+    propose(command.kind === "index.purge" ? { ...command, uuids: [] } : command, options);
+  expect(JSON.stringify((await create("last")).json)).toContain(
+    "a purge of deleted indices failed",
+  );
+  controlPlane.propose = propose;
   expect((await create("last")).status).toBe(200);
   expect(controlPlane.state.purges).toMatchObject([{ indexName: "old", isEarly: true }]);
   const rebuilt = stateFromItems(itemsOf(controlPlane.state));
