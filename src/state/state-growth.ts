@@ -55,7 +55,7 @@ function settingsGrowth(state: ClusterState, { name, patch }: IndexSettingsUpdat
   return Math.max(0, addedCount * copyBytes + addedBytes);
 }
 
-/** An index that has shared its mapping may get one of its own. */
+/** An index that shares its mapping may need a separate copy after the change. */
 function mappingGrowth(state: ClusterState, { name, mapping }: IndexMappings): number {
   const { mappings = "" } = state.indices.get(name) ?? {};
   const isShared = (mappingPoolOf(state).find(mappings)?.usesCount ?? 0) > 1;
