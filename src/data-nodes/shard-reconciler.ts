@@ -87,8 +87,23 @@ function sortEntries(
     if (fate.kind === "delete") cleanupOrder = deleteOrder(context, entry, fate);
     if (fate.kind === "restorable") cleanupOrder ??= writeBlockOrder(context, entry, fate.index);
     if (fate.kind === "dangling") cleanupOrder ??= danglingBlockOrder(context, entry);
+    if (missesBlock(context, entry, fate)) cleanupOrder ??= danglingBlockOrder(context, entry);
   }
   return { ownEntries, cleanupOrder };
+}
+
+/**
+ * True if writes are blocked, and the copy gets no update orders because it is lost or replaced.
+ * Its node may still act as the primary, and clients with an old routing table may still call it.
+ */
+function missesBlock(
+  { state }: NodeContext,
+  entry: ReportedShard,
+  fate: ShardDisposition,
+): boolean {
+  if (fate.kind === "copy" ? isAssigned(fate.copy) : fate.kind !== "keep") return false;
+  const index = state.indices.get(entry.indexName);
+  return index !== undefined && (isWriteBlocked(index) || isReadOnly(state));
 }
 
 /**

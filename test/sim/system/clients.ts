@@ -3,7 +3,7 @@ import type { Random } from "../../../src/base/random.js";
 import { isActive, primaryOf } from "../../../src/state/model.js";
 import type { SimulatedNode } from "../../support/devnode/simulated-node.js";
 import { chance, exponential, pick } from "../seeded.js";
-import { isClusterReadOnly } from "./protections.js";
+import { isBlockDelivered, isClusterReadOnly } from "./protections.js";
 import { type Scene, shardsOf } from "./scene.js";
 
 /** Time in which the nodes learn that a name means another index. */
@@ -89,9 +89,9 @@ async function write(scene: Scene, target: Target, hasUuid: boolean): Promise<vo
   scene.cluster.acknowledged.set(id, { indexUuid, shard, id, body: "x" });
   if (!isRouted) scene.coverage.count("write with old routing");
   if (scene.machines.isGo(node.nodeId)) scene.coverage.count("write to a Go node");
-  const isBlocked = isClusterReadOnly(scene.state) && startMs > scene.blockedSinceMs + renameMs;
+  const isBlocked = isClusterReadOnly(scene.state) && isBlockDelivered(scene, startMs);
   scene.findings.expect(
-    !isBlocked || !scene.machines.isKnown || scene.machines.isGo(node.nodeId),
+    !isBlocked || scene.machines.isGo(node.nodeId),
     "protection",
     () => `${node.nodeId} has stored ${id} in a read-only cluster`,
   );

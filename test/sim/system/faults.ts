@@ -4,6 +4,7 @@ import { danglingOn } from "../../../src/state/absence.js";
 import type { ClusterState } from "../../../src/state/model.js";
 import { pick } from "../seeded.js";
 import { gib } from "./machines.js";
+import { isBlockDelivered } from "./protections.js";
 import { type Action, indexNames, type Scene, shardsOf, type Step } from "./scene.js";
 
 const calmWeather = { delayMsMax: 2, lostOf1000: 0 };
@@ -75,9 +76,11 @@ export async function restoreBackup(scene: Scene, backup: ClusterState): Promise
   const { cluster, machines } = scene;
   if (!scene.hasLeader) return;
   scene.note(`restoring the backup of version ${String(backup.version)}`);
-  machines.disturb();
   const { state, nowMs: startMs } = scene;
+  scene.isBlockHeld = !isBlockDelivered(scene, startMs);
+  machines.disturb();
   await cluster.restore(backup);
+  scene.isBlockHeld = false;
   // A node that the restore has not reached may have the only copy with the newest documents.
   const isPartial = scene.nowMs - startMs >= limits.restoreWaitMsMax;
   for (const { index, shard } of shardsOf(backup)) {

@@ -9,6 +9,8 @@ export const requiredOfProtections: readonly string[] = [
   "claim: read-only",
 ];
 
+/** Time in which a leader tells the nodes that it can reach about a block. */
+const deliveryMs = 3000;
 const expansionKey = "index.auto_expand_replicas";
 
 function hasBlock({ settings }: ClusterState, ...names: readonly string[]): boolean {
@@ -17,6 +19,11 @@ function hasBlock({ settings }: ClusterState, ...names: readonly string[]): bool
 
 export function isClusterReadOnly(state: ClusterState): boolean {
   return hasBlock(state, "read_only", "read_only_allow_delete");
+}
+
+/** True if a leader has had the time to send the last block to each node. */
+export function isBlockDelivered(scene: Scene, atMs: number): boolean {
+  return scene.machines.isKnown && atMs > scene.blockedSinceMs + deliveryMs && !scene.isBlockHeld;
 }
 
 export function checkProtections(scene: Scene, delta: StateDelta): void {

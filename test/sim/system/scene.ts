@@ -63,6 +63,8 @@ export class Scene {
   namesChangedMs = 0;
   /** Time at which the cluster last became read-only. */
   blockedSinceMs = 0;
+  /** True during a restore that began before the leader could deliver the last block. */
+  isBlockHeld = false;
   readonly backups: ClusterState[] = [];
   readonly #service: DirectCall;
   #monitor: FindingsMonitor | undefined;

@@ -9,6 +9,8 @@ import {
   reconcileShard,
 } from "../../../src/data-nodes/shard-reconciler.js";
 import type { ReportedShard } from "../../../src/data-nodes/data-node.js";
+import type { Command } from "../../../src/state/commands.js";
+import { featureVersionMax } from "../../../src/state/versions.js";
 import { nodeOffline, nodeRegister } from "../../support/state/commands.js";
 import { TestCluster } from "../../support/state/test-cluster.js";
 import {
@@ -146,6 +148,45 @@ describe("a write block", () => {
     set("false");
     expect(isWriteBlocked(cluster.index("logs"))).toBe(false);
     expect(orders({ ...primary, writeBlocked: true }).order).toMatchObject({ writeBlocked: false });
+  });
+
+  const blockers: Readonly<Record<string, Command>> = {
+    "a blocked index": {
+      kind: "index.settings",
+      name: "logs",
+      patch: { custom: { "index.blocks.write": "true" } },
+    },
+    "a read-only cluster": {
+      kind: "cluster.settings",
+      changes: { "cluster.blocks.read_only": "true" },
+    },
+  };
+
+  it.each(Object.entries(blockers))("reaches a lost primary in %s", (_, blocker) => {
+    const cluster = TestCluster.withNodes(1);
+    cluster.startedIndex("logs", 0);
+    const lost = reportedCopy(cluster, "logs", 0, { writeBlocked: false });
+    cluster.ok(nodeOffline("n1"));
+    cluster.ok(nodeOffline("n1", { status: "healthy", reason: "" }));
+    const orderFor = (held: ReportedShard): Reconciled["order"] =>
+      reconcileShard(pictureOf(cluster, "n1", [held]), "logs/0").order;
+    expect(orderFor(lost)).toBeUndefined();
+    cluster.ok({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    cluster.ok(blocker);
+    expect(orderFor(lost)).toMatchObject({ writeBlocked: true, keepsRole: true });
+    expect(orderFor({ ...lost, writeBlocked: true })).toBeUndefined();
+  });
+
+  it.each(Object.entries(blockers))("reaches a replaced primary in %s", (_, blocker) => {
+    const forced = force("emptyPrimary", "n3");
+    forced.cluster.ok(nodeOffline("n1", { status: "healthy", reason: "" }));
+    forced.cluster.ok({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    forced.cluster.ok(blocker);
+    expect(look(forced, "n1", [{ ...forced.lost, writeBlocked: false }]).order).toMatchObject({
+      allocationId: forced.lost.allocationId,
+      writeBlocked: true,
+      keepsRole: true,
+    });
   });
 
   it("lies on a closed index, and on nothing that was just made or deleted", () => {
