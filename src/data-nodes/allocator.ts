@@ -125,9 +125,9 @@ export class Allocator {
     this.#requestPlan(true, nowMs);
   }
 
-  /** Like {@link noteChange}. The node may take copies that an earlier change must move. */
-  noteReadyNode(nowMs: number): void {
-    this.#unplanned.noteChange(0);
+  /** Like {@link noteChange}. The resulting moves count as caused by `causeVersion`. */
+  noteLateEffect(causeVersion: number, nowMs: number): void {
+    this.#unplanned.noteChange(causeVersion);
     this.noteChange(nowMs);
   }
 

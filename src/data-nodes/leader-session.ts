@@ -34,6 +34,7 @@ import { countVersions, NodeChecks, NodeStatusProposer } from "./node-checks.js"
 import { NodeRoster } from "./node-roster.js";
 import { OrderDriver } from "./order-driver.js";
 import { Prober } from "./prober.js";
+import { ReplicaExpander } from "./replica-expander.js";
 import { fits } from "./shard-fate.js";
 import { ShardEvents } from "./shard-events.js";
 import { WorkloadTracker } from "./workload-tracker.js";
@@ -64,6 +65,7 @@ export class LeaderSession {
   readonly #allocator: Allocator;
   readonly #statusProposer: NodeStatusProposer;
   readonly #checks: NodeChecks;
+  readonly #expander: ReplicaExpander;
   readonly #roster: NodeRoster;
   readonly #newIndexPlacer: NewIndexPlacer;
   #watch: Subscription | undefined;
@@ -105,6 +107,9 @@ export class LeaderSession {
     const hasStuckMoves = (): boolean => this.#allocator.moves.isStuck;
     this.#checks = new NodeChecks({ ...this.#session, hasStuckMoves }, (nowMs) => {
       this.#allocator.noteChange(nowMs);
+    });
+    this.#expander = new ReplicaExpander(this.#session, (causeVersion) => {
+      this.#allocator.noteLateEffect(causeVersion, deps.clock.monotonicMs());
     });
     this.#prober = new Prober(this.#session, this.#checks);
     this.#extraProbes = new ExtraProbes(this.#session);
@@ -149,7 +154,9 @@ export class LeaderSession {
   }
 
   get movesOutlook(): MovesOutlook {
-    return this.#allocator.outlook;
+    const { outlook } = this.#allocator;
+    const version = Math.min(outlook.unplannedVersion ?? Infinity, this.#expander.oldestCause);
+    return version === Infinity ? outlook : { ...outlook, unplannedVersion: version };
   }
 
   leaderStats(): LeaderStats {
@@ -382,6 +389,7 @@ export class LeaderSession {
       if (tracker.refusals.size > 0) this.#expireRefusals(tracker, nowMs);
     }
     this.#extraProbes.tick(nowMs);
+    this.#expander.run(nowMs);
     this.#checks.tick(nowMs);
     if (this.#session.workloads.isPlanDue(nowMs)) this.#allocator.noteChange(nowMs);
     this.#orderDriver.tick(nowMs);
@@ -412,7 +420,8 @@ export class LeaderSession {
       if (tracker.liveness.isPortClosed) this.#statusProposer.check(tracker, nowMs);
       if (!readiness.note(tracker)) continue;
       view.touchAllUnassigned();
-      this.#allocator.noteReadyNode(nowMs);
+      // The node may take copies that any earlier change must move.
+      this.#allocator.noteLateEffect(0, nowMs);
     }
     agenda.changed.clear();
   }
@@ -442,6 +451,7 @@ export class LeaderSession {
       this.#newIndexPlacer.note(change);
       this.#orderDriver.note(change, delta.after.version);
       this.#roster.note(change, delta.after.version);
+      this.#expander.note(change, delta.after.version);
       this.#checks.noteChange(change);
       this.#session.workloads.noteChange(change);
     }

@@ -4,7 +4,7 @@
  */
 
 export interface MovesOutlook {
-  /** Oldest version that changed nodes or settings, and whose first moves may not have started. */
+  /** Oldest version that changed nodes or settings, and whose effects may not have started. */
   readonly unplannedVersion: number | undefined;
   /** Indices with planned moves that wait for other recoveries. */
   readonly indexNames: ReadonlySet<string>;

@@ -9,7 +9,6 @@ import type { ReportedStats } from "../placement/view/leader-stats.js";
 import type { Change } from "../state/changes.js";
 import { hasCapability, type IndexRecord } from "../state/model.js";
 import { DeletedIndices, type DeletedIndicesDeps } from "./deleted-indices.js";
-import { ReplicaExpander, type ReplicaExpanderDeps } from "./replica-expander.js";
 import { SettingsExpiry } from "./settings-expiry.js";
 import { DiskGuard, type DiskGuardDeps } from "./disk-guard.js";
 import { isDiskChanged, isHeatChanged, isSizeChanged } from "./leader-stats.js";
@@ -25,7 +24,6 @@ import { sortedStrings } from "../base/sorted.js";
 
 export type NodeChecksDeps = DiskGuardDeps &
   IntentKeeperDeps &
-  ReplicaExpanderDeps &
   DeletedIndicesDeps &
   MissingDeletedCopiesDeps &
   Pick<Session, "figures" | "sizes">;
@@ -33,7 +31,6 @@ export type NodeChecksDeps = DiskGuardDeps &
 export class NodeChecks {
   readonly #session: NodeChecksDeps;
   readonly #diskGuard: DiskGuard;
-  readonly #expander: ReplicaExpander;
   readonly #intents: IntentKeeper;
   readonly #deleted: DeletedIndices;
   readonly #missing: MissingDeletedCopies;
@@ -47,7 +44,6 @@ export class NodeChecks {
     this.#session = session;
     this.#onStatsChanged = onStatsChanged;
     this.#diskGuard = new DiskGuard(session);
-    this.#expander = new ReplicaExpander(session);
     this.#intents = new IntentKeeper(session);
     this.#deleted = new DeletedIndices(session);
     this.#missing = new MissingDeletedCopies(session);
@@ -84,7 +80,6 @@ export class NodeChecks {
     switch (change.kind) {
       case "index":
         this.#diskGuard.noteIndex(change.name, change.after);
-        this.#expander.noteIndex(change.name, change.after);
         this.#forgetSizes(change.before, change.after);
         if (change.before !== undefined) return;
         this.#deleted.noteCreated(change.name);
@@ -128,7 +123,6 @@ export class NodeChecks {
 
   tick(nowMs: number): void {
     if (this.#session.figures.isDue(nowMs)) this.#onStatsChanged(nowMs);
-    this.#expander.run(nowMs);
     if (nowMs < this.#runAtMs) return;
     this.#runAtMs = nowMs + limits.checkIntervalMs;
     this.#diskGuard.run(nowMs);

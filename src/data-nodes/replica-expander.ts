@@ -4,6 +4,7 @@
  * remove replicas and copy them again.
  */
 import { asNodeRecord, isRunning } from "../state/absence.js";
+import type { Change } from "../state/changes.js";
 import { copyTakersCount } from "../state/index-outlook.js";
 import { type IndexRecord, intentKey, type NodeRecord } from "../state/model.js";
 import { mayLoseReplicas, replicaRangeOf, replicasFor } from "../state/replica-expansion.js";
@@ -12,43 +13,78 @@ import type { Session } from "./session.js";
 
 export type ReplicaExpanderDeps = Pick<Session, "view" | "proposer" | "controlPlane" | "epoch">;
 
+/** Changes of these kinds can change the number of nodes that may take a copy. */
+const nodeCountKinds: ReadonlySet<Change["kind"]> = new Set([
+  "node",
+  "absence",
+  "intent",
+  "settings",
+]);
+
 export class ReplicaExpander {
   readonly #deps: ReplicaExpanderDeps;
+  readonly #onChanged: (causeVersion: number) => void;
   readonly #names = new Set<string>();
-  /** Indices that the current round has not checked yet. */
-  readonly #due = new Set<string>();
-  readonly #proposed = new Set<string>();
+  /**
+   * Indices to check, each with its cause: the oldest version that may change its replicas. The
+   * cause of a periodic check is Infinity.
+   */
+  readonly #due = new Map<string, number>();
+  /** Indices with a pending proposal, each with its cause. */
+  readonly #proposed = new Map<string, number>();
+  /** Cause of the next check of all indices. */
+  #roundCause = 0;
   #nextRoundAtMs = -Infinity;
 
-  constructor(deps: ReplicaExpanderDeps) {
+  constructor(deps: ReplicaExpanderDeps, onChanged: (causeVersion: number) => void) {
     this.#deps = deps;
-    for (const index of deps.view.state.indices.values()) this.noteIndex(index.name, index);
+    this.#onChanged = onChanged;
+    for (const { name, expandsReplicas } of deps.view.state.indices.values())
+      if (expandsReplicas !== undefined) this.#names.add(name);
   }
 
-  noteIndex(name: string, index: IndexRecord | undefined): void {
-    if (index?.expandsReplicas === undefined) {
-      this.#names.delete(name);
+  /** Oldest version whose changes of replicas may not be applied yet, or Infinity. */
+  get oldestCause(): number {
+    let oldest = Math.min(
+      this.#names.size > 0 ? this.#roundCause : Infinity,
+      ...this.#proposed.values(),
+    );
+    for (const cause of this.#due.values()) oldest = Math.min(oldest, cause);
+    return oldest;
+  }
+
+  note(change: Change, version: number): void {
+    if (nodeCountKinds.has(change.kind)) this.#roundCause = Math.min(this.#roundCause, version);
+    if (change.kind !== "index") return;
+    if (change.after?.expandsReplicas === undefined) {
+      this.#names.delete(change.name);
       return;
     }
-    this.#names.add(name);
-    this.#due.add(name);
+    this.#names.add(change.name);
+    this.#markDue(change.name, version);
   }
 
   run(nowMs: number): void {
-    if (this.#due.size === 0 && nowMs >= this.#nextRoundAtMs) {
+    if (this.#roundCause < Infinity || (this.#due.size === 0 && nowMs >= this.#nextRoundAtMs)) {
       this.#nextRoundAtMs = nowMs + limits.checkIntervalMs;
-      for (const name of this.#names) this.#due.add(name);
+      for (const name of this.#names) this.#markDue(name, this.#roundCause);
+      this.#roundCause = Infinity;
     }
     const { state } = this.#deps.view;
     let checksLeft = limits.expansionChecksCountMax;
-    for (const name of this.#due) {
+    for (const [name, cause] of this.#due) {
       if (checksLeft <= 0 || this.#proposed.size >= limits.expansionProposalsCountMax) return;
+      if (this.#proposed.has(name)) continue;
       checksLeft -= 1 + state.nodes.size + state.absences.size;
       this.#due.delete(name);
       const index = state.indices.get(name);
-      if (index?.expandsReplicas !== undefined && !this.#proposed.has(name))
-        this.#propose(index, this.#replicasOf(index, nowMs));
+      if (index?.expandsReplicas !== undefined)
+        this.#propose(index, this.#replicasOf(index, nowMs), cause);
     }
+  }
+
+  #markDue(name: string, cause: number): void {
+    this.#due.set(name, Math.min(cause, this.#due.get(name) ?? Infinity));
   }
 
   #replicasOf(index: IndexRecord, nowMs: number): number {
@@ -88,12 +124,20 @@ export class ReplicaExpander {
       );
   }
 
-  #propose({ name, uuid, version, settings }: IndexRecord, numberOfReplicas: number): void {
+  #propose(
+    { name, uuid, version, settings }: IndexRecord,
+    numberOfReplicas: number,
+    cause: number,
+  ): void {
     if (numberOfReplicas === settings.numberOfReplicas) return;
-    const { proposer, epoch } = this.#deps;
-    this.#proposed.add(name);
+    const { proposer, epoch, view } = this.#deps;
+    this.#proposed.set(name, cause);
     const settle = (): void => {
       this.#proposed.delete(name);
+      const index = view.state.indices.get(name);
+      if (index?.settings.numberOfReplicas === numberOfReplicas) this.#onChanged(cause);
+      // A concurrent change of the index has made the proposal fail.
+      else if (index?.version !== version) this.#markDue(name, cause);
     };
     const target = { name, expectedUuid: uuid, expectedVersion: version };
     proposer

@@ -1,6 +1,8 @@
 /** `index.auto_expand_replicas`, and the documents of a read-only cluster. */
 import { expect, it } from "vitest";
 
+import type { ListRecoveriesResponse__Output as Recoveries } from "../../../src/net/protocol/gen/quidditch/master/ListRecoveriesResponse.js";
+import { clusterHealth } from "../../../src/state/health.js";
 import { featureVersionMax, featureVersions } from "../../../src/state/versions.js";
 import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
 
@@ -56,6 +58,40 @@ it("lets a drain finish, and keeps the documents", async () => {
   expect(await replicasAfter(operated, 15_000)).toBe(1);
   expect(operated.cluster.node("n1").heldShards()).toEqual([]);
   expect(operated.cluster.losses("logs")).toEqual([]);
+});
+
+/** The wait of `wait_for_no_relocating_shards`. */
+async function untilMovesEnd(operated: OperatedCluster): Promise<void> {
+  const { version } = operated.state;
+  for (;;) {
+    const { upcoming } = await operated.call<Recoveries>("ListRecoveries", { only_upcoming: true });
+    const isPlanned = (upcoming?.unplanned_version ?? Infinity) > version;
+    const isMoving = clusterHealth(operated.state).relocatingShards > 0;
+    if (isPlanned && upcoming?.index_names.length === 0 && !isMoving) return;
+    await operated.cluster.clock.pass(10);
+  }
+}
+
+it.each([
+  { range: "0-all", line: "settings set cluster.routing.allocation.exclude._name=n1", count: 1 },
+  {
+    range: "0-all",
+    line: "index settings logs index.routing.allocation.exclude._name=n1",
+    count: 1,
+  },
+  { range: "0-all", line: "node drain n1", count: 1 },
+  { range: "0-1", line: `index settings logs ${key}=0-all`, count: 2 },
+])("has $count replicas when the wait for moves ends after: $line", async (one) => {
+  const operated = await withRange(3, one.range);
+  await operated.cluster.clock.pass(5000);
+  expect(await operated.admin(one.line)).toMatchObject({ exit: 0 });
+  await untilMovesEnd(operated);
+  const nodeIds = (): unknown =>
+    operated.state.indices.get("logs")?.shards[0]?.copies.map(({ nodeId }) => nodeId);
+  const atEnd = nodeIds();
+  expect(atEnd).toHaveLength(one.count + 1);
+  await operated.cluster.clock.pass(30_000);
+  expect(nodeIds()).toEqual(atEnd);
 });
 
 it("expands an older index only after the suggested command", async () => {
