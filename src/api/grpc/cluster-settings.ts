@@ -208,6 +208,10 @@ function toChanges(given: readonly SettingChange__Output[]): Record<string, stri
   const changes = new Map<string, string | null>();
   for (const { key, value } of given) {
     requireText(key, "changes.key");
+    if (isExclusionKey(key)) {
+      const text = `[${key}] is reserved for voting exclusions; use /_cluster/voting_config_exclusions`;
+      throw new MasterError("invalid_argument", text, { setting: key });
+    }
     if (changes.has(key)) {
       const text = `setting [${key}] is named twice`;
       throw new MasterError("invalid_argument", text, { setting: key });

@@ -3,7 +3,7 @@
  * persistent ones. Unlike in OpenSearch, they also survive restarts.
  */
 import { isJsonObject } from "../../../base/canonical-json.js";
-import { clusterDefaults } from "../../../state/allocation-settings.js";
+import { clusterDefaults, clusterSettingProblem } from "../../../state/allocation-settings.js";
 import { flatSettings } from "../../../state/setting-values.js";
 import {
   layeredChanges,
@@ -11,7 +11,9 @@ import {
   type SettingLayers,
 } from "../../../state/transient-settings.js";
 import { permanentSettings } from "../../../state/settings-history.js";
+import { forcePrefix } from "../../../state/settings-table.js";
 import { isEnabled } from "../../../state/versions.js";
+import { isExclusionKey } from "../../../state/voting-exclusions.js";
 import { parseError } from "../body.js";
 import { flagOf } from "../parameters.js";
 import { requireSmallSettings } from "../request-sizes.js";
@@ -96,7 +98,9 @@ async function updateSettings(request: ChangeRequest, { api }: HttpDeps): Promis
     : { persistent: settings, transient: settings };
   const changesOf = (kind: "persistent" | "transient"): Changes => {
     const stored = Object.keys(layers[kind]);
-    return Object.fromEntries(changeableSettings(given[kind], { scope: "cluster", kind, stored }));
+    const all = [...changeableSettings(given[kind], { scope: "cluster", kind, stored })];
+    const settable = all.filter(([key, value]) => value !== null || !isExclusionKey(key));
+    return withoutIdleForcing(settable, request);
   };
   const layered = { transient: changesOf("transient"), persistent: changesOf("persistent") };
   // `permanent` has the settings as they will be after all values with an expiry time have expired.
@@ -123,6 +127,25 @@ async function updateSettings(request: ChangeRequest, { api }: HttpDeps): Promis
     persistent: shownSettings(withoutResets(layered.persistent), query),
     transient: shownSettings(withoutResets(layered.transient), query),
   };
+}
+
+/**
+ * OpenSearch accepts any name and an empty list below `awareness.force`, where they have no effect.
+ * The state machine rejects both, so they become resets.
+ */
+function withoutIdleForcing(
+  changes: readonly (readonly [string, string | null])[],
+  request: ChangeRequest,
+): Changes {
+  const entries = changes.map(([key, value]) => {
+    const isForcing = value !== null && key.startsWith(forcePrefix);
+    if (!isForcing || clusterSettingProblem(key, value) === undefined) return [key, value] as const;
+    request.warn([
+      `[${key}] is now unset; to force values, list them in [${forcePrefix}<attribute>.values]`,
+    ]);
+    return [key, null] as const;
+  });
+  return Object.fromEntries(entries);
 }
 
 /**

@@ -91,3 +91,20 @@ it.each([
   expect(status).toBe(200);
   expect(http.clock.monotonicMs() - startMs).toBeGreaterThanOrEqual(names.length);
 });
+
+it.each([
+  { name: "zone", value: "a", kept: ["a,b"] },
+  { name: "zone.value", value: "a", kept: ["a,b"] },
+  { name: "zone.values", value: "", kept: [] },
+  { name: "zone.values", value: [], kept: [] },
+])("accepts $value for awareness.force.$name with a warning", async ({ name, value, kept }) => {
+  const put = (key: string, given: unknown): ReturnType<HttpWrites["ask"]> =>
+    http.ask("PUT /_cluster/settings", {
+      persistent: { [`cluster.routing.allocation.awareness.force.${key}`]: given },
+    });
+  await put("zone.values", "a,b");
+  const { status, headers } = await put(name, value);
+  expect(status).toBe(200);
+  expect(headers.get("warning")).toContain("is now unset");
+  expect(Object.values(http.controlPlane.state.settings)).toEqual(kept);
+});

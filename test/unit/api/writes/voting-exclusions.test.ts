@@ -1,6 +1,8 @@
 /** After status 200, it is safe to stop all excluded masters together. */
 import { afterEach, beforeEach, expect, it } from "vitest";
 
+import { featureVersionMax, featureVersions } from "../../../../src/state/versions.js";
+import { exclusionKey, requestKey } from "../../../../src/state/voting-exclusions.js";
 import { FakeMemberAdmin } from "../../../support/api/fake-member-admin.js";
 import { HttpWrites } from "../../../support/api/http-writes.js";
 
@@ -71,9 +73,26 @@ it("keeps exclusions apart from the settings", async () => {
     persistent: {},
     transient: {},
   });
-  await http.ask("PUT /_cluster/settings", { persistent: { "*": null } });
-  expect(await listed()).toHaveLength(1);
 });
+
+it.each([featureVersions.transientSettings - 1, featureVersionMax])(
+  "lets no change of settings add or remove an exclusion at feature version %i",
+  async (featureVersion) => {
+    await http.stop();
+    http = new HttpWrites(undefined, undefined, { memberAdmin });
+    await http.start(featureVersion);
+    await http.ask(`POST ${path}?node_names=m3`);
+    for (const layer of ["persistent", "transient"]) {
+      const put = async (name: string, value: string | null): Promise<number> =>
+        (await http.ask("PUT /_cluster/settings", { [layer]: { [name]: value } })).status;
+      for (const name of ["*", "cluster.*", exclusionKey("m3")])
+        expect(await put(name, null)).toBe(200);
+      for (const name of [exclusionKey("m2"), requestKey("a")])
+        expect(await put(name, "m2")).toBe(400);
+    }
+    expect(await listed()).toEqual([{ node_id: "m3", node_name: "m3" }]);
+  },
+);
 
 it("rejects a timeout for clearing, like OpenSearch", async () => {
   expect(await statusOf(`DELETE ${path}?timeout=5s`)).toBe(400);
