@@ -141,6 +141,8 @@ export interface LogLevels {
 export interface Capacity {
   readonly nodeId: string;
   readonly bytes: number;
+  /** At least `bytes`, because a short peak of the heap does not lower it. Default: `bytes`. */
+  readonly lastingBytes?: number;
 }
 
 export interface ServerDeps {
@@ -177,7 +179,7 @@ export interface ServerDeps {
    */
   readonly certificateLeftMs?: () => number;
   /** Size of the largest state that this master can hold. */
-  readonly capacityBytes?: () => number;
+  readonly capacity?: Required<Omit<Capacity, "nodeId">>;
   /** The same for each master that responds. Empty if `neededBytes` fit into any master. */
   readonly capacities?: (neededBytes: number) => Promise<readonly Capacity[]>;
   readonly logLevels?: LogLevels;

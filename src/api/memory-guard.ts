@@ -75,10 +75,21 @@ export class MemoryGuard {
   /** Returns undefined if the pending commands fit without a purge. */
   #purgeFor(capacities: readonly Capacity[], percent: number): IndexPurge | undefined {
     const { state } = this.#deps.controlPlane.local();
-    const [least] = [...capacities].sort((a, b) => a.bytes - b.bytes);
-    const allowedBytes = ((least?.bytes ?? Infinity) * percent) / 100;
-    const missingBytes = stateBytes(state) + this.#pendingBytes - allowedBytes;
-    if (least === undefined || missingBytes <= 0) return undefined;
+    const missingAt = (bytes: number): number =>
+      stateBytes(state) + this.#pendingBytes - (bytes * percent) / 100;
+    const [least] = capacities
+      .filter(({ bytes }) => missingAt(bytes) > 0)
+      .map(({ nodeId, bytes, lastingBytes = bytes }) => ({ nodeId, bytes: lastingBytes }))
+      .sort((a, b) => a.bytes - b.bytes);
+    if (least === undefined) return undefined;
+    const missingBytes = missingAt(least.bytes);
+    // A purge cannot be undone, so a peak of the heap must not cause one.
+    if (missingBytes <= 0) {
+      const text =
+        `the cluster state cannot grow, because the heap of master [${least.nodeId}] is nearly ` +
+        "full; try again in a minute, or give all masters more memory";
+      throw new MasterError("limit_exceeded", text);
+    }
     const uuids = oldestDeleted(state, missingBytes);
     if (uuids === undefined) {
       const text =

@@ -11,11 +11,13 @@ export function withMemoryLimits<Deps extends ServerDeps>(deps: Deps, link: Memb
   const { self, memberAdmin, controlPlane, ownFindings, clock } = deps;
   const own = new MeasuredCapacity(memoryLimits());
   onLiveHeap((liveBytes) => {
-    own.note(liveBytes, () => stateBytes(controlPlane.local().state));
+    own.note(liveBytes, () => stateBytes(controlPlane.local().state), clock.monotonicMs());
   });
   const capacityOf = async (nodeId: string, address: string): Promise<Capacity> => {
     const report = await link.report(address, capacityTimeoutMs);
-    return { nodeId, bytes: ("findings" in report ? report.capacityBytes : undefined) ?? Infinity };
+    const { capacityBytes: bytes = Infinity, lastingCapacityBytes: lastingBytes = bytes } =
+      "findings" in report ? report : {};
+    return { nodeId, bytes, lastingBytes };
   };
   const askOthers = (): Promise<Capacity[]> =>
     Promise.all(
@@ -26,11 +28,11 @@ export function withMemoryLimits<Deps extends ServerDeps>(deps: Deps, link: Memb
   const known = new Cache<readonly Capacity[]>(clock, { ttlMs: capacitiesKeptMs });
   return {
     ...deps,
-    capacityBytes: () => own.bytes,
+    capacity: own,
     capacities: async (neededBytes) => {
       if (neededBytes <= smallStateBytes) return [];
       const others = await known.get("", askOthers);
-      return [{ nodeId: self.nodeId, bytes: own.bytes }, ...others];
+      return [{ nodeId: self.nodeId, bytes: own.bytes, lastingBytes: own.lastingBytes }, ...others];
     },
     ownFindings: () => [
       ...(ownFindings?.() ?? []),

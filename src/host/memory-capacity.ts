@@ -11,6 +11,8 @@ const emptyHeapBytes = 40 * mebibyte;
 /** Code, threads and buffers of a master without a state. */
 const emptyProcessBytes = 168 * mebibyte;
 const capacityBytesMin = 16 * mebibyte;
+/** A heap that is full for a shorter time has only had a peak. */
+const peakMsMax = 60_000;
 
 export interface MemoryLimits {
   readonly heapBytes: number;
@@ -40,24 +42,36 @@ export function logCapacityBytes({ cgroupBytes }: MemoryLimits): number {
 /** Lowers the calculated capacity if the heap is fuller than the estimate of the state explains. */
 export class MeasuredCapacity {
   readonly #limits: MemoryLimits;
-  /** The larger of the last two results counts, so that one large response changes nothing. */
-  #measured: readonly number[] = [Infinity, Infinity];
+  /** The results within `peakMsMax` before the newest, and the last one before them. */
+  #measured = [{ atMs: -Infinity, bytes: Infinity }];
 
   constructor(limits: MemoryLimits) {
     this.#limits = limits;
   }
 
+  /** The larger of the last two results counts, so that one large response changes nothing. */
   get bytes(): number {
-    const least = Math.min(stateCapacityBytes(this.#limits), Math.max(...this.#measured));
-    return Math.floor(Math.max(capacityBytesMin, least));
+    return this.#largestOf(this.#measured.slice(-2));
+  }
+
+  /** Like {@link bytes}, but a peak of the heap does not lower it. */
+  get lastingBytes(): number {
+    return this.#largestOf(this.#measured);
   }
 
   /** `liveBytes` is the size of the heap after a full collection. */
-  note(liveBytes: number, stateBytes: () => number): void {
+  note(liveBytes: number, stateBytes: () => number, nowMs: number): void {
     const freeBytes = liveHeapShare * this.#limits.heapBytes - liveBytes;
     // The size of the state is not computed while the heap is mostly empty.
     const bytes = freeBytes > liveBytes ? Infinity : stateBytes() + freeBytes;
-    this.#measured = [...this.#measured.slice(1), bytes];
+    const first = this.#measured.findLastIndex(({ atMs }) => atMs <= nowMs - peakMsMax);
+    this.#measured = [...this.#measured.slice(first), { atMs: nowMs, bytes }];
+  }
+
+  #largestOf(results: readonly { readonly bytes: number }[]): number {
+    const largest = Math.max(...results.map(({ bytes }) => bytes));
+    const least = Math.min(stateCapacityBytes(this.#limits), largest);
+    return Math.floor(Math.max(capacityBytesMin, least));
   }
 }
 

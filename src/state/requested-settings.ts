@@ -279,7 +279,7 @@ export function checkIndexSettings(
   return { patch, numberOfShards, warnings };
 }
 
-function withCustom(settings: IndexSettings, changes: Changes): IndexSettings {
+export function withCustom(settings: IndexSettings, changes: Changes): IndexSettings {
   return { ...settings, custom: patchRecord(settings.custom, changes) ?? settings.custom };
 }
 
@@ -320,7 +320,7 @@ export function newIndexSettings(
   return { settings: withExpandedReplicas(merged, state), warnings };
 }
 
-function withExpandedReplicas(settings: IndexSettings, state: ClusterState): IndexSettings {
+export function withExpandedReplicas(settings: IndexSettings, state: ClusterState): IndexSettings {
   const range = replicaRangeOf(settings);
   if (range === undefined || !startsExpanding(state, settings)) return settings;
   const running = [...state.nodes.values()].filter(({ status }) => status !== "offline");

@@ -3,7 +3,9 @@ import type { Command } from "./commands.js";
 import { type IndexAliases, optionsOf } from "./commands/aliases.js";
 import type { IndexSettingsUpdate } from "./commands/indices.js";
 import type { IndexMappings } from "./commands/mappings.js";
-import type { AliasOptions, ClusterState } from "./model.js";
+import type { AliasOptions, ClusterState, IndexRecord } from "./model.js";
+import { changedExpansion } from "./replica-expansion.js";
+import { withCustom, withExpandedReplicas } from "./requested-settings.js";
 import { bytesOfMappings, bytesOfText } from "./shared-mappings.js";
 import {
   bytesOfMetadata,
@@ -22,7 +24,7 @@ const routineBytesMax = 1024;
  * to stay healthy or to shrink, even if they add some bytes.
  */
 export function growthBytes(state: ClusterState, command: Command): number {
-  if (command.kind === "index.create") {
+  if (command.kind === "index.create" || command.kind === "index.adopt") {
     return bytesOfMetadata(command) + mappingPoolOf(state).addedBytes(command.mappings);
   }
   if (command.kind === "index.mappings") return mappingGrowth(state, command);
@@ -50,9 +52,20 @@ function settingsGrowth(state: ClusterState, { name, patch }: IndexSettingsUpdat
   const { custom: changes = {}, numberOfReplicas = index.settings.numberOfReplicas } = patch;
   const { custom } = index.settings;
   const replaced = Object.keys(changes).map((key) => [key, custom[key] ?? null] as const);
-  const addedCount = (numberOfReplicas - index.settings.numberOfReplicas) * index.shards.length;
+  const replicasCount = Math.max(numberOfReplicas, expandedReplicas(state, index, changes));
+  const addedCount = (replicasCount - index.settings.numberOfReplicas) * index.shards.length;
   const addedBytes = bytesOfTexts(patch) - bytesOfRecord(Object.fromEntries(replaced));
   return Math.max(0, addedCount * copyBytes + addedBytes);
+}
+
+/** The replicas that the leader sets after the change, or 0 without `index.auto_expand_replicas`. */
+function expandedReplicas(
+  state: ClusterState,
+  index: IndexRecord,
+  changes: Readonly<Record<string, string | null>>,
+): number {
+  if ((changedExpansion(state, index, changes) ?? index).expandsReplicas === undefined) return 0;
+  return withExpandedReplicas(withCustom(index.settings, changes), state).numberOfReplicas;
 }
 
 /** An index that shares its mapping may need a separate copy after the change. */

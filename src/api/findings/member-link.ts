@@ -15,7 +15,11 @@ import { LeaderConnection } from "../grpc/leader-calls.js";
 import { forwardedMarker } from "../request-origin.js";
 
 export type MemberReport =
-  | { readonly findings: readonly Finding__Output[]; readonly capacityBytes?: number | undefined }
+  | {
+      readonly findings: readonly Finding__Output[];
+      readonly capacityBytes?: number | undefined;
+      readonly lastingCapacityBytes?: number | undefined;
+    }
   | { readonly silence: string };
 
 export interface MemberLink {
@@ -54,7 +58,11 @@ export class GrpcMemberLink implements MemberLink {
         { local: true },
       );
       const findings = response.own_findings?.findings ?? legacyFindings(response);
-      return { findings, capacityBytes: response.capacity_bytes };
+      return {
+        findings,
+        capacityBytes: response.capacity_bytes,
+        lastingCapacityBytes: response.lasting_capacity_bytes,
+      };
     } catch (thrown) {
       return { silence: failureReason(thrown as ServiceError) };
     }

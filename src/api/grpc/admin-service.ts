@@ -57,7 +57,13 @@ function reportAboutSelf(
   deps: ServerDeps,
 ): Pick<
   ListMembersResponse,
-  "warnings" | "troubles" | "release" | "http_address" | "own_findings" | "capacity_bytes"
+  | "warnings"
+  | "troubles"
+  | "release"
+  | "http_address"
+  | "own_findings"
+  | "capacity_bytes"
+  | "lasting_capacity_bytes"
 > {
   const { version: release, httpAddress } = deps.self;
   return {
@@ -66,7 +72,10 @@ function reportAboutSelf(
     own_findings: { findings: ownFindings(deps).map(toMessage) },
     release,
     http_address: httpAddress,
-    ...(deps.capacityBytes !== undefined && { capacity_bytes: deps.capacityBytes() }),
+    ...(deps.capacity !== undefined && {
+      capacity_bytes: deps.capacity.bytes,
+      lasting_capacity_bytes: deps.capacity.lastingBytes,
+    }),
   };
 }
 

@@ -48,7 +48,8 @@ export class Memory {
     if (!message.includes("cannot grow")) return;
     const { coverage, findings } = this.#scene;
     coverage.count("growth rejected");
-    findings.expect(method === "CreateIndex", "memory", () => `${method} needs no memory`);
+    const addsIndex = method === "CreateIndex" || method === "AdoptIndex";
+    findings.expect(addsIndex, "memory", () => `${method} needs no memory`);
   }
 
   onDelta({ after }: StateDelta): void {

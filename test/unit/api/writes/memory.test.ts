@@ -1,31 +1,34 @@
 /** The masters reject growth of the state before the smallest of them runs out of memory. */
 import { afterEach, beforeEach, expect, it } from "vitest";
 
+import type { Capacity } from "../../../../src/api/deps.js";
 import { memoryFindings } from "../../../../src/api/memory-guard.js";
 import { MeasuredCapacity, stateCapacityBytes } from "../../../../src/host/memory-capacity.js";
 import type { Command } from "../../../../src/state/commands.js";
 import { itemsOf, stateFromItems } from "../../../../src/state/items.js";
 import { growthBytes } from "../../../../src/state/state-growth.js";
-import { stateBytes } from "../../../../src/state/state-size.js";
+import { copyBytes, stateBytes } from "../../../../src/state/state-size.js";
 import { HttpWrites } from "../../../support/api/http-writes.js";
 import {
   aliasAdd,
   aliasRemove,
+  indexAdopt,
   indexAliases,
   indexCreate,
 } from "../../../support/state/commands.js";
 
 const mebibyte = 2 ** 20;
 const capacityBytes = 17 * mebibyte;
-const capacities = [
-  { nodeId: "m1", bytes: 1024 * mebibyte },
-  { nodeId: "m2", bytes: capacityBytes },
-  { nodeId: "down", bytes: Infinity },
-];
+let capacities: Capacity[];
 const pad = "x".repeat(900_000);
 let http: HttpWrites;
 
 beforeEach(async () => {
+  capacities = [
+    { nodeId: "m1", bytes: 1024 * mebibyte },
+    { nodeId: "m2", bytes: capacityBytes },
+    { nodeId: "down", bytes: Infinity },
+  ];
   http = new HttpWrites(undefined, undefined, { capacities: () => Promise.resolve(capacities) });
   await http.start();
 });
@@ -79,6 +82,24 @@ it("accepts more replicas and short settings only a little beyond the capacity",
   expect(await statusOf({ number_of_replicas: 31, "index.plugins.a": "b" })).toBe(200);
 }, 30_000);
 
+it("counts the replicas that index.auto_expand_replicas adds", async () => {
+  const settings = { number_of_shards: 100, number_of_replicas: 0 };
+  const expanding = { auto_expand_replicas: "0-all" };
+  capacities = [{ nodeId: "m2", bytes: 150 * copyBytes }];
+  const statusOf = async (request: string, body: object): Promise<number> =>
+    (await http.ask(request, body)).status;
+  const creation = "PUT /a?wait_for_active_shards=0";
+  expect(await statusOf(creation, { settings: { ...settings, ...expanding } })).toBe(400);
+  expect(await statusOf(creation, { settings })).toBe(200);
+  expect(await statusOf("PUT /a/_settings", expanding)).toBe(400);
+  const filter = "index.routing.allocation.exclude._name";
+  expect(await statusOf("PUT /a/_settings", { ...expanding, [filter]: "n2" })).toBe(200);
+  expect(await statusOf("PUT /a/_settings", { [filter]: null })).toBe(400);
+  expect(await statusOf("PUT /a/_settings", { auto_expand_replicas: false, [filter]: null })).toBe(
+    200,
+  );
+});
+
 const long = (length: number): Record<string, string> =>
   Object.fromEntries(Array.from({ length: 50 }, (_, at) => [`k${String(at)}`, "x".repeat(length)]));
 
@@ -96,6 +117,7 @@ it.each<Command>([
     patch: { tiering: { defaultTier: "", tierRules: long(8000) } },
   },
   { kind: "index.settings", name: "a", patch: { custom: long(8000) } },
+  indexAdopt("b", ["n1"], { mappings: `{"_meta":{"pad":"${pad}"}}` }),
   { kind: "index.mappings", name: "a", mapping: `{"_meta":{"pad":"${pad}"}}` },
 ])("predicts and counts what command %# adds to the stored items", (command) => {
   const { controlPlane } = http;
@@ -118,7 +140,7 @@ it("counts no growth for an alias that moves, and a repeated removal once", () =
   expect(growthBytes(controlPlane.state, twice)).toBeGreaterThan(0);
 });
 
-it("purges the oldest deleted index if a new one needs its memory", async () => {
+it("purges the oldest deleted index if a new one needs its memory, but not for a peak", async () => {
   const { controlPlane } = http;
   for (const name of ["old", "new"]) {
     await create(name);
@@ -130,6 +152,9 @@ it("purges the oldest deleted index if a new one needs its memory", async () => 
     controlPlane.accept({ kind: "shard.assign", ...cause, assignments });
     await http.ask(`DELETE /${name}`);
   }
+  capacities.push({ nodeId: "m3", bytes: 2 * mebibyte, lastingBytes: capacityBytes });
+  expect(JSON.stringify((await create("last")).json)).toContain("try again in a minute");
+  capacities.pop();
   for (let at = 0; at < 17; at += 1) expect((await create(`a${String(at)}`)).status).toBe(200);
   const block = (value: boolean): unknown =>
     http.ask("PUT /_cluster/settings", { persistent: { "cluster.blocks.read_only": value } });
@@ -179,8 +204,17 @@ it("counts two bytes for each character of a mapping that needs them", async () 
 it("lowers the capacity while the heap stays fuller than the state explains", () => {
   const capacity = new MeasuredCapacity({ heapBytes: 280 * mebibyte, cgroupBytes: 0 });
   const after = (liveMib: number): number => {
-    capacity.note(liveMib * mebibyte, () => 100 * mebibyte);
+    capacity.note(liveMib * mebibyte, () => 100 * mebibyte, 0);
     return Math.round(capacity.bytes / mebibyte);
   };
   expect([240, 60, 240, 234, 244, 120].map(after)).toEqual([156, 156, 156, 90, 90, 156]);
+});
+
+it("lowers the lasting capacity only after the heap was full for a minute", () => {
+  const capacity = new MeasuredCapacity({ heapBytes: 280 * mebibyte, cgroupBytes: 0 });
+  const lasting = [234, 234, 234, 234, 120, 234, 234].map((liveMib, step) => {
+    capacity.note(liveMib * mebibyte, () => 100 * mebibyte, step * 25_000);
+    return Math.round(capacity.lastingBytes / mebibyte);
+  });
+  expect(lasting).toEqual([156, 156, 156, 90, 156, 156, 156]);
 });

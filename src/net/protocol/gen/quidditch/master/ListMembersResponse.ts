@@ -15,10 +15,12 @@ export interface ListMembersResponse {
   'http_address'?: (string);
   'own_findings'?: (_quidditch_master_FindingList | null);
   'capacity_bytes'?: (number | string | Long);
+  'lasting_capacity_bytes'?: (number | string | Long);
   '_moved'?: "moved";
   '_release'?: "release";
   '_http_address'?: "http_address";
   '_capacity_bytes'?: "capacity_bytes";
+  '_lasting_capacity_bytes'?: "lasting_capacity_bytes";
 }
 
 export interface ListMembersResponse__Output {
@@ -31,8 +33,10 @@ export interface ListMembersResponse__Output {
   'http_address'?: (string);
   'own_findings': (_quidditch_master_FindingList__Output | null);
   'capacity_bytes'?: (number);
+  'lasting_capacity_bytes'?: (number);
   '_moved'?: "moved";
   '_release'?: "release";
   '_http_address'?: "http_address";
   '_capacity_bytes'?: "capacity_bytes";
+  '_lasting_capacity_bytes'?: "lasting_capacity_bytes";
 }
