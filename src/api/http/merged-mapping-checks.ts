@@ -1,5 +1,6 @@
 /** Checks the mapping of a new index together with the mappings and settings of its templates. */
 import type { JsonObject } from "../../base/canonical-json.js";
+import { MasterError } from "../../base/errors.js";
 import { entriesOf } from "../../base/large-json.js";
 import {
   bestTemplate,
@@ -10,10 +11,17 @@ import {
 } from "../../state/apply-templates.js";
 import { checkedField } from "../../state/field-types.js";
 import { requireWithinLimits } from "../../state/mapping-references.js";
-import { isGroup, mappingTreeSteps, propertiesOf, typeOf } from "../../state/mapping.js";
+import {
+  isGroup,
+  type MappingTree,
+  mappingTreeSteps,
+  propertiesOf,
+  typeOf,
+} from "../../state/mapping.js";
 import type { ClusterState } from "../../state/model.js";
 import { fieldAt, mappingOfTemplate, overlaid } from "../../state/requested-mapping.js";
 import { listOf } from "../../state/setting-values.js";
+import type { Template } from "../../state/template.js";
 import { analysisWarnings } from "./analysis-warnings.js";
 import { illegalArgument } from "./object-parser.js";
 import {
@@ -57,12 +65,7 @@ export function* requireValidMergedMapping(
   yield;
   const warnings = [...unsorted, ...analysisWarnings(requested.settings.named, settings)];
   if ((yield* bestTemplate(name, state)) !== undefined) return warnings;
-  let above = own;
-  for (const template of (yield* legacyTemplates(name, state)).toReversed()) {
-    const below = yield* mappingOfTemplate((yield* bodyOf(template))["mappings"] ?? {});
-    yield* withMappingErrorAsCause(withRestErrors(requireParametersFit(below, above)));
-    above = yield* overlaid(below, above);
-  }
+  yield* requireLegacyTypesFit(own, yield* legacyTemplates(name, state));
   return warnings;
 }
 
@@ -70,13 +73,45 @@ export function* requireValidMergedMapping(
  * OpenSearch merges the fields of legacy templates parameter by parameter. So if a field gets
  * another type, that type must accept the parameters of the overridden definition.
  */
-function* requireParametersFit(below: JsonObject, above: JsonObject): Steps {
+function* requireLegacyTypesFit(own: MappingTree, templates: readonly Template[]): Steps {
+  const sources = [{ label: "the request", mapping: own }];
+  let above = own;
+  for (const template of templates.toReversed()) {
+    const below = yield* mappingOfTemplate((yield* bodyOf(template))["mappings"] ?? {});
+    const label = `legacy template [${template.name}]`;
+    const adviceFor = (path: readonly string[]): string => {
+      const source = sources.find(({ mapping }) => fieldAt(mapping, path) !== undefined);
+      return (
+        `${source?.label ?? ""} changes the type that field [${path.join(".")}] has in ${label}; ` +
+        `use the same type in both, or remove the parameter from [${template.name}]`
+      );
+    };
+    yield* withMappingErrorAsCause(withRestErrors(requireParametersFit(below, above, adviceFor)));
+    sources.push({ label, mapping: below });
+    above = yield* overlaid(below, above);
+  }
+}
+
+function* requireParametersFit(
+  below: JsonObject,
+  above: JsonObject,
+  adviceFor: (path: readonly string[]) => string,
+): Steps {
   const overridden = propertiesOf(below);
   for (const [name, field] of entriesOf(propertiesOf(above))) {
     yield;
     const old = Object.hasOwn(overridden, name) ? overridden[name] : undefined;
     if (old === undefined) continue;
-    if (isGroup(old) || isGroup(field)) yield* requireParametersFit(old, field);
-    else if (typeOf(old) !== typeOf(field)) checkedField(name, typeOf(field), { ...old, ...field });
+    if (isGroup(old) || isGroup(field)) {
+      yield* requireParametersFit(old, field, (path) => adviceFor([name, ...path]));
+      continue;
+    }
+    try {
+      if (typeOf(old) !== typeOf(field)) checkedField(name, typeOf(field), { ...old, ...field });
+    } catch (thrown) {
+      if (!(thrown instanceof MasterError)) throw thrown;
+      const { code, message, details } = thrown;
+      throw new MasterError(code, `${message}; ${adviceFor([name])}`, details);
+    }
   }
 }

@@ -49,3 +49,24 @@ it.each([
   expect(status).toBe(200);
   expect(/no definition of ([^;]*)/.exec(headers.get("warning") ?? "")?.[1]).toBe(missing);
 });
+
+it.each([
+  { name: "a-high", source: "legacy template [high]" },
+  { name: "a-own", source: "the request" },
+])("the error names $source if a new type rejects a parameter", async ({ name, source }) => {
+  const mappingsOf = (f: object): object => ({ properties: { o: { properties: { f } } } });
+  const [text, keyword] = [{ type: "text", analyzer: "english" }, { type: "keyword" }].map(
+    mappingsOf,
+  );
+  await http.ask("PUT /_template/low", { index_patterns: ["a*"], mappings: text });
+  await http.ask("PUT /_template/other", { index_patterns: ["a*"], order: 1 });
+  await http.ask("PUT /_template/high", {
+    index_patterns: ["a-high"],
+    order: 2,
+    mappings: keyword,
+  });
+  const { json } = await http.ask(`PUT /${name}`, name === "a-own" ? { mappings: keyword } : {});
+  expect(JSON.stringify(json)).toContain(
+    `${source} changes the type that field [o.f] has in legacy template [low]; use the same type`,
+  );
+});
