@@ -31,6 +31,10 @@ const fields: Readonly<Record<string, (local: Date) => number>> = {
 };
 const letterSynonyms: Readonly<Record<string, string>> = { L: "M", Q: "q", c: "e" };
 
+const months = `January February March April May June July August September October November
+  December`.split(/\s+/);
+const weekdays = "Monday Tuesday Wednesday Thursday Friday Saturday Sunday".split(" ");
+
 export function fieldOf(letter: string): string {
   return letterSynonyms[letter] ?? letter;
 }
@@ -40,10 +44,7 @@ export function fieldValue(letter: string, local: Date): number | undefined {
   return fields[fieldOf(letter)]?.(local);
 }
 
-/**
- * @throws RestError `parse_exception` for a pattern that produces words, such as month names,
- * because index names cannot contain their capital letters.
- */
+/** @throws RestError `parse_exception` for words other than the names of months and weekdays. */
 export function printDate(time: ZonedTime, parts: readonly PatternPart[]): string {
   const texts = parts.map((part) => {
     if (part.kind === "field") return fieldText(time, part.letter, part.count);
@@ -60,10 +61,17 @@ function fieldText({ local, offsetMs }: ZonedTime, letter: string, count: number
   if (letter === "Z" && count !== 4) return offsetText(offsetMs, count < 4 ? 2 : 5, count === 5);
   const value = fieldValue(letter, local);
   if (value === undefined || (count > 2 && "Mqe".includes(fieldOf(letter)))) {
-    const text = `date format [${letter.repeat(count)}] is not numeric; use a format such as [yyyy.MM.dd]`;
+    const name = nameOf(letter, local);
+    if (name !== undefined && count < 5) return count === 4 ? name : name.slice(0, 3);
+    const text = `date format [${letter.repeat(count)}] is not supported; use a format such as [yyyy.MM.dd]`;
     throw new RestError(400, "parse_exception", text);
   }
   return numberText(value, count, "yuY".includes(letter));
+}
+
+function nameOf(letter: string, local: Date): string | undefined {
+  if (fieldOf(letter) === "M") return months[local.getUTCMonth()];
+  return "Eec".includes(letter) ? weekdays[dayOfWeek(local) - 1] : undefined;
 }
 
 function numberText(value: number, count: number, isYear: boolean): string {

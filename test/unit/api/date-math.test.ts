@@ -68,7 +68,7 @@ describe("date math", () => {
     ["<a-{now/d{yyyy.MM.dd}>", "an invalid [{]"],
     ["<a-now/d}>", "an invalid [}]"],
     ["<a-{now/d{}}>", "invalid"],
-    ["<a-{now{MMM}}>", "date format [MMM]"],
+    ["<a-{now{QQQ}}>", "date format [QQQ]"],
     ["<a-{now{a}}>", "date format [a]"],
     ["<a-{now{yyyy|nowhere}}>", "unknown time zone [nowhere]"],
     ["<a-{now+999999y+999999y}>", "out of range"],
