@@ -158,7 +158,7 @@ export function lossFindings(
 }
 
 function riskFinding(risk: LossRisk, { checkedMs, forecastDays }: LossResult): Finding {
-  const { label, name, others, isExpected, reason } = risk;
+  const { label, name, others, isExpected, reason, deletedIndexNames: deleted } = risk;
   const isZone = label !== "";
   const also = forecastDays === undefined ? "" : ` within ${String(forecastDays)} days`;
   return {
@@ -169,6 +169,9 @@ function riskFinding(risk: LossRisk, { checkedMs, forecastDays }: LossResult): F
     consequences: [
       ...(isExpected ? [`These shards keep a copy in each remaining ${label}`] : []),
       ...(reason === "" ? [] : [`For example, ${reason}`]),
+      ...(deleted.length === 0
+        ? []
+        : [`Deleted indices that could no longer be restored completely: ${listed(deleted)}`]),
       ...(others.length === 0
         ? []
         : [`Other losses that would put shards at risk${also}: ${listed(others.map(nameOf))}`]),

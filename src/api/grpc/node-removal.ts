@@ -10,7 +10,7 @@ import type { AtLeader } from "./leader-calls.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import type { RemoveNodeResponse } from "../../net/protocol/gen/quidditch/master/RemoveNodeResponse.js";
 import type { RemoveNodeRequest__Output } from "../../net/protocol/gen/quidditch/master/RemoveNodeRequest.js";
-import { type LastCopy, lastCopiesOn } from "../../placement/explain/last-copies.js";
+import { type LastCopy, lostWithout } from "../../placement/explain/last-copies.js";
 
 const namedShardsMax = 10;
 
@@ -28,7 +28,8 @@ export async function removeNode(
     throw new MasterError("node_not_found", text, { nodeId });
   }
   if (node !== undefined) requireOffline(node);
-  const lastCopies = lastCopiesOn(leader, nodeId, (otherId) => state.nodes.has(otherId));
+  const isReliable = (id: string): boolean => state.nodes.has(id);
+  const lastCopies = lostWithout(leader, { nodeIds: new Set([nodeId]), isReliable });
   requireNoLastCopy(lastCopies, nodeId);
   if (await deps.nodeReports.answers(nodeId))
     throw stillAliveError(nodeId, "it responds at its address");

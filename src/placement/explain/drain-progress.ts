@@ -10,7 +10,7 @@ import { type Advice, adviseInSteps } from "./advice.js";
 import type { CopyQuestion, DeciderCode, Decision, NodeQuestion } from "../rules/decision.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import { isEmptying } from "../rules/node-selection.js";
-import { type LastCopy, lastCopiesOn } from "./last-copies.js";
+import { type LastCopy, lostWithout } from "./last-copies.js";
 import { decideNode } from "../rules/decider.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
@@ -116,9 +116,9 @@ export function immovableCopies(
 ): LastCopy[] {
   const { view, leaderStats } = facts;
   // A node that has not reported its shards may have returned with an empty disk.
-  const stays = (id: string): boolean => staysInCluster(view, id) && leaderStats.isReady(id);
+  const isReliable = (id: string): boolean => staysInCluster(view, id) && leaderStats.isReady(id);
   const { held } = view.load(nodeId);
-  return lastCopiesOn(facts, nodeId, stays).filter(
+  return lostWithout(facts, { nodeIds: new Set([nodeId]), isReliable }).filter(
     ({ indexName, shard, isDeleted, isDangling = false }) =>
       isDeleted || isDangling || !held.has(shardKey(indexName, shard)),
   );

@@ -1,7 +1,7 @@
 /**
- * Answers the question "what is lost without these nodes?". A copy is complete if it is in-sync,
- * even while it is unassigned, while its node still opens it, or while its index is deleted and can
- * be restored.
+ * Answers the question "what is lost without these nodes?" for drains, `node remove`, restarts,
+ * plans and the loss warning. A copy is complete if it is in-sync, even while it is unassigned,
+ * while its node still opens it, or while its index is deleted and can be restored.
  */
 import { ownValue } from "../../base/own-value.js";
 import { compareStrings } from "../../base/sorted.js";
@@ -16,13 +16,23 @@ import {
   type ShardRef,
   type Tombstone,
 } from "../../state/model.js";
-import type { ClusterView } from "../view/cluster-view.js";
+import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 
-export interface LastCopy {
-  readonly indexName: string;
-  readonly indexUuid: string;
-  readonly shard: number;
+export interface Outage {
+  readonly nodeIds: ReadonlySet<string>;
+  /** True if the copies on a node count. By default, they count unless the node was removed. */
+  readonly isReliable?: (nodeId: string) => boolean;
+  /**
+   * True if the nodes return with their files. Then a shard of an existing index is lost while no
+   * copy serves requests, and outdated or dangling copies do not matter.
+   */
+  readonly isRestart?: boolean;
+}
+
+export interface LastCopy extends ShardRef {
+  /** Sets of nodes of the outage. The loss of any one set is enough to lose the shard. */
+  readonly nodeSets: readonly (readonly string[])[];
   /** True if the index is deleted, and can be restored. */
   readonly isDeleted: boolean;
   /** True if the copy is not in-sync, but may be all that is left of a shard. */
@@ -33,103 +43,185 @@ export interface LastCopy {
 
 export interface LastCopyFacts {
   readonly view: ClusterView;
-  readonly leaderStats: Pick<LeaderStats, "lacks">;
+  readonly leaderStats: Pick<LeaderStats, "lacks" | "isOpening">;
 }
 
 /**
- * Returns the shards that have a copy on `nodeId`, and no complete one on a node that `stays`.
- * Shards of existing indices come first.
+ * Returns the shards that have a copy on a node of the outage, and no complete one on another
+ * reliable node. Shards of existing indices come first.
+ *
+ * @param only Limits the check to one existing or deleted index, for callers that work in steps.
  */
-export function lastCopiesOn(
-  { view, leaderStats }: LastCopyFacts,
-  nodeId: string,
-  stays: (otherId: string) => boolean,
+export function lostWithout(
+  facts: LastCopyFacts,
+  outage: Outage,
+  only?: IndexRecord | Tombstone,
 ): LastCopy[] {
-  const { held, returning, superseded, deleted } = view.load(nodeId);
-  const found = danglingCopies(view.state, nodeId);
-  // A copy that was missing can be back, for example after its disk was mounted.
-  const mayBeBack = (ref: ShardRef): boolean =>
-    isRunning(view.state, nodeId) && leaderStats.lacks?.(nodeId, ref) === false;
+  const { view } = facts;
+  const found: LastCopy[] = [];
   const check = (index: IndexRecord, shard: ShardRecord, isDeleted: boolean): void => {
     const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
-    // The report of a node shows a lost copy before the state does.
-    const holders = completeHolders(shard).filter(
-      (id) => id === nodeId || leaderStats.lacks?.(id, ref) !== true,
-    );
-    if (holders.some((id) => id !== nodeId && stays(id))) return;
-    const isOutdated = !holders.includes(nodeId);
-    if (isOutdated && (isDeleted || !hasOutdatedDataOnly(shard, nodeId, mayBeBack(ref)))) return;
-    found.push({ ...ref, isDeleted, isOutdated });
+    const lastCopy = lastCopyOf(facts, outage, { ref, shard, isDeleted });
+    if (lastCopy !== undefined) found.push(lastCopy);
   };
-  for (const key of new Set([...held, ...returning, ...superseded])) {
+  const checkDeleted = (tombstone: Tombstone | undefined): void => {
+    if (tombstone?.kept === undefined) return;
+    const { kept } = tombstone;
+    for (const shard of kept.shards) {
+      if (!shard.copies.some(({ nodeId }) => outage.nodeIds.has(nodeId))) continue;
+      check(kept, restorableShard(tombstone, shard), true);
+    }
+  };
+  if (only !== undefined) {
+    if ("holders" in only) checkDeleted(only);
+    else for (const shard of only.shards) check(only, shard, false);
+    return found;
+  }
+  const [keys, deletedUuids] = [new Set<string>(), new Set<string>()];
+  for (const nodeId of outage.nodeIds) {
+    const { held, returning, superseded, deleted } = view.load(nodeId);
+    for (const key of [...held, ...returning, ...superseded]) keys.add(key);
+    for (const uuids of deleted.values()) for (const uuid of uuids) deletedUuids.add(uuid);
+    if (outage.isRestart === true) continue;
+    for (const copy of danglingCopies(view.state, nodeId)) found.push(copy);
+  }
+  for (const key of keys) {
     const place = view.place(key);
     if (place !== undefined) check(place.index, place.shard, false);
   }
-  for (const uuid of [...deleted.values()].flatMap((uuids) => [...uuids])) {
-    const tombstone = view.state.tombstones.get(uuid);
-    const kept = tombstone && restorableIndex(tombstone);
-    if (kept !== undefined) for (const shard of kept.shards) check(kept, shard, true);
-  }
+  for (const uuid of deletedUuids) checkDeleted(view.state.tombstones.get(uuid));
   return found.sort(compareLastCopies);
+}
+
+function lastCopyOf(
+  { view: { state }, leaderStats }: LastCopyFacts,
+  { nodeIds, isReliable = (id) => !isRemoved(state, id), isRestart = false }: Outage,
+  { ref, shard, isDeleted }: { ref: ShardRef; shard: ShardRecord; isDeleted: boolean },
+): LastCopy | undefined {
+  const mustServe = isRestart && !isDeleted;
+  const key = mustServe ? shardKey(ref.indexName, ref.shard) : "";
+  // The target of a move is open when the move ends.
+  const isOpening = (id: string): boolean =>
+    leaderStats.isOpening?.(id, key) === true &&
+    shard.copies.some((copy) => copy.nodeId === id && isActive(copy));
+  // The report of a node shows a lost copy before the state does. But the report can also be older
+  // than a new copy, which must not stop a rollout.
+  const isUnusable = (id: string): boolean =>
+    mustServe ? isOpening(id) : leaderStats.lacks?.(id, ref) === true;
+  const counts = (id: string): boolean => isReliable(id) && !isUnusable(id);
+  const placements = (mustServe ? placementsOf(shard) : [completeHolders(shard)]).filter(
+    (holders) => !holders.some((id) => !nodeIds.has(id) && counts(id)),
+  );
+  if (placements.length === 0) return undefined;
+  const nodeSets = fatalSets(placements, nodeIds, counts);
+  const isOutdated = nodeSets.length === 0;
+  if (isOutdated && !isRestart && !isDeleted) {
+    for (const id of nodeIds) {
+      // A copy that was missing can be back, for example after its disk was mounted.
+      const mayBeBack = isRunning(state, id) && leaderStats.lacks?.(id, ref) === false;
+      if (hasOutdatedDataOnly(shard, id, mayBeBack)) nodeSets.push([id]);
+    }
+  }
+  if (nodeSets.length === 0) return undefined;
+  const { indexName, indexUuid } = ref;
+  return { indexName, indexUuid, shard: ref.shard, nodeSets, isDeleted, isOutdated };
+}
+
+/** If no copy of a placement counts, each node of the outage may have the only good one. */
+function fatalSets(
+  placements: readonly (readonly string[])[],
+  nodeIds: ReadonlySet<string>,
+  counts: (nodeId: string) => boolean,
+): string[][] {
+  const sets: string[][] = [];
+  for (const holders of placements) {
+    const reliable = holders.filter(counts);
+    if (reliable.length > 0) sets.push(reliable);
+    else for (const id of holders) if (nodeIds.has(id)) sets.push([id]);
+  }
+  return sets;
+}
+
+/**
+ * Limits the combinations that `placementsOf` returns. Moving copies of a shard beyond this number
+ * are ignored, as if they were not active.
+ */
+const movingCopiesCountMax = 4;
+
+/**
+ * Returns each combination of nodes that the active copies can be on. A move can end at any time, also
+ * between this check and the restart.
+ */
+function placementsOf(shard: ShardRecord): string[][] {
+  const copies = activeCopies(shard);
+  const moving = copies.filter((copy) => copy.state === "RELOCATING");
+  if (moving.length === 0) return [copies.map((copy) => copy.nodeId)];
+  let placements = [copies.filter((copy) => copy.state !== "RELOCATING").map((one) => one.nodeId)];
+  for (const { slot, nodeId } of moving.slice(0, movingCopiesCountMax)) {
+    const target = shard.copies.find(
+      (copy) => copy.state === "INITIALIZING" && copy.relocatesSlot === slot,
+    );
+    const ends = target === undefined ? [nodeId] : [nodeId, target.nodeId];
+    placements = placements.flatMap((others) => ends.map((end) => [...others, end]));
+  }
+  return placements;
 }
 
 /** Omits the shards of a restorable index, whose record names its complete copies. */
 function danglingCopies(state: ClusterState, nodeId: string): LastCopy[] {
   return danglingOn(state, nodeId)
     .filter(({ indexUuid }) => state.tombstones.get(indexUuid)?.kept === undefined)
-    .map((ref) => ({ ...ref, isDeleted: false, isOutdated: true, isDangling: true }));
+    .map((ref) => ({
+      ...ref,
+      nodeSets: [[nodeId]],
+      isDeleted: false,
+      isOutdated: true,
+      isDangling: true,
+    }));
 }
 
 /** Returns the deleted index, in which a copy that its node lacks does not count as in-sync. */
 export function restorableIndex(tombstone: Tombstone): IndexRecord | undefined {
-  const { kept, holders } = tombstone;
-  if (kept === undefined) return undefined;
-  // A Go data node stops being a holder when it reports that the files are gone.
-  const lacks = (nodeId: string, number: number): boolean =>
-    ownValue(holders, nodeId) === undefined || missingOn(tombstone, nodeId).includes(number);
-  const shards = kept.shards.map((shard) => {
-    const lacking = shard.copies
-      .filter(({ nodeId }) => lacks(nodeId, shard.number))
-      .map(({ allocationId }) => allocationId);
-    if (lacking.length === 0) return shard;
-    return { ...shard, inSync: shard.inSync.filter((id) => !lacking.includes(id)) };
-  });
-  return { ...kept, shards };
+  const { kept } = tombstone;
+  return kept && { ...kept, shards: kept.shards.map((shard) => restorableShard(tombstone, shard)) };
 }
 
-/** Returns the shards of deleted indices whose last complete copies are on these nodes. */
-export function deletedLostWithout(facts: LastCopyFacts, nodeIds: ReadonlySet<string>): LastCopy[] {
-  const stays = (id: string): boolean => !nodeIds.has(id) && !isRemoved(facts.view.state, id);
-  const found = [...nodeIds]
-    .flatMap((nodeId) => lastCopiesOn(facts, nodeId, stays))
-    .filter(({ isDeleted }) => isDeleted);
-  return [...new Map(found.map((one) => [`${one.indexUuid}/${String(one.shard)}`, one])).values()];
+function restorableShard(tombstone: Tombstone, shard: ShardRecord): ShardRecord {
+  // A Go data node stops being a holder when it reports that the files are gone.
+  const lacks = ({ nodeId }: ShardCopy): boolean =>
+    ownValue(tombstone.holders, nodeId) === undefined ||
+    missingOn(tombstone, nodeId).includes(shard.number);
+  const lacking = shard.copies.filter(lacks).map(({ allocationId }) => allocationId);
+  if (lacking.length === 0) return shard;
+  return { ...shard, inSync: shard.inSync.filter((id) => !lacking.includes(id)) };
 }
 
 /** Counts the shards of a deleted index that have no complete copy on a running node. */
 export function countUnavailableShards(state: ClusterState, index: IndexRecord): number {
-  return index.shards.filter((shard) => isLostWithout(shard, (id) => !isRunning(state, id))).length;
+  return index.shards.filter((shard) => hasNoCopyLeft(shard, (id) => !isRunning(state, id))).length;
 }
 
 /** Counts the shards of a deleted index whose complete copies are all gone for good. */
 export function countLostShards(state: ClusterState, index: IndexRecord): number {
-  return index.shards.filter((shard) => isLostWithout(shard, (id) => isRemoved(state, id))).length;
+  return index.shards.filter((shard) => hasNoCopyLeft(shard, (id) => isRemoved(state, id))).length;
 }
 
 /** True if the shard has had documents, and each complete copy is on a node that `isGone`. */
-export function isLostWithout(shard: ShardRecord, isGone: (nodeId: string) => boolean): boolean {
+function hasNoCopyLeft(shard: ShardRecord, isGone: (nodeId: string) => boolean): boolean {
   return shard.everStarted && completeHolders(shard).every(isGone);
 }
 
-/** An unassigned copy does not count if its node has returned without it. */
-export function completeCopies({ copies, inSync }: ShardRecord): ShardCopy[] {
-  return copies
-    .filter((copy) => inSync.includes(copy.allocationId))
-    .filter((copy) => copy.state !== "UNASSIGNED" || copy.reason !== "copy_missing");
+/** Returns the active in-sync copies. */
+export function activeCopies({ copies, inSync }: ShardRecord): ShardCopy[] {
+  return copies.filter((copy) => isActive(copy) && inSync.includes(copy.allocationId));
 }
 
-export function completeHolders(shard: ShardRecord): string[] {
-  return completeCopies(shard).map(({ nodeId }) => nodeId);
+/** An unassigned copy does not count if its node has returned without it. */
+export function completeHolders({ copies, inSync }: ShardRecord): string[] {
+  return copies
+    .filter((copy) => inSync.includes(copy.allocationId))
+    .filter((copy) => copy.state !== "UNASSIGNED" || copy.reason !== "copy_missing")
+    .map(({ nodeId }) => nodeId);
 }
 
 /** True if the shard has no active copy, and an operator may need the files on this node. */

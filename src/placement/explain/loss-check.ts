@@ -16,7 +16,7 @@ import { allAnswers, decideNode } from "../rules/decider.js";
 import { type CopyQuestion, type DeciderCode, yes } from "../rules/decision.js";
 import { eligibleNodes } from "../rules/node-selection.js";
 import { decideAwareness } from "../rules/spread.js";
-import { ClusterView, type IndexAndShard } from "../view/cluster-view.js";
+import { ClusterView, type IndexAndShard, shardKey } from "../view/cluster-view.js";
 import { type DiskFigures, type LeaderStats, noLeaderStats } from "../view/leader-stats.js";
 import { Loads } from "../view/loads.js";
 import {
@@ -27,7 +27,7 @@ import {
   type Usage,
   type UsageSample,
 } from "./growth.js";
-import { isLostWithout } from "./last-copies.js";
+import { lostWithout } from "./last-copies.js";
 
 /**
  * Maximum number of times that one search checks whether a node can take a copy. That many checks
@@ -62,6 +62,11 @@ export interface Harm {
   readonly unplacedCount: number;
   /** Number of shards that have several active copies, and would lose all of them. */
   readonly destroyedCount: number;
+  /**
+   * Sorted names of the deleted indices that could no longer be restored completely. They alone
+   * are no harm, because their copies do not move, so that an operator could not end the warning.
+   */
+  readonly deletedIndexNames: readonly string[];
   /** Reason why a node rejects the first copy that `unplacedCount` counts, or empty. */
   readonly reason: string;
   /** True if the search ended early, so that `unplacedCount` may be too low. */
@@ -255,8 +260,9 @@ class RiskSearch {
       reason ||= refusal;
       if (!options.isCounting) break;
     }
-    const { destroyedCount } = scenario;
-    return { unplacedCount, destroyedCount, reason, isCut: options.budget.checksCount <= 0 };
+    const { destroyedCount, deletedIndexNames } = scenario;
+    const isCut = options.budget.checksCount <= 0;
+    return { unplacedCount, destroyedCount, deletedIndexNames, reason, isCut };
   }
 }
 
@@ -284,12 +290,11 @@ interface Damaged extends IndexAndShard {
   readonly isExpected: boolean;
 }
 
-interface Scenario {
+interface Scenario extends Pick<Harm, "destroyedCount" | "deletedIndexNames"> {
   /** A view in which the lost nodes are offline, but the shard records are unchanged. */
   readonly view: ClusterView;
   /** In the order of the allocator: shards with the fewest active copies first. */
   readonly damaged: readonly Damaged[];
-  readonly destroyedCount: number;
 }
 
 /** Simulates a loss without state commands, because each command would scan all shards. */
@@ -304,27 +309,28 @@ function simulateLoss(base: ClusterView, { label, nodes: lost }: LostNodes): Sce
   view.apply({ before: base.state, after: { ...base.state, nodes }, changes }, 0);
   const lostIds = new Set(lost.map(({ nodeId }) => nodeId));
   const damaged: Damaged[] = [];
-  let destroyedCount = 0;
   for (const key of new Set(lost.flatMap(({ nodeId }) => [...base.load(nodeId).held]))) {
     const place = base.place(key);
     if (place === undefined) continue;
     const { index, shard: before } = place;
     const shard = withoutNodes(before, lostIds);
-    const eligible = eligibleNodes({ view, index });
     const primary = primaryOf(shard);
-    if (primary === undefined || !isActive(primary)) {
-      const isDestroyed = isLostWithout(before, (nodeId) => lostIds.has(nodeId));
-      const hadSeveral = before.copies.filter(isActive).length > 1;
-      if (isDestroyed && hadSeveral && eligible.nodes.length > 0) destroyedCount++;
-      continue;
-    }
+    if (primary === undefined || !isActive(primary)) continue;
+    const eligible = eligibleNodes({ view, index });
     const holders = shard.copies.filter(isActive).flatMap(({ nodeId }) => nodes.get(nodeId) ?? []);
     const zonesCount = new Set(holders.map((node) => labelOf(node, label))).size;
     const isExpected = label !== "" && zonesCount >= eligible.valuesOf(label).size;
     damaged.push({ key, index, shard, before, activeCount: holders.length, isExpected });
   }
   damaged.sort((a, b) => a.activeCount - b.activeCount);
-  return { view, damaged, destroyedCount };
+  const lastCopies = lostWithout({ view: base, leaderStats: noLeaderStats }, { nodeIds: lostIds });
+  const destroyed = lastCopies.filter(({ indexName, shard, isDeleted, isOutdated }) => {
+    const place = isDeleted || isOutdated ? undefined : base.place(shardKey(indexName, shard));
+    if (place === undefined || place.shard.copies.filter(isActive).length < 2) return false;
+    return eligibleNodes({ view, index: place.index }).nodes.length > 0;
+  });
+  const deleted = new Set(lastCopies.filter((one) => one.isDeleted).map((one) => one.indexName));
+  return { view, damaged, destroyedCount: destroyed.length, deletedIndexNames: [...deleted] };
 }
 
 function withoutNodes(before: ShardRecord, lostIds: ReadonlySet<string>): ShardRecord {

@@ -5,10 +5,17 @@
  */
 import { counted } from "../../base/counted.js";
 import { sortedStrings } from "../../base/sorted.js";
-import { type IndexRecord, isActive, type ShardCopy, type ShardRecord } from "../../state/model.js";
+import { type IndexRecord, type ShardRecord, type Tombstone } from "../../state/model.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import type { LeaderStats } from "../view/leader-stats.js";
-import { completeCopies, completeHolders } from "./last-copies.js";
+import {
+  activeCopies,
+  completeHolders,
+  type LastCopy,
+  type LastCopyFacts,
+  lostWithout,
+  type Outage,
+} from "./last-copies.js";
 import { limits } from "../limits.js";
 import { assert, assertDefined } from "../../base/assert.js";
 
@@ -53,8 +60,9 @@ export interface RestartAdvice {
  * Checks which `candidates` (by default, all data nodes) can restart safely, alone and together. A
  * copy counts only if its node is reliable: healthy or degraded, and with its shards reported. A
  * copy that its node still opens does not count. A node whose restart an operator has announced
- * (the intent `restart`) is reliable only if it is a candidate. Other work can run between the
- * steps, each of which checks one index.
+ * (the intent `restart`) is reliable only if it is a candidate. A deleted index never makes a restart
+ * unsafe, because its files stay. Other work can run between the steps, each of which checks one
+ * index.
  */
 export function* checkRestartInSteps(
   view: ClusterView,
@@ -65,8 +73,13 @@ export function* checkRestartInSteps(
     new Set(candidates ?? view.dataNodes.map((node) => node.nodeId)),
   );
   const check = new RestartCheck(view, leaderStats, candidateIds);
-  for (const index of view.state.indices.sortedValues()) {
-    for (const shard of index.shards) check.add(index, shard);
+  const { indices, tombstones } = view.state;
+  for (const index of indices.sortedValues()) {
+    check.add(index);
+    yield;
+  }
+  for (const tombstone of tombstones.values()) {
+    check.addDeleted(tombstone);
     yield;
   }
   return check.advice();
@@ -92,17 +105,19 @@ interface Group {
 class RestartCheck {
   readonly #candidates: readonly string[];
   readonly #positions: ReadonlyMap<string, number>;
-  readonly #reliable: ReadonlySet<string>;
-  readonly #leaderStats: LeaderStats;
+  readonly #facts: LastCopyFacts;
+  readonly #outage: Outage;
   readonly #known: ReadonlySet<string>;
   readonly #risks: readonly Risks[];
   readonly #copies: Uint32Array;
+  /** Number of shards of deleted indices that no other node can restore, by node ID. */
+  readonly #deletedCounts = new Map<string, number>();
   readonly #down: Risks = { first: [], count: 0 };
   readonly #groups = new Map<string, Group>();
 
   constructor(view: ClusterView, leaderStats: LeaderStats, candidateIds: readonly string[]) {
     this.#candidates = candidateIds;
-    this.#leaderStats = leaderStats;
+    this.#facts = { view, leaderStats };
     this.#positions = new Map(candidateIds.map((nodeId, position) => [nodeId, position]));
     this.#risks = candidateIds.map(() => ({ first: [], count: 0 }));
     this.#copies = new Uint32Array(candidateIds.length);
@@ -115,75 +130,59 @@ class RestartCheck {
         (this.#positions.has(nodeId) ||
           !view.intentsOf(nodeId).some((intent) => intent.kind === "restart")),
     );
-    this.#reliable = new Set(reliable.map((node) => node.nodeId));
+    const reliableIds = new Set(reliable.map((node) => node.nodeId));
+    const isReliable = (nodeId: string): boolean => reliableIds.has(nodeId);
+    this.#outage = { nodeIds: new Set(candidateIds), isReliable, isRestart: true };
   }
 
-  add(index: IndexRecord, shard: ShardRecord): void {
-    const usable = completeCopies(shard).filter(isActive);
-    const at = { indexName: index.name, shard: shard.number };
-    const key = shardKey(index.name, shard.number);
-    const isOpening = (nodeId: string): boolean =>
-      this.#leaderStats.isOpening?.(nodeId, key) === true;
-    if (usable.length === 0) {
-      addRisk(this.#down, { ...at, why: "already_down" });
-      this.#down.openingNodeId ??= completeHolders(shard).find(isOpening);
-    }
-    for (const { nodeId } of usable) {
-      const position = this.#positions.get(nodeId);
-      if (position !== undefined) this.#copies[position] = (this.#copies[position] ?? 0) + 1;
-    }
-    const opening = usable.map(({ nodeId }) => nodeId).filter(isOpening);
-    const atRisk = placementsOf(shard, usable).flatMap((nodeIds) =>
-      this.#check(nodeIds, opening, at),
-    );
-    if (atRisk.length === 0) return;
-    this.#noteRisks(index, at, new Set(atRisk), usable.length > 1 ? opening[0] : undefined);
-  }
-
-  /**
-   * Returns the positions of the candidates that must not restart even alone if the usable copies
-   * are on these nodes. If the shard has several reliable copies and all are on candidates, records
-   * these candidates as a {@link Group} instead.
-   */
-  #check(
-    nodeIds: readonly string[],
-    opening: readonly string[],
-    at: Omit<ShardAtRisk, "why">,
-  ): readonly number[] {
-    const holders: number[] = [];
-    const reliableHolders: number[] = [];
-    for (const nodeId of nodeIds) {
-      const position = this.#positions.get(nodeId);
-      const isReliable = this.#reliable.has(nodeId) && !opening.includes(nodeId);
-      if (position === undefined) {
-        if (isReliable) return [];
-        continue;
+  add(index: IndexRecord): void {
+    for (const shard of index.shards) {
+      const usable = activeCopies(shard);
+      if (usable.length === 0) {
+        addRisk(this.#down, { indexName: index.name, shard: shard.number, why: "already_down" });
+        this.#down.openingNodeId ??= this.#openingNode(index, shard, completeHolders(shard));
       }
-      holders.push(position);
-      if (isReliable) reliableHolders.push(position);
+      for (const { nodeId } of usable) {
+        const position = this.#positions.get(nodeId);
+        if (position !== undefined) this.#copies[position] = (this.#copies[position] ?? 0) + 1;
+      }
     }
-    if (reliableHolders.length <= 1)
-      return reliableHolders.length === 1 ? reliableHolders : holders;
-    reliableHolders.sort((a, b) => a - b);
-    const name = reliableHolders.join();
-    if (!this.#groups.has(name)) this.#groups.set(name, { holders: reliableHolders, ...at });
-    return [];
+    for (const lost of lostWithout(this.#facts, this.#outage, index)) {
+      for (const nodeIds of lost.nodeSets) if (nodeIds.length > 1) this.#noteGroup(lost, nodeIds);
+      for (const nodeId of soleHolders(lost)) this.#noteRisk(index, lost.shard, nodeId);
+    }
   }
 
-  #noteRisks(
-    index: IndexRecord,
-    at: Omit<ShardAtRisk, "why">,
-    positions: Iterable<number>,
-    openingNodeId: string | undefined,
-  ): void {
-    const why = index.settings.numberOfReplicas === 0 ? "no_replicas" : "last_in_sync_copy";
-    for (const position of positions) {
-      const risks = this.#risks[position];
-      if (risks === undefined) continue;
-      addRisk(risks, { ...at, why });
-      if (why !== "no_replicas") risks.hasReplicatedRisk = true;
-      risks.openingNodeId ??= openingNodeId;
+  addDeleted(tombstone: Tombstone): void {
+    for (const nodeId of lostWithout(this.#facts, this.#outage, tombstone).flatMap(soleHolders)) {
+      this.#deletedCounts.set(nodeId, (this.#deletedCounts.get(nodeId) ?? 0) + 1);
     }
+  }
+
+  #noteGroup({ indexName, shard }: LastCopy, nodeIds: readonly string[]): void {
+    const holders = nodeIds.map((id) => this.#positions.get(id) ?? -1).sort((a, b) => a - b);
+    const name = holders.join();
+    if (!this.#groups.has(name)) this.#groups.set(name, { holders, indexName, shard });
+  }
+
+  #noteRisk(index: IndexRecord, number: number, nodeId: string): void {
+    const risks = at(this.#risks, this.#positions.get(nodeId) ?? -1);
+    const why = index.settings.numberOfReplicas === 0 ? "no_replicas" : "last_in_sync_copy";
+    addRisk(risks, { indexName: index.name, shard: number, why });
+    if (why !== "no_replicas") risks.hasReplicatedRisk = true;
+    const shard = at(index.shards, number);
+    const usable = activeCopies(shard);
+    if (usable.length < 2) return;
+    risks.openingNodeId ??= this.#openingNode(
+      index,
+      shard,
+      usable.map((copy) => copy.nodeId),
+    );
+  }
+
+  #openingNode(index: IndexRecord, shard: ShardRecord, nodeIds: string[]): string | undefined {
+    const key = shardKey(index.name, shard.number);
+    return nodeIds.find((nodeId) => this.#facts.leaderStats.isOpening?.(nodeId, key) === true);
   }
 
   advice(): RestartAdvice {
@@ -205,8 +204,9 @@ class RestartCheck {
       isLargest: found.isLargest,
       nodes: this.#candidates.map((nodeId, position) => {
         const restart = this.#restartOf(nodeId, position);
-        const why = conflicts.get(position);
-        return why === undefined || !restart.isSafe ? restart : { ...restart, why };
+        if (!restart.isSafe) return restart;
+        const why = conflicts.get(position) ?? restart.why;
+        return { ...restart, why: why + deletedNote(this.#deletedCounts.get(nodeId) ?? 0) };
       }),
       alreadyDown: this.#down.first,
       alreadyDownCount: this.#down.count,
@@ -256,27 +256,18 @@ class RestartCheck {
   }
 }
 
-/**
- * Limits the combinations that `placementsOf` returns. Moving copies of a shard beyond this number
- * are ignored, as if they were not active.
- */
-const movingCopiesCountMax = 4;
-
-/**
- * Returns each combination of nodes that the copies can be on. A move can end at any time, also
- * between this check and the restart.
- */
-function placementsOf(shard: ShardRecord, copies: readonly ShardCopy[]): string[][] {
-  let placements = [copies.filter((copy) => copy.state !== "RELOCATING").map((one) => one.nodeId)];
-  const moving = copies.filter((copy) => copy.state === "RELOCATING");
-  for (const { slot, nodeId } of moving.slice(0, movingCopiesCountMax)) {
-    const target = shard.copies.find(
-      (copy) => copy.state === "INITIALIZING" && copy.relocatesSlot === slot,
-    );
-    const ends = target === undefined ? [nodeId] : [nodeId, target.nodeId];
-    placements = placements.flatMap((others) => ends.map((end) => [...others, end]));
+/** Returns the nodes that must not restart even alone. */
+function soleHolders({ nodeSets }: LastCopy): string[] {
+  const found: string[] = [];
+  for (const nodeIds of nodeSets) {
+    if (nodeIds.length === 1 && !found.includes(at(nodeIds, 0))) found.push(at(nodeIds, 0));
   }
-  return placements;
+  return found;
+}
+
+function deletedNote(shardsCount: number): string {
+  if (shardsCount === 0) return "";
+  return `; a restore of deleted indices would need ${counted(shardsCount, "shard")} from this node`;
 }
 
 function addRisk(risks: Risks, shard: ShardAtRisk): void {

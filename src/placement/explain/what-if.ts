@@ -10,7 +10,7 @@ import type { Assignment } from "../../state/commands/shard-assign.js";
 import { type Command, dryRun } from "../../state/commands.js";
 import type { ClusterState, NodeRecord } from "../../state/model.js";
 import { freeNodeId, hypotheticalNode } from "./changes.js";
-import { deletedLostWithout } from "./last-copies.js";
+import { lostWithout } from "./last-copies.js";
 import { ClusterView, shardKey } from "../view/cluster-view.js";
 import { isOlder } from "../rules/node-state.js";
 import type {
@@ -61,8 +61,9 @@ export function planWhatIf(
   const rehearsal = new Rehearsal(view, leaderStats);
   const problem = applyHypothetical(rehearsal.simulation, hypothetical);
   if (problem !== undefined) return { ok: false, problem };
-  const lost = deletedLostWithout({ view, leaderStats }, lostNodes(view, hypothetical));
-  const outcome = { ...rehearsal.run(createPlanner), lostDeletedShardsCount: lost.length };
+  const lost = lostWithout({ view, leaderStats }, { nodeIds: lostNodes(view, hypothetical) });
+  const lostDeletedShardsCount = lost.filter(({ isDeleted }) => isDeleted).length;
+  const outcome = { ...rehearsal.run(createPlanner), lostDeletedShardsCount };
   const { version } = view.state;
   const id = fingerprint(JSON.stringify([version, hypothetical, outcome.steps]));
   return { ok: true, plan: { id, version, hypothetical, ...outcome } };

@@ -127,8 +127,8 @@ const bugs: readonly Bug[] = [
   {
     name: "drain-ignores-dangling-shards",
     file: "placement/explain/last-copies.ts",
-    find: "const found = danglingCopies(view.state, nodeId);",
-    replace: "const found = [];",
+    find: "of danglingCopies(view.state, nodeId)",
+    replace: "of []",
     foundBy: "empty",
   },
   {
@@ -141,16 +141,30 @@ const bugs: readonly Bug[] = [
   {
     name: "drain-ignores-deleted-indices",
     file: "placement/explain/last-copies.ts",
-    find: "check(kept, shard, true);",
+    find: "check(kept, restorableShard(tombstone, shard), true);",
     replace: "void shard;",
     foundBy: "empty",
   },
   {
     name: "opening-copy-counts-as-safe",
-    file: "placement/explain/safe-to-restart.ts",
-    find: " && !opening.includes(nodeId)",
-    replace: "",
+    file: "placement/explain/last-copies.ts",
+    find: "mustServe ? isOpening(id)",
+    replace: "mustServe ? false",
     foundBy: "safe",
+  },
+  {
+    name: "restart-check-omits-deleted-indices",
+    file: "placement/explain/safe-to-restart.ts",
+    find: "check.addDeleted(tombstone);",
+    replace: "void tombstone;",
+    foundBy: "safe",
+  },
+  {
+    name: "loss-warning-omits-deleted-indices",
+    file: "placement/explain/loss-check.ts",
+    find: "deletedIndexNames: [...deleted]",
+    replace: "deletedIndexNames: []",
+    foundBy: "warning",
   },
   {
     name: "failed-replica-is-rebuilt-at-once",

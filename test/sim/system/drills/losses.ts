@@ -1,5 +1,8 @@
 /** Drills in which nodes or copies are lost. */
+import type { SafeToRestartResponse__Output } from "../../../../src/net/protocol/gen/quidditch/master/SafeToRestartResponse.js";
 import { checkLosses } from "../../../../src/placement/explain/loss-check.js";
+import type { ClusterView } from "../../../../src/placement/view/cluster-view.js";
+import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { isActive, primaryOf } from "../../../../src/state/model.js";
 import { between, chance, pick } from "../../seeded.js";
 import { followAdvice } from "../advice.js";
@@ -34,6 +37,7 @@ export async function loseAfterWarning(scene: Scene, { random }: Step): Promise<
     cluster.node(nodeId).setFaults({ ballastBytes, indexBytes: { old2: oldGib * gib } });
   }
   await scene.wait(30_000);
+  await checkRestartWithDeleted(scene);
   const leader = cluster.controller.leader();
   const [view, stats] = [leader.view(), leader.leaderStats()];
   if (view === undefined || stats === undefined) return;
@@ -41,6 +45,7 @@ export async function loseAfterWarning(scene: Scene, { random }: Step): Promise<
   const victim = risk?.name ?? pick(random, runningNodes(scene));
   const keys = usableShards(scene, []).filter((key) => view.load(victim).held.has(key));
   scene.note(`the loss warning: ${JSON.stringify(risk)}`);
+  checkNamedDeleted(scene, view, stats);
   machines.crash(victim);
   await scene.wait(70_000);
   await untilIdle(scene);
@@ -58,6 +63,64 @@ export async function loseAfterWarning(scene: Scene, { random }: Step): Promise<
   });
   scene.coverage.count(`claim: ${risk === undefined ? "no " : ""}loss warning`);
   for (const nodeId of runningNodes(scene)) cluster.node(nodeId).setFaults({});
+}
+
+/** Returns the index name of each shard of a restorable index whose files only this node has. */
+function deletedOnlyOn({ cluster, machines, state }: Scene, nodeId: string): string[] {
+  const others = machines.ids
+    .filter((id) => id !== nodeId && machines.isUp(id))
+    .flatMap((id) => cluster.node(id).heldShards());
+  return cluster
+    .node(nodeId)
+    .heldShards()
+    .filter(({ indexUuid }) => state.tombstones.get(indexUuid)?.kept !== undefined)
+    .filter(
+      (own) => !others.some((one) => one.indexUuid === own.indexUuid && one.shard === own.shard),
+    )
+    .map(({ indexName }) => indexName);
+}
+
+/** The files of Go data nodes have no index UUID, so their index is not certain. */
+function areFilesKnown({ machines }: Scene): boolean {
+  return machines.isCalm && !machines.ids.some((id) => machines.isGo(id) && machines.isUp(id));
+}
+
+/** Provokes a warning about each node, by reporting the disks of all other nodes as full. */
+function checkNamedDeleted(scene: Scene, view: ClusterView, stats: LeaderStats): void {
+  if (!areFilesKnown(scene)) return;
+  for (const spared of runningNodes(scene)) {
+    const disk: LeaderStats["disk"] = (id) => ({
+      totalBytes: 1000 * gib,
+      usedBytes: id === spared ? 0 : 1000 * gib,
+    });
+    const risk = checkLosses(view, { ...stats, disk }, []).node;
+    if (risk === undefined || !scene.machines.isUp(risk.name)) continue;
+    const lost = [...new Set(deletedOnlyOn(scene, risk.name))].sort().join();
+    const named = risk.deletedIndexNames.join();
+    scene.findings.expect(lost === named, "warning", () => {
+      return `the deleted indices [${lost}] need ${risk.name}, not [${named}]`;
+    });
+    if (lost !== "") scene.coverage.count("claim: loss of a deleted index");
+  }
+}
+
+/** A deleted index makes no restart unsafe, but the reason counts its last copies. */
+async function checkRestartWithDeleted(scene: Scene): Promise<void> {
+  const { findings, state } = scene;
+  const answer = await scene.call<SafeToRestartResponse__Output>("SafeToRestart", {});
+  if (answer === undefined || scene.state !== state || !areFilesKnown(scene)) return;
+  for (const { node_id: nodeId, is_safe: isSafe, why, shards_at_risk: atRisk } of answer.nodes) {
+    const isExplained =
+      atRisk.length > 0 && atRisk.every((one) => state.indices.has(one.index_name));
+    findings.expect(isSafe || isExplained, "safe", () => `no existing index needs ${nodeId}`);
+    if (!isSafe || !scene.machines.isUp(nodeId)) continue;
+    const count = deletedOnlyOn(scene, nodeId).length;
+    const claimed = Number(/deleted indices would need (\d+)/.exec(why)?.[1] ?? 0);
+    findings.expect(claimed === count, "safe", () => {
+      return `${String(count)} deleted shards need ${nodeId}, but the reason is: ${why}`;
+    });
+    if (count > 0) scene.coverage.count("claim: safe with a deleted index");
+  }
 }
 
 /** Two nodes are lost together, or minutes apart, while their index may be deleted. */

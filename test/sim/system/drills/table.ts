@@ -30,6 +30,8 @@ export const drills: Readonly<Record<string, Action>> = {
 export const requiredOfDrills: readonly string[] = [
   "claim: loss warning",
   "claim: no loss warning",
+  "claim: loss of a deleted index",
+  "claim: safe with a deleted index",
   "claim: rollout",
   "claim: moves have ended",
 ];

@@ -5,6 +5,7 @@ import { createMetrics } from "../../../../src/api/metrics.js";
 import { MasterError } from "../../../../src/base/errors.js";
 import { trendOf } from "../../../../src/placement/explain/growth.js";
 import { checkLosses, type LossReport } from "../../../../src/placement/explain/loss-check.js";
+import { featureVersionMax } from "../../../../src/state/versions.js";
 import { FakeControlPlane } from "../../../support/api/fake-control-plane.js";
 import { testDeps } from "../../../support/api/grpc-harness.js";
 import { ManualClock } from "../../../support/api/manual-clock.js";
@@ -123,6 +124,32 @@ describe("the simulation of losses", () => {
     const cluster = clusterOf({ zones: "a", settings: {}, percent: 1 });
     cluster.addZones("b", 2);
     expect(linesOf(cluster)).toEqual(["warning: If zone a is lost, 12 shards have no copy left"]);
+  });
+
+  it("names the deleted indices that the loss would leave incomplete", () => {
+    const cluster = clusterOf({ percent: 65 });
+    cluster.life.apply({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    cluster.addIndex("single", 6, 0);
+    cluster.addIndex("spread", 6, 1);
+    for (const name of ["single", "spread"]) cluster.life.apply({ kind: "index.delete", name });
+    const [finding] = lossFindings({ ...reportOf(cluster), checkedMs: 0 });
+    expect(finding?.text).toBe("If zone a is lost, 12 shards cannot be placed");
+    expect(finding?.consequences).toContain(
+      "Deleted indices that could no longer be restored completely: single",
+    );
+    cluster.life.apply({
+      kind: "index.purge",
+      uuids: [...cluster.life.view.state.tombstones.keys()],
+    });
+    expect(reportOf(cluster).zone?.deletedIndexNames).toEqual([]);
+  });
+
+  it.each([0, 1])("does not warn only of a deleted index with %i replicas", (replicas) => {
+    const cluster = clusterOf({ zones: "a", settings: {}, replicas, percent: 1 });
+    cluster.addZones("b", 2);
+    cluster.life.apply({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    cluster.life.apply({ kind: "index.delete", name: "logs" });
+    expect(linesOf(cluster)).toEqual([]);
   });
 
   it("counts the space of nodes that are marked for a restart", () => {

@@ -47,6 +47,40 @@ describe("a node that is left out", () => {
   });
 });
 
+describe("a deleted index", () => {
+  const note = "; a restore of deleted indices would need 1 shard from this node";
+
+  function withDeleted(nodes: readonly string[]): TestCluster {
+    const cluster = TestCluster.withNodes(2);
+    cluster.upgrade();
+    put(cluster, "logs", nodes);
+    cluster.ok({ kind: "index.delete", name: "logs" });
+    return cluster;
+  }
+
+  it("does not block the restart of the node with its last copy, but is mentioned", () => {
+    const cluster = withDeleted(["n1"]);
+    expect(ask(cluster)).toMatchObject({
+      together: ["n1", "n2"],
+      alreadyDownCount: 0,
+      nodes: [
+        { isSafe: true, shardsAtRiskCount: 0, why: `the node has no active copy${note}` },
+        { isSafe: true, why: "the node has no active copy" },
+      ],
+    });
+    cluster.ok({ kind: "index.purge", uuids: [...cluster.state.tombstones.keys()] });
+    expect(ask(cluster).nodes[0]?.why).toBe("the node has no active copy");
+  });
+
+  it("is mentioned only if no other running node has a copy", () => {
+    const cluster = withDeleted(["n1", "n2"]);
+    expect(ask(cluster).together).toEqual(["n1", "n2"]);
+    expect(ask(cluster).nodes[0]?.why).not.toContain(note);
+    cluster.ok(nodeOffline("n2"));
+    expect(ask(cluster, ["n1"]).nodes[0]?.why).toContain(note);
+  });
+});
+
 describe("a copy that is moving", () => {
   it("counts on both nodes, because the move can end before the restart", () => {
     const cluster = TestCluster.withNodes(3);
@@ -56,6 +90,7 @@ describe("a copy that is moving", () => {
     expect(ask(cluster, ["n1", "n3"]).together).toHaveLength(1);
     expect(ask(cluster, ["n1", "n2"]).together).toHaveLength(1);
     expect(ask(cluster, ["n2", "n3"]).together).toEqual(["n2", "n3"]);
+    expect(ask(cluster, ["n1"], { isOpening: (id) => id === "n3" }).together).toEqual(["n1"]);
   });
 });
 
