@@ -86,8 +86,8 @@ function sortEntries(
     if (fate.kind === "copy") ownEntries.push(entry);
     if (fate.kind === "delete") cleanupOrder = deleteOrder(context, entry, fate);
     if (fate.kind === "restorable") cleanupOrder ??= writeBlockOrder(context, entry, fate.index);
-    if (fate.kind === "dangling") cleanupOrder ??= danglingBlockOrder(context, entry);
-    if (missesBlock(context, entry, fate)) cleanupOrder ??= danglingBlockOrder(context, entry);
+    if (fate.kind === "dangling" || missesBlock(context, entry, fate))
+      cleanupOrder ??= danglingBlockOrder(context, entry);
   }
   return { ownEntries, cleanupOrder };
 }
