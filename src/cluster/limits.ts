@@ -208,8 +208,8 @@ export const historyBytesMax: number = 64 * 1024 * 1024;
  * it, and passes the changed records to the state store. Such an update takes a few ms.
  */
 export const unhashedChangesMax = 500;
-/** Characters of items that are hashed in one iteration of the event loop, in about 5 ms. */
-export const hashSliceLength: number = 1024 * 1024;
+/** Characters of items that are hashed in one iteration of the event loop, in a few ms. */
+export const hashSliceLength: number = 512 * 1024;
 /** The fixed cost of hashing an item, in the units of `hashSliceLength`. */
 export const hashedItemLength = 256;
 /** A longer item is encoded again for the state store, and does not wait for it in memory. */

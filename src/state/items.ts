@@ -11,6 +11,7 @@ import { backupsCodec } from "./backup-record.js";
 import type { Change, PastDelta, StateHead } from "./changes.js";
 import { type ClusterMeta, clusterMetaCodec } from "./cluster-meta.js";
 import { limits } from "./limits.js";
+import { tombstoneText, type ValueText } from "./long-texts.js";
 import {
   clusterSettingsCodec,
   type ClusterState,
@@ -41,8 +42,7 @@ import { featureVersionProblem } from "./versions.js";
 /** The key is `meta` or `node/n1`, for example. Node IDs and index names contain no slash. */
 export type Item = readonly [key: string, value: string];
 
-export type ValueText = () => string;
-type LazyItem = readonly [key: string, text: ValueText];
+export type LazyItem = readonly [key: string, text: ValueText];
 
 export interface ItemDelta {
   readonly puts: readonly Item[];
@@ -67,14 +67,13 @@ export function* itemsOf(state: ClusterState): Generator<Item, undefined> {
 }
 
 /** The items of a state without the long texts, which placement does not read. */
-export function* placementItemsOf(state: ClusterState): Generator<Item, undefined> {
+export function placementItemsOf(state: ClusterState): Iterable<LazyItem> {
   const withoutTemplates = { ...state, templates: PersistentMap.empty<Template>() };
   const short = (index: IndexRecord): IndexRecord => ({ ...index, mappings: {} });
-  for (const [key, text] of lazyItemsOf(withoutTemplates, short)) yield [key, text()];
-  return undefined;
+  return lazyItemsOf(withoutTemplates, short);
 }
 
-function* lazyItemsOf(
+export function* lazyItemsOf(
   state: ClusterState,
   shown: (index: IndexRecord) => IndexRecord = (index) => index,
 ): Generator<LazyItem, undefined> {
@@ -261,7 +260,7 @@ function shardItem(indexName: string, shard: ShardRecord): LazyItem {
 }
 
 function tombstoneItem(tombstone: Tombstone): LazyItem {
-  return [`tombstone/${tombstone.indexUuid}`, () => tombstoneCodec.text(tombstone)];
+  return [`tombstone/${tombstone.indexUuid}`, tombstoneText(tombstone)];
 }
 
 function intentItem(intent: NodeIntent): LazyItem {

@@ -50,6 +50,8 @@ export async function openLevel(path: string, mode: KeyValueMode): Promise<KeyVa
         if (batch.length % stateOperationsPerTurnCount === 0) await setImmediate();
       }
       for (const key of deletes) batch.del(key);
+      // LevelDB ends an empty write at once, but callers use it to let other work run.
+      if (batch.length === 0) await setImmediate();
       await batch.write({ sync });
     },
     close: () => level.close(),

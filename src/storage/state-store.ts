@@ -34,10 +34,15 @@ import {
 } from "./sealed-items.js";
 import { isRecord, readSmallFile, replaceSmallFile, type SmallFileKind } from "./small-file.js";
 
+/** Encodes a long value only when it is written. `pieces` yields the same text in short pieces. */
+interface LongValue {
+  (): string;
+  readonly pieces?: () => Iterable<string>;
+}
+
 /** Each key is in at most one of the two lists. */
 export interface StateChange {
-  /** A function encodes a long value only when it is written. */
-  readonly puts: ReadonlyMap<string, string | (() => string)>;
+  readonly puts: ReadonlyMap<string, string | LongValue>;
   readonly deletes: readonly string[];
   readonly applied: AppliedState;
 }
@@ -509,11 +514,20 @@ function* sealedParts(
       puts = [];
       length = 0;
     }
-    const text = typeof value === "string" ? value : value();
+    let text = "";
+    for (const piece of piecesOf(value)) {
+      // A part without items lets other work run.
+      if (text !== "") yield { puts: [], isLast: false };
+      text += piece;
+    }
     puts.push(sealedItem([key, text]));
     length += text.length;
   }
   yield { puts, isLast: true };
+}
+
+function piecesOf(value: string | LongValue): Iterable<string> {
+  return typeof value === "string" ? [value] : (value.pieces?.() ?? [value()]);
 }
 
 function generationPath(directory: string, generation: number): string {

@@ -9,7 +9,13 @@ import { hash as digest } from "node:crypto";
 
 import type { MemberId, Membership } from "../../raft/types.js";
 import { hashState, ItemSum, type StateHash } from "../../state/hash.js";
-import { type DecodedState, type Item, itemsOf, StateParts } from "../../state/items.js";
+import {
+  type DecodedState,
+  type Item,
+  itemsOf,
+  lazyItemsOf,
+  StateParts,
+} from "../../state/items.js";
 import type { PeerAddress } from "../../net/peers/types.js";
 import {
   type Directory,
@@ -228,15 +234,25 @@ export function emptyMachineState(founders: readonly PeerAddress[]): MachineStat
 
 /**
  * The items of a state as lines of JSON, in no order. Yields chunks of about 32 KiB, so that other
- * work can run in between.
+ * work can run in between. A long line is spread over several chunks.
  */
 export function* itemLines(
   cluster: ClusterState,
 ): Generator<{ readonly text: string; readonly itemsCount: number }, undefined> {
   let text = "";
   let itemsCount = 0;
-  for (const item of itemsOf(cluster)) {
-    text += encodeItemLine(item);
+  for (const [key, value] of lazyItemsOf(cluster)) {
+    if (value.pieces === undefined) {
+      text += encodeItemLine([key, value()]);
+    } else {
+      text += `[${JSON.stringify(key)},"`;
+      for (const piece of value.pieces()) {
+        yield { text: text + JSON.stringify(piece).slice(1, -1), itemsCount };
+        text = "";
+        itemsCount = 0;
+      }
+      text = '"]\n';
+    }
     itemsCount += 1;
     if (text.length < snapshotChunkBytes) continue;
     yield { text, itemsCount };

@@ -9,7 +9,8 @@
 import { assertDefined } from "../../base/assert.js";
 import { type PastDelta, pastOf, type StateDelta } from "../../state/changes.js";
 import { ItemSum, type StateHash, type TextHash } from "../../state/hash.js";
-import { ChangedItems, type ValueText } from "../../state/items.js";
+import { ChangedItems } from "../../state/items.js";
+import { textSteps, type ValueText } from "../../state/long-texts.js";
 import { encodedLength } from "../../state/state-size.js";
 import {
   hashedItemLength,
@@ -116,7 +117,7 @@ export class RollingHash {
     this.#close();
     // Applying a large entry has used up this iteration of the event loop.
     if (delta.changes.length < unhashedChangesMax && length < this.#sliceLength) this.#work();
-    else this.#schedule();
+    else this.#schedule(true);
   }
 
   reader(): HashReader {
@@ -176,13 +177,15 @@ export class RollingHash {
     this.#schedule();
   }
 
-  #schedule(): void {
+  /** A callback of `soon` can still run in this iteration, which `skipsIteration` prevents. */
+  #schedule(skipsIteration = false): void {
     if (this.#soon === undefined) while (this.#jobs.length > 0) this.#runSlice();
     if (this.#isScheduled || this.#jobs.length === 0) return;
     this.#isScheduled = true;
     this.#soon?.(() => {
       this.#isScheduled = false;
-      this.#work();
+      if (skipsIteration) this.#schedule();
+      else this.#work();
     });
   }
 
@@ -253,9 +256,9 @@ function* hashSlices(
   const puts: [string, string | ValueText][] = [];
   const deletes: string[] = [];
   for (const [key, { before, after }] of changed.items) {
-    const old = before?.() ?? "";
-    const text = after?.() ?? "";
+    const old = yield* textSteps(before);
     if (before !== undefined) sum.subtract(key, old);
+    const text = yield* textSteps(after);
     if (after !== undefined) {
       sum.add(key, text);
       puts.push([key, text.length > keptItemLengthMax ? after : text]);

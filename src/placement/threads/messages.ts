@@ -5,10 +5,12 @@
  * arrays of integers, because thousands of objects would take too long to copy.
  */
 import { assert, assertDefined } from "../../base/assert.js";
+import type { Steps } from "../../base/steps.js";
 import type { DesiredMove, PlanRequest, PlanResult } from "../balancer/planner-port.js";
 import type { PackedItem } from "../balancer/cells.js";
 import type { NumberedResult } from "../balancer/planner.js";
 import { type Item, placementItemsOf, stateFromItems } from "../../state/items.js";
+import { textSteps } from "../../state/long-texts.js";
 import type { ClusterState } from "../../state/model.js";
 import { ClusterView, shardKey } from "../view/cluster-view.js";
 import {
@@ -118,9 +120,10 @@ export function* encodePlacement(
 ): Generator<SnapshotPortion, undefined> {
   let items: Item[] = [];
   let length = 0;
-  for (const item of placementItemsOf(state)) {
-    items.push(item);
-    length += item[1].length;
+  for (const [key, text] of placementItemsOf(state)) {
+    const value = yield* withEmptyPortions(textSteps(text));
+    items.push([key, value]);
+    length += value.length;
     if (!isFull(items.length, length)) continue;
     yield { items, nodes: [], sizes: [] };
     items = [];
@@ -214,6 +217,14 @@ export class PlacementDecoder {
         newCopies: () => 0,
       },
     };
+  }
+}
+
+/** Yields an empty portion for each pause. */
+function* withEmptyPortions(steps: Steps<string>): Generator<SnapshotPortion, string> {
+  for (let step = steps.next(); ; step = steps.next()) {
+    if (step.done === true) return step.value;
+    yield { items: [], nodes: [], sizes: [] };
   }
 }
 

@@ -376,6 +376,27 @@ function flipByte(directory: string, ending: string, place: number): void {
 }
 
 describe("a change that is written in parts", () => {
+  it("lets other work run between the pieces of a long value", async () => {
+    const directory = join(scratchDirectory(), "state");
+    const store = await filled(directory, manyItems(4));
+    const after = manyItems(4, 90);
+    const order: string[] = [];
+    function* piecesOf(value: string): Generator<string> {
+      setImmediate(() => order.push("other"));
+      yield* [value.slice(0, 1), value.slice(1)];
+      order.push("end");
+    }
+    const long = (value: string): (() => string) =>
+      Object.assign(() => value, { pieces: () => piecesOf(value) });
+    const puts = new Map([...after].map(([key, value]) => [key, long(value)]));
+    await store.write({ puts, deletes: [], applied: appliedAt(6, after) }, { sync: false });
+    await store.close();
+    expect(order.slice(0, 2)).toEqual(["other", "end"]);
+    const reopened = await open(directory);
+    expect(await loadItems(reopened, hashItems)).toMatchObject({ items: after });
+    await reopened.close();
+  });
+
   it.each([0, 1, 2, 3, 4])("is used completely or not at all after %i parts", async (count) => {
     const directory = join(scratchDirectory(), "state");
     const before = manyItems(4);

@@ -1,0 +1,57 @@
+/**
+ * Encodes the longest items in pieces, so that other work can run in between. A deleted index is one
+ * item with all its shards, and can have several megabytes.
+ */
+import type { Steps } from "../base/steps.js";
+import { type IndexRecord, shardCodec, type Tombstone, tombstoneCodec } from "./model.js";
+
+/** Returns the value of an item. */
+export interface ValueText {
+  (): string;
+  /** Set only for a long value. Yields the same text in short pieces. */
+  readonly pieces?: () => Iterable<string>;
+}
+
+/** About 1 ms of encoding. */
+const copiesPerPieceCount = 512;
+
+export function tombstoneText(tombstone: Tombstone): ValueText {
+  const text = (): string => tombstoneCodec.text(tombstone);
+  const { kept } = tombstone;
+  if (kept === undefined) return text;
+  const copiesPerShardCount = kept.settings.numberOfReplicas + 1;
+  const shardsCount = Math.ceil(copiesPerPieceCount / copiesPerShardCount);
+  if (kept.shards.length <= shardsCount) return text;
+  return Object.assign(text, { pieces: () => tombstonePieces(tombstone, kept, shardsCount) });
+}
+
+function* tombstonePieces(
+  tombstone: Tombstone,
+  kept: IndexRecord,
+  shardsCount: number,
+): Generator<string> {
+  const frame = { ...tombstone, kept: { ...kept, shards: [] } };
+  // The shards are the last member of `kept`, and only `missing` can follow it.
+  const whole = tombstoneCodec.text(frame);
+  const { missing } = tombstone;
+  const lastMember = missing === undefined ? "" : `,"missing":${JSON.stringify(missing)}`;
+  const head = whole.slice(0, -`]}${lastMember}}`.length);
+  yield head;
+  for (let from = 0; from < kept.shards.length; from += shardsCount) {
+    const texts = kept.shards.slice(from, from + shardsCount).map((one) => shardCodec.text(one));
+    yield `${from === 0 ? "" : ","}${texts.join(",")}`;
+  }
+  yield whole.slice(head.length);
+}
+
+const piecesPerStepCount = 4;
+
+/** Pauses only within a long value. An item that does not exist has an empty text. */
+export function* textSteps(text: ValueText | undefined): Steps<string> {
+  if (text?.pieces === undefined) return text?.() ?? "";
+  const pieces: string[] = [];
+  for (const piece of text.pieces()) {
+    if (pieces.push(piece) % piecesPerStepCount === 0) yield;
+  }
+  return pieces.join("");
+}
