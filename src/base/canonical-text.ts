@@ -1,6 +1,6 @@
 /**
  * Checks that a text is canonical JSON (canonical-json.ts) without building its values. The state
- * machine checks texts of up to 1 MiB and cannot pause, and it reads only some of their members.
+ * machine checks texts of up to 1 MiB in one step, and it reads only some of their members.
  */
 import { parseJson } from "./exact-number.js";
 import { lastResult } from "./last-result.js";

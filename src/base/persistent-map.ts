@@ -211,8 +211,8 @@ function remove<V>(
       const child = node.children[at];
       assert(child !== undefined, "the key to remove must be in the map");
       const rest = remove(child, target, shift + bitsPerLevel);
-      const kept = rest === undefined ? [] : [rest];
-      const children = [...node.children.slice(0, at), ...kept, ...node.children.slice(at + 1)];
+      const children =
+        rest === undefined ? node.children.toSpliced(at, 1) : node.children.with(at, rest);
       const only = children.length === 1 ? children[0] : undefined;
       if (only !== undefined && only.kind !== "branch") return only;
       if (children.length === 0) return undefined;

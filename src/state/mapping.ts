@@ -11,8 +11,8 @@ import {
 } from "../base/canonical-json.js";
 import { canonicalMembers, parsedMembers } from "../base/canonical-text.js";
 import { parseJson, parseJsonSteps } from "../base/exact-number.js";
-import { entriesOf, keysOf, objectSteps, smallJsonLength } from "../base/large-json.js";
-import { lastSteps, type Steps } from "../base/steps.js";
+import { entriesOf, objectSteps, smallJsonLength } from "../base/large-json.js";
+import { lastSteps, runToEnd, type Steps } from "../base/steps.js";
 import { limits } from "./limits.js";
 import type { FieldMapping, Mappings } from "./model.js";
 
@@ -124,7 +124,7 @@ const fixedRootParameters: Readonly<Record<string, Defaults>> = {
   _source: { enabled: true },
 };
 
-/** {@link mergeMappings} reads only these members of a mapping, and `properties`. */
+/** {@link mergeSteps} reads only these members of a mapping, and `properties`. */
 export const fixedRootKeys: readonly string[] = Object.keys(fixedRootParameters);
 
 type Merged<T> = { readonly merged: T } | { readonly problem: string };
@@ -134,48 +134,41 @@ type Merged<T> = { readonly merged: T } | { readonly problem: string };
  * removed, and keep their type. The state machine calls this function, so a changed rule needs a
  * feature version (versions.ts).
  */
-export function mergeMappings(existing: MappingTree, added: MappingTree): Merged<MappingTree> {
+export function* mergeSteps(existing: MappingTree, added: MappingTree): Steps<Merged<MappingTree>> {
   for (const [name, defaults] of Object.entries(fixedRootParameters)) {
     if (added[name] === undefined) continue;
     const [was, is] = [existing[name] ?? {}, added[name] ?? {}] as [JsonObject, JsonObject];
     const problem = fixedProblem(name, { was, is, defaults });
     if (problem !== undefined) return { problem };
   }
-  return mergeGroup(existing, added, "");
+  return yield* mergeGroup(existing, added, "");
+}
+
+export function mergeMappings(existing: MappingTree, added: MappingTree): Merged<MappingTree> {
+  return runToEnd(mergeSteps(existing, added));
 }
 
 const fieldsPerStepCount = 128;
 
-/** Like {@link mergeMappings}, in steps of some top-level fields. */
-export function* mergeSteps(existing: MappingTree, added: MappingTree): Steps<Merged<MappingTree>> {
-  const root = mergeMappings({ ...existing, properties: {} }, { ...added, properties: {} });
-  if ("problem" in root) return root;
-  const [was, is] = [propertiesOf(existing), propertiesOf(added)];
-  const fields = [...entriesOf(was)];
-  for (const [at, name] of keysOf(is).entries()) {
-    const [old, field = {}] = [Object.hasOwn(was, name) ? was[name] : undefined, is[name]];
-    const result = old === undefined ? { merged: field } : mergeField(old, field, name);
-    if ("problem" in result) return result;
-    fields.push([name, result.merged]);
-    if (at % fieldsPerStepCount === 0) yield;
-  }
-  return { merged: { ...root.merged, properties: yield* objectSteps(fields) } };
-}
-
-function mergeGroup(existing: JsonObject, added: JsonObject, path: string): Merged<JsonObject> {
+function* mergeGroup(
+  existing: JsonObject,
+  added: JsonObject,
+  path: string,
+): Steps<Merged<JsonObject>> {
   const was = propertiesOf(existing);
-  const fields = new Map(Object.entries(was));
-  for (const [name, field] of Object.entries(propertiesOf(added))) {
-    const old = fields.get(name);
-    const result = old === undefined ? { merged: field } : mergeField(old, field, `${path}${name}`);
+  const fields = [...entriesOf(was)];
+  for (const [name, field] of entriesOf(propertiesOf(added))) {
+    const old = Object.hasOwn(was, name) ? was[name] : undefined;
+    const result =
+      old === undefined ? { merged: field } : yield* mergeField(old, field, `${path}${name}`);
     if ("problem" in result) return result;
-    fields.set(name, result.merged);
+    if (fields.push([name, result.merged]) % fieldsPerStepCount === 0) yield;
   }
-  const properties = fields.size === 0 ? {} : { properties: Object.fromEntries(fields) };
+  const properties = fields.length === 0 ? {} : { properties: yield* objectSteps(fields) };
   return { merged: { ...existing, ...added, ...properties } };
 }
 
-function mergeField(old: JsonObject, field: JsonObject, path: string): Merged<JsonObject> {
+function* mergeField(old: JsonObject, field: JsonObject, path: string): Steps<Merged<JsonObject>> {
   const [was, is] = [typeOf(old), typeOf(field)];
   if (was !== is) {
     return { problem: `mapper [${path}] cannot be changed from type [${was}] to [${is}]` };
@@ -183,9 +176,9 @@ function mergeField(old: JsonObject, field: JsonObject, path: string): Merged<Js
   const defaults = isGroup(old) ? fixedObjectParameters : fixedFieldParameters;
   const problem = fixedProblem(path, { was: old, is: field, defaults });
   if (problem !== undefined) return { problem };
-  if (isGroup(old)) return mergeGroup(old, field, `${path}.`);
+  if (isGroup(old)) return yield* mergeGroup(old, field, `${path}.`);
   if (old["fields"] === undefined && field["fields"] === undefined) return { merged: field };
-  const multiFields = mergeGroup(multiFieldsOf(old), multiFieldsOf(field), `${path}.`);
+  const multiFields = yield* mergeGroup(multiFieldsOf(old), multiFieldsOf(field), `${path}.`);
   if ("problem" in multiFields) return multiFields;
   const fields = propertiesOf(multiFields.merged);
   return { merged: Object.keys(fields).length === 0 ? field : { ...field, fields } };

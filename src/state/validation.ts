@@ -104,11 +104,14 @@ export function nodeIdProblem(nodeId: string): Rejection | undefined {
   return nodeId === "__proto__" ? invalid(label, "is reserved; choose another") : undefined;
 }
 
+const printableAscii = /^[ -~]*$/;
+
 export function textProblem(label: string, text: string, lengthMax: number): Rejection | undefined {
   if (text.length > lengthMax) {
     const length = String(text.length);
     return invalid(label, `has ${length} characters; use at most ${String(lengthMax)}`);
   }
+  if (printableAscii.test(text)) return undefined;
   if (hasControl(text)) return invalid(label, "must not contain control characters");
   return isWellFormed(text) ? undefined : invalid(label, "must not contain half a surrogate pair");
 }

@@ -4,7 +4,7 @@
  * for a move of the cluster between its two possible backends (`Home`): Raft and the Kubernetes
  * API.
  */
-import { apply, type Command, undecodableReason } from "../../state/commands.js";
+import { applySteps, type Command, undecodableReason } from "../../state/commands.js";
 import { type Applied } from "../../state/draft.js";
 import { type CommandResult, clusterMovedRejection } from "../../state/outcome.js";
 import { assert } from "../../base/assert.js";
@@ -26,6 +26,7 @@ import { applyMembershipEntry, type Directory } from "./member-directory.js";
 import { paceAheadPercent, preparedBytesMax } from "../limits.js";
 import { type HashReader, type ItemSink, RollingHash, type Slicing } from "./rolling-hash.js";
 import type { Clock } from "../../base/clock.js";
+import { runToEnd, type Steps } from "../../base/steps.js";
 
 /** Leader of an epoch (like a Raft term), as the first entry of that epoch records it. */
 export interface EpochLeader extends WithHome {
@@ -85,9 +86,12 @@ interface Outcome {
   readonly tag: ProposalTag;
 }
 
-interface Prepared extends Outcome {
+/** The computation of the outcome that `entry` has in `state`. */
+interface Work {
   readonly entry: Entry;
   readonly state: MachineState;
+  readonly steps: Steps<Outcome>;
+  outcome: Outcome | undefined;
 }
 
 export class Machine {
@@ -96,13 +100,16 @@ export class Machine {
   #state: MachineState;
   /** Lookup table from each data node to the shards that it holds. */
   #holdings: Holdings;
-  #prepared: Prepared | undefined;
+  #work: Work | undefined;
+  /** A longer entry pauses after each step, so that simulations, in which no time passes, pause too. */
+  readonly #pausingBytes: number;
 
   /** Without `slicing`, all hashing is done at once. */
   constructor(state: MachineState, hashText: TextHash, slicing?: Slicing) {
     this.#state = state;
     this.#holdings = Holdings.of(state.cluster);
     this.#hash = new RollingHash(state.hash, hashText, slicing);
+    this.#pausingBytes = slicing?.sliceLength ?? Infinity;
   }
 
   get state(): MachineState {
@@ -140,15 +147,25 @@ export class Machine {
    * state. Commands about indices and shards are the only ones that are prepared, because commands
    * about nodes can change thousands of shards.
    */
-  prepare(entry: Entry): void {
-    const { logIndex, data, kind } = entry;
-    if (logIndex !== this.#state.logIndex + 1 || kind === "membership") return;
-    if (data.length === 0 || data.length > preparedBytesMax) return;
-    const envelope = decodeEnvelope(data);
-    if (typeof envelope === "string" || envelope.kind === "epoch") return;
-    const command = this.commands.ofEntry(data, envelope);
-    if (command === undefined || !/^(?:index|shard)\./.test(command.kind)) return;
-    this.#prepared = { entry, state: this.#state, ...this.#outcomeOf(command, envelope) };
+  prepare(entry: Entry, isDue: () => boolean = () => false): void {
+    const { logIndex, data } = entry;
+    if (logIndex !== this.#state.logIndex + 1 || data.length > preparedBytesMax) return;
+    if (this.#workOn(entry, /^(?:index|shard)\./) !== undefined) this.compute(entry, isDue);
+  }
+
+  /**
+   * Computes the outcome of the next entry until `isDue`, and leaves the state unchanged. Each call
+   * makes progress. Returns true if the outcome is complete and there is time to apply the entry.
+   */
+  compute(entry: Entry, isDue: () => boolean): boolean {
+    assert(entry.logIndex === this.#state.logIndex + 1, "only the next entry is computed");
+    const work = this.#workOn(entry);
+    while (work !== undefined && work.outcome === undefined) {
+      const step = work.steps.next();
+      if (step.done === true) work.outcome = step.value;
+      if (entry.data.length > this.#pausingBytes || isDue()) return false;
+    }
+    return true;
   }
 
   /**
@@ -162,16 +179,26 @@ export class Machine {
       this.#advance(entry, {});
       return noEffect;
     }
-    const prepared = this.#prepared;
-    this.#prepared = undefined;
-    if (prepared?.entry === entry && prepared.state === this.#state) {
-      return this.#adopt(entry, prepared);
-    }
+    const work = this.#workOn(entry);
+    this.#work = undefined;
+    if (work !== undefined) return this.#adopt(entry, work.outcome ?? runToEnd(work.steps));
     const envelope = decodeEnvelope(entry.data);
     if (typeof envelope === "string") throw notUnderstood(entry, envelope);
-    return envelope.kind === "epoch"
-      ? this.#startEpoch(entry, envelope)
-      : this.#applyCommand(entry, envelope);
+    if (envelope.kind === "epoch") return this.#startEpoch(entry, envelope);
+    throw notUnderstood(entry, undecodableReason(payloadText(envelope)));
+  }
+
+  /** Returns undefined unless the entry has a command that this release knows, of these `kinds`. */
+  #workOn(entry: Entry, kinds?: RegExp): Work | undefined {
+    const state = this.#state;
+    if (this.#work?.entry === entry && this.#work.state === state) return this.#work;
+    if (entry.kind === "membership" || entry.data.length === 0) return undefined;
+    const envelope = decodeEnvelope(entry.data);
+    if (typeof envelope === "string" || envelope.kind === "epoch") return undefined;
+    const command = this.commands.ofEntry(entry.data, envelope);
+    if (command === undefined || kinds?.test(command.kind) === false) return undefined;
+    this.#work = { entry, state, steps: this.#outcomeOf(command, envelope), outcome: undefined };
+    return this.#work;
   }
 
   #applyMembership(entry: Entry): AppliedEntry {
@@ -191,17 +218,15 @@ export class Machine {
     return { ...noEffect, tag: envelope.tag, isEpochStart: true };
   }
 
-  #applyCommand(entry: Entry, envelope: Envelope): AppliedEntry {
-    const command = this.commands.ofEntry(entry.data, envelope);
-    if (command === undefined) throw notUnderstood(entry, undecodableReason(payloadText(envelope)));
-    return this.#adopt(entry, this.#outcomeOf(command, envelope));
-  }
-
-  #outcomeOf(command: Command, { timeMs: leaderMs, uuid, tag }: Envelope): Outcome {
+  *#outcomeOf(command: Command, { timeMs: leaderMs, uuid, tag }: Envelope): Steps<Outcome> {
+    // Decoding the command may have used up the time.
+    yield;
     const { cluster, leader } = this.#state;
     const timeMs = Math.max(this.#state.timeMs, leaderMs);
     const context = { nowMs: timeMs, uuid, epoch: leader.epoch, home: leader.home };
-    const applied = apply(cluster, command, context, (nodeId) => this.#holdings.heldBy(nodeId));
+    const applied = yield* applySteps(cluster, command, context, (nodeId) =>
+      this.#holdings.heldBy(nodeId),
+    );
     return { applied, timeMs, tag };
   }
 

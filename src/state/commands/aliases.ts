@@ -3,6 +3,7 @@
  * of each index, then checks the rules that apply across indices, and only then changes the state.
  */
 import { counted } from "../../base/counted.js";
+import type { Steps } from "../../base/steps.js";
 import { boolean, list, object, oneOf, optional, string, union, type Codec } from "../codec.js";
 import { deleteBlock, sortedRecord, type Draft } from "../draft.js";
 import { indexNamesOfAlias } from "../health.js";
@@ -202,7 +203,7 @@ type AliasesOfIndex = Map<string, Alias>;
 /** Aliases after the command for each index that it affects, or undefined for a deleted index. */
 type Plan = Map<string, AliasesOfIndex | undefined>;
 
-function changeAliases(draft: Draft, { actions }: IndexAliases): CommandResult {
+function* changeAliases(draft: Draft, { actions }: IndexAliases): Steps<CommandResult> {
   const { before } = draft;
   const plan: Plan = new Map();
   for (const action of actions) {
@@ -218,6 +219,7 @@ function changeAliases(draft: Draft, { actions }: IndexAliases): CommandResult {
   for (const action of actions) {
     if (action.action === "removeIndex") continue;
     for (const indexName of indexNamesOf(action)) {
+      yield;
       const why = planAction(before, plan, indexName, action);
       if (why !== undefined) return rejected(why);
     }
@@ -225,12 +227,16 @@ function changeAliases(draft: Draft, { actions }: IndexAliases): CommandResult {
   }
   const why = planProblem(before, plan, added);
   if (why !== undefined) return rejected(why);
-  for (const [name, aliases] of plan) setAliases(draft, name, aliases);
+  for (const [name, aliases] of plan) {
+    yield;
+    setAliases(draft, name, aliases);
+  }
+  yield;
   return done();
 }
 
 /**
- * All aliases of each affected index are copied, without a pause. A command within the lower limits
+ * All aliases of each affected index are copied. A command within the lower limits
  * of older releases is always accepted.
  */
 function workProblem(state: ClusterState, actions: readonly AliasAction[]): Rejection | undefined {
@@ -347,6 +353,7 @@ function crossIndexProblem(
   planned: readonly AliasUse[],
 ): Rejection | undefined {
   const names = indexNamesOfAlias(before, alias);
+  if (names.length === 0 && planned.length < 2) return undefined;
   const isUnchanged = (name: string): boolean => !plan.has(name);
   const optionsIn = (name: string): AliasOptions =>
     optionsOf(before.indices.get(name) ?? {}, alias);

@@ -1,4 +1,5 @@
 /** The interface that each command of the state machine implements. commands.ts lists them all. */
+import type { Steps } from "../../base/steps.js";
 import type { Fields } from "../codec.js";
 import type { Draft } from "../draft.js";
 import type { ClusterState } from "../model.js";
@@ -20,9 +21,10 @@ export interface CommandDefinition<C extends AnyCommand> {
   readonly validate?: (command: C, featureVersion: number) => Rejection | undefined;
   /**
    * Writes the command's changes to `draft`, from which the next state is built. All members must
-   * make exactly the same changes, whatever release they run.
+   * make exactly the same changes, whatever release they run. A command that can take long
+   * returns steps, between which a member does other work.
    */
-  readonly apply: (draft: Draft, command: C) => CommandResult;
+  readonly apply: (draft: Draft, command: C) => CommandResult | Steps<CommandResult>;
   /**
    * Rejects a command that is newer than the cluster's feature version, because some members may
    * not know it. Omitted if all releases know the command. Most commands use `introducedBy` from

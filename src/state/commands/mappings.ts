@@ -7,21 +7,16 @@ import { canonicalJson, isJsonObject, type JsonObject } from "../../base/canonic
 import { canonicalMembers, joinedMembers, parsedMembers } from "../../base/canonical-text.js";
 import { entriesOf, keysOf } from "../../base/large-json.js";
 import { lastResult } from "../../base/last-result.js";
+import type { Steps } from "../../base/steps.js";
 import { natural, optional, string } from "../codec.js";
 import { findIndex, type Draft, type IndexTarget } from "../draft.js";
 import { limits } from "../limits.js";
-import {
-  mappingText,
-  fixedRootKeys,
-  propertiesOf,
-  mergeMappings,
-  toMappingTree,
-} from "../mapping.js";
+import { mappingText, fixedRootKeys, propertiesOf, mergeSteps, toMappingTree } from "../mapping.js";
 import type { FieldMapping, Mappings } from "../model.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
 import { changeBlock } from "../protections.js";
 import { sharedMappings } from "../state-size.js";
-import { firstOf, indexTargetProblem, invalid, textProblem, wordProblem } from "../validation.js";
+import { indexTargetProblem, invalid, textProblem, wordProblem } from "../validation.js";
 import { exactNumberProblem, introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 
@@ -46,20 +41,22 @@ export const mappingCommands: CommandTable<IndexMappings> = {
       expectedVersion: optional(natural),
       expectedUuid: optional(string),
     },
-    validate: (command) => indexTargetProblem(command) ?? mappingTextProblem(command.mapping),
+    validate: (command) => indexTargetProblem(command) ?? mappingsProblem(command.mapping),
     apply: extendMapping,
     since: (state, command) => since(state) ?? exactNumberProblem(state, command.mapping),
   },
 };
 
 /** A changed mapping is stored in OpenSearch's format, even if it originally came over gRPC. */
-function extendMapping(draft: Draft, command: IndexMappings): CommandResult {
+function* extendMapping(draft: Draft, command: IndexMappings): Steps<CommandResult> {
   const found = findIndex(draft, command);
   if (!found.found) return rejected(found.why);
   const { name, uuid, mappings } = found.index;
   const added = membersOf(command.mapping);
   const before = membersOf(mappings);
-  const result = mergedText(before, added, name);
+  yield;
+  const result = yield* mergedText(before, added, name);
+  yield;
   if ("why" in result) return rejected(result.why);
   const { text } = result;
   const limit = limits.mappingLengthMax;
@@ -83,17 +80,19 @@ type MergedText = { readonly text: string | undefined } | { readonly why: Reject
  * Parses only the members and top-level fields that the merge reads, and copies the text of all
  * others.
  */
-function mergedText(was: Members, is: Members, index: string): MergedText {
+function* mergedText(was: Members, is: Members, index: string): Steps<MergedText> {
   const [oldText, newText] = [was.get("properties"), is.get("properties")];
   const mergesFields = oldText !== undefined && newText !== undefined && oldText !== newText;
   const fields = new Map(mergesFields ? canonicalMembers(oldText, limits.jsonDepthMax) : []);
+  yield;
   const added = parsedMembers(is, mergesFields ? [...fixedRootKeys, "properties"] : fixedRootKeys);
   const properties = parsedMembers(fields, keysOf(propertiesOf(added)));
-  const result = mergeMappings({ ...parsedMembers(was, fixedRootKeys), properties }, added);
+  const result = yield* mergeSteps({ ...parsedMembers(was, fixedRootKeys), properties }, added);
   if ("problem" in result) return { why: rejection("invalid_argument", result.problem, { index }) };
   const members = new Map([...was, ...is]);
   if (!mergesFields) return { text: joinedMembers(members) };
   for (const [name, field] of entriesOf(propertiesOf(result.merged))) {
+    yield;
     const text = canonicalJson(field, limits.jsonDepthMax - 2);
     if (text === undefined) return { text };
     fields.set(name, text);
@@ -102,6 +101,7 @@ function mergedText(was: Members, is: Members, index: string): MergedText {
   members.set("properties", text);
   // Both mappings are valid, so only the number of fields can exceed a limit.
   const isFew = objectsCountMax(text) <= limits.mappingFieldsCountMax + 1;
+  yield;
   const why = isFew ? undefined : mappingTreeProblem(parsedMembers(members, ["properties"]));
   return why === undefined ? { text: joinedMembers(members) } : { why };
 }
@@ -130,10 +130,11 @@ interface Budget {
 const lastProblem = lastResult<Rejection | undefined>();
 
 export function mappingsProblem(mappings: Mappings): Rejection | undefined {
-  if (typeof mappings === "string") {
-    return lastProblem([mappings], () => mappingTextProblem(mappings));
-  }
-  return grpcFieldsProblem(mappings, 1, { fieldsLeft: limits.mappingFieldsCountMax });
+  return lastProblem([mappings], () =>
+    typeof mappings === "string"
+      ? mappingTextProblem(mappings)
+      : grpcFieldsProblem(mappings, 1, { fieldsLeft: limits.mappingFieldsCountMax }),
+  );
 }
 
 function mappingTextProblem(text: string): Rejection | undefined {
@@ -145,7 +146,9 @@ function mappingTextProblem(text: string): Rejection | undefined {
     const max = `${String(limits.mappingLengthMax)} characters`;
     return invalid("mappings", `must be canonical JSON of an object, of at most ${max}`);
   }
-  return mappingTreeProblem(parsedMembers(members, ["properties"]));
+  // The digits of numbers do not matter here, so the faster parser is enough.
+  const fields = members.get("properties");
+  return mappingTreeProblem(fields === undefined ? {} : { properties: JSON.parse(fields) });
 }
 
 function mappingTreeProblem(tree: JsonObject): Rejection | undefined {
@@ -159,13 +162,13 @@ function grpcFieldsProblem(
 ): Rejection | undefined {
   const problem = levelProblem(fields, depth, budget);
   if (problem !== undefined) return problem;
-  for (const [name, field] of Object.entries(fields)) {
-    const wrong = firstOf(
-      () => nameProblem(name),
-      () => textProblem(`type of field [${name}]`, field.type, limits.wordLengthMax),
-      () => textProblem(`analyzer of field [${name}]`, field.analyzer, limits.wordLengthMax),
-      () => grpcFieldsProblem(field.properties, depth + 1, budget),
-    );
+  for (const name of keysOf(fields)) {
+    const { type, analyzer, properties } = assertDefined(fields[name], "the name is a key");
+    const wrong =
+      nameProblem(name) ??
+      textProblem(`type of field [${name}]`, type, limits.wordLengthMax) ??
+      textProblem(`analyzer of field [${name}]`, analyzer, limits.wordLengthMax) ??
+      grpcFieldsProblem(properties, depth + 1, budget);
     if (wrong !== undefined) return wrong;
   }
   return undefined;
@@ -194,10 +197,10 @@ function jsonFieldProblem(
   if (!isJsonObject(field)) return invalid(where, "must be an object with a type");
   const { type = "object", properties, fields } = field;
   if (typeof type !== "string") return invalid(`type of ${where}`, "must be a string");
-  return firstOf(
-    () => wordProblem(`type of ${where}`, type, limits.wordLengthMax),
-    () => jsonFieldsProblem(properties, depth + 1, budget),
-    () => jsonFieldsProblem(fields, depth + 1, budget),
+  return (
+    wordProblem(`type of ${where}`, type, limits.wordLengthMax) ??
+    jsonFieldsProblem(properties, depth + 1, budget) ??
+    jsonFieldsProblem(fields, depth + 1, budget)
   );
 }
 

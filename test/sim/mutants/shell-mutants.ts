@@ -162,10 +162,10 @@ export const shellMutants: readonly Mutant[] = [
     name: "members-apply-one-entry-differently",
     pitfall: 40,
     file: "cluster/machine/machine.ts",
-    find: "return this.#adopt(entry, this.#outcomeOf(command, envelope));",
+    find: "steps: this.#outcomeOf(command, envelope)",
     replace:
-      "const uuid = envelope.uuid.slice(1) + String(entry.data.byteOffset % 7);\n" +
-      "    return this.#adopt(entry, this.#outcomeOf(command, { ...envelope, uuid }));",
+      "steps: this.#outcomeOf(command, " +
+      "{ ...envelope, uuid: envelope.uuid.slice(1) + String(entry.data.byteOffset % 7) })",
     seedsMax: 20,
   },
   {

@@ -160,6 +160,8 @@ export class Driver {
   #pending: PendingBatch[] = [];
   /** Committed entries that are not applied yet, in log order. */
   #unapplied: Entry[] = [];
+  /** Number of scheduled iterations for which the work on a long entry still waits. */
+  #applyPausesCount = 0;
   /** Position of a durable membership change that has not been reported yet, or 0. */
   #durableMembershipLogIndex = 0;
   /** State of the offered snapshot. Set only while `installSnapshot` runs. */
@@ -233,6 +235,7 @@ export class Driver {
     this.#isScheduled = true;
     this.#deps.soon(() => {
       this.#isScheduled = false;
+      if (this.#applyPausesCount > 0) this.#applyPausesCount -= 1;
       this.#runOnce();
     });
   }
@@ -409,7 +412,7 @@ export class Driver {
     for (const answer of ready.readStates) events.onReadState(answer);
     // Precomputes the next entry's result while waiting for the disk and the other members.
     const next = ready.entries[0];
-    if (next !== undefined) machine.prepare(next);
+    if (next !== undefined) machine.prepare(next, this.#applyBudget());
   }
 
   /**
@@ -512,24 +515,37 @@ export class Driver {
   }
 
   #applyEntries(): void {
-    if (this.#unapplied.length === 0) return;
-    const { clock, events, machine, node, writeTimer } = this.#deps;
-    const endMs = clock.monotonicMs() + applyPerIterationMs;
+    if (this.#unapplied.length === 0 || this.#applyPausesCount > 0) return;
+    const { events, machine, node, writeTimer } = this.#deps;
+    const isDue = this.#applyBudget();
     let changesCount = 0;
     let appliedCount = 0;
     for (const entry of this.#unapplied) {
       if (changesCount >= changesPerIterationCount) break;
-      if (appliedCount > 0 && clock.monotonicMs() >= endMs) break;
+      if (appliedCount > 0 && isDue()) break;
+      if (!machine.compute(entry, isDue)) {
+        // The first scheduled iteration can come before any timer or I/O has run.
+        this.#applyPausesCount = 2;
+        break;
+      }
       const applied = machine.applyEntry(entry);
       events.onApplied(entry, applied);
       changesCount += applied.delta?.changes.length ?? 0;
       appliedCount += 1;
     }
+    if (appliedCount === 0) return;
     this.#unapplied = this.#unapplied.slice(appliedCount);
     node.applied(machine.state.logIndex);
     writeTimer.onApplied(machine.state.logIndex);
     events.onBatchApplied(machine.state);
     this.#reportMembership();
+  }
+
+  /** Returns a function that is true once the time of this iteration is used up. */
+  #applyBudget(): () => boolean {
+    const { clock } = this.#deps;
+    const endMs = clock.monotonicMs() + applyPerIterationMs;
+    return () => clock.monotonicMs() >= endMs;
   }
 
   #reportMembership(): void {

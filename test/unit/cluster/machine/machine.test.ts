@@ -30,6 +30,7 @@ import {
 import type { Entry, MembershipStep } from "../../../../src/raft/types.js";
 import { hashState } from "../../../../src/state/hash.js";
 import { itemsOf } from "../../../../src/state/items.js";
+import { featureVersionMax } from "../../../../src/state/versions.js";
 import { snapshotId, SnapshotStore } from "../../../../src/storage/snapshot/snapshot-store.js";
 import { indexCreate, nodeRegister } from "../../../support/state/commands.js";
 import { MemoryDisk } from "../../../support/storage/memory-disk.js";
@@ -122,6 +123,42 @@ describe("the machine", () => {
     expect(applied.delta?.before ?? before.cluster).toBe(before.cluster);
     expect(machine.state).toEqual(other.state);
     expect(machine.state.hash).toBe(hashState(machine.state.cluster, hashText));
+  });
+
+  const names = ["a", "b", "c"];
+  const existing: readonly Command[] = [
+    { kind: "cluster.upgrade", featureVersion: featureVersionMax },
+    ...names.map((name) => indexCreate(name)),
+  ];
+  const alias = { action: "add", alias: "all", filter: "", options: {}, indexName: "a" } as const;
+
+  it.each<Command>([
+    { kind: "index.aliases", actions: [{ ...alias, otherIndices: ["b", "c"] }] },
+    { kind: "index.mappings", name: "a", mapping: '{"properties":{"x":{"type":"long"}}}' },
+    indexCreate("d"),
+  ])("$kind can pause, and has the same outcome after any number of steps", (long) => {
+    const next = entry(existing.length + 1, command(long));
+    const other = machineWith(...existing);
+    const expected = other.applyEntry(next);
+    expect(expected.result?.ok).toBe(true);
+    let stepsCount = 0;
+    for (let isComplete = false; !isComplete; stepsCount += 1) {
+      const machine = machineWith(...existing);
+      const before = machine.state;
+      for (let at = 0; at < stepsCount; at += 1) isComplete = machine.compute(next, () => true);
+      expect(machine.state).toBe(before);
+      expect(machine.applyEntry(next)).toEqual(expected);
+      expect(machine.state.hash).toBe(other.state.hash);
+    }
+    expect(stepsCount).toBeGreaterThan(5);
+  });
+
+  it("an unfinished computation is dropped when the state is replaced", () => {
+    const machine = machineWith(indexCreate("a"));
+    const next = entry(2, command(indexCreate("b")));
+    for (let at = 0; at < 3; at += 1) machine.compute(next, () => true);
+    machine.restart(machineWith(indexCreate("b")).state);
+    expect(machine.applyEntry(next).result?.ok).toBe(false);
   });
 
   it("a prepared entry that another leader replaced leaves no trace", () => {
