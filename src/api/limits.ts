@@ -27,6 +27,8 @@ export const fieldsOfNamesMax: number = indexNamesPerRequestMax + 32;
  * index with the maximum number of fields, aliases, settings and shards.
  */
 export const itemsPerRequestCountMax = 24_000;
+/** After a longer gRPC request is decoded, other work runs before its handler. */
+export const longRequestBytes: number = 64 * 1024;
 /** A page token contains a version and an index name in base64url. */
 export const pageTokenLengthMax = 1024;
 /**
@@ -233,6 +235,15 @@ export const firstReportWaitMs = 3_000;
 export const firstReportRetryMs = 100;
 
 export const httpBodyBytesMax: number = 1024 * 1024;
+/** A longer text in an HTTP error loses its middle, and a longer list its end. */
+export const errorTextLengthMax: number = 32 * 1024;
+export const errorItemsCountMax = 10_000;
+/** Objects in nested settings: the most settings, each with a name of 20 parts. */
+export const settingGroupsCountMax = 20_000;
+/** Index patterns of a template, and its components. The state machine parses them without a pause. */
+export const templateListCountMax = 20_000;
+/** A request to the health or reflection service contains only one name. */
+export const standardRequestBytesMax: number = 16 * 1024;
 export const bodyLevelsCountMax = 100;
 /** Maximum characters of a number in a body. Converting a longer number to binary is slow. */
 export const bodyNumberLengthMax = 1_000;

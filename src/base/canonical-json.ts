@@ -5,7 +5,7 @@
 import { filterSteps } from "../base/steps.js";
 import { compareKeys } from "./canonical-text.js";
 import { ExactNumber } from "./exact-number.js";
-import { isLongerThan, keysOf, smallJsonLength } from "./large-json.js";
+import { entriesOf, isLongerThan, keysOf, smallJsonLength } from "./large-json.js";
 import { sortSteps } from "./sorted.js";
 import type { Steps } from "./steps.js";
 
@@ -78,6 +78,17 @@ export function isDeeper(value: unknown, depthMax: number): boolean {
   if (depthMax === 0) return true;
   if (Array.isArray(value)) return value.some((each) => isDeeper(each, depthMax - 1));
   return keysOf(value).some((key) => isDeeper(value[key], depthMax - 1));
+}
+
+/** Like {@link isDeeper}, for a value that may be large. */
+export function* isDeeperSteps(value: unknown, depthMax: number): Steps<boolean> {
+  if (depthMax === 0 || !isLarge(value)) return isDeeper(value, depthMax);
+  const members = Array.isArray(value) ? value.entries() : entriesOf(value);
+  for (const [, member] of members) {
+    if (yield* isDeeperSteps(member, depthMax - 1)) return true;
+    yield;
+  }
+  return false;
 }
 
 /**

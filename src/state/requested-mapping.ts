@@ -3,7 +3,12 @@
  * those of OpenSearch. These checks run before a command is proposed to the replicated log, so
  * changing them needs no feature version (versions.ts).
  */
-import { canonicalJson, isDeeper, isJsonObject, type JsonObject } from "../base/canonical-json.js";
+import {
+  canonicalJson,
+  isDeeperSteps,
+  isJsonObject,
+  type JsonObject,
+} from "../base/canonical-json.js";
 import { MasterError } from "../base/errors.js";
 import { entriesOf, keysOf, objectSteps } from "../base/large-json.js";
 import { filterSteps, mapSteps, type Steps } from "../base/steps.js";
@@ -29,7 +34,7 @@ import {
 export function* parseMapping(given: unknown): Steps<string> {
   if (!isJsonObject(given)) throw mappingError("mappings must be an object");
   yield;
-  if (isDeeper(given, limits.jsonDepthMax)) {
+  if (yield* isDeeperSteps(given, limits.jsonDepthMax)) {
     const max = String(limits.mappingDepthMax);
     throw mappingError(`mappings nest too deep; use at most ${max} levels`);
   }

@@ -81,6 +81,8 @@ export function nameProblem(scope: SettingScope, key: string): string | undefine
       : `[${key}] is a setting of the cluster: \`quidditch-admin settings set ${key}=VALUE\``;
   }
   if (knownSetting(scope, key)?.changes === "dynamic") return undefined;
+  // An index can have hundreds of these names, and none resembles a name of the masters.
+  if (key.startsWith("index.analysis.")) return undefined;
   for (const spelling of scope === "index" ? [key, `index.${key}`] : [key]) {
     if (distinctNames.has(spelling)) continue;
     const nearest = nearestWord(spelling, [...ownNames, ...familyNames(spelling)], typoLettersMax);

@@ -125,7 +125,10 @@ export function* groupMissingCopies(
     yield;
     if (indexHealth(index).status === "GREEN") continue;
     const changedGroups = new Set<CauseGroup>();
-    for (const shard of index.shards) addShard(context, index, shard, changedGroups);
+    for (const shard of index.shards) {
+      addShard(context, index, shard, changedGroups);
+      yield;
+    }
     for (const group of changedGroups) moveExcessToTotals(group, index.name);
   }
   return [...context.groups.values()];

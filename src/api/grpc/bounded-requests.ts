@@ -2,11 +2,11 @@
  * Rejects a request with too many items before it is decoded. An item can take only two bytes, and
  * decoding the 600,000 that fit into a request would block the event loop for most of a second.
  */
-import type { ServiceDefinition } from "@grpc/grpc-js";
+import type { Server, ServiceDefinition } from "@grpc/grpc-js";
 
 import type { RequestCheck } from "../../net/grpc/server.js";
 import { messages } from "../../net/protocol/load.js";
-import { itemsPerRequestCountMax } from "../limits.js";
+import { itemsPerRequestCountMax, longRequestBytes, standardRequestBytesMax } from "../limits.js";
 
 /** The parts of protobuf's `DescriptorProto` that this file reads. */
 interface Descriptor {
@@ -36,6 +36,16 @@ interface Counts {
 const delimited = 2;
 const tooMany = `the lists and maps of a request can have at most ${String(itemsPerRequestCountMax)} items together`;
 
+const longRequests = new WeakMap<object, Buffer>();
+
+/**
+ * Returns the bytes from which a request was decoded, if it is so long that decoding or encoding it
+ * uses up an iteration of the event loop.
+ */
+export function bytesOfLongRequest(request: unknown): Buffer | undefined {
+  return longRequests.get(request as object);
+}
+
 export function withBoundedRequests(service: object): ServiceDefinition {
   const methods = Object.entries(service as ServiceDefinition).map(([name, method]) => {
     const { type } = (method as unknown as { requestType: { type: Descriptor } }).requestType;
@@ -45,15 +55,40 @@ export function withBoundedRequests(service: object): ServiceDefinition {
         return isShort || hasFewItems(bytes, type, { items: 0, messages: 0 }) ? undefined : tooMany;
       },
     };
-    return [name, { ...method, ...check }] as const;
+    const requestDeserialize = (bytes: Buffer): unknown => {
+      const request = method.requestDeserialize(bytes) as object;
+      if (bytes.length > longRequestBytes) longRequests.set(request, Buffer.from(bytes));
+      return request;
+    };
+    return [name, { ...method, ...check, requestDeserialize }] as const;
   });
   return Object.fromEntries(methods);
 }
 
+/** For the services of libraries. Decoding one field that is repeated a million times is slow. */
+export function withShortRequests(server: Pick<Server, "addService">): Pick<Server, "addService"> {
+  const tooLong = `a request to this service can have at most ${String(standardRequestBytesMax)} bytes`;
+  const check: RequestCheck = {
+    requestProblem: (bytes) => (bytes.length <= standardRequestBytesMax ? undefined : tooLong),
+  };
+  return {
+    addService: (service, implementation) => {
+      const methods = Object.entries(service).map(([name, one]) => [name, { ...one, ...check }]);
+      server.addService(Object.fromEntries(methods) as ServiceDefinition, implementation);
+    },
+  };
+}
+
 /** Leaves it to the decoder to report a malformed message. */
-function hasFewItems(message: Buffer, type: Descriptor, counts: Counts): boolean {
+function hasFewItems(
+  message: Buffer,
+  type: Descriptor,
+  counts: Counts,
+  range: readonly [start: number, end: number] = [0, message.length],
+): boolean {
   const fields = fieldsOf(type);
-  for (let at = 0; at < message.length; at = fieldEnd(message, at)) {
+  const end = range[1];
+  for (let at = range[0]; at < end; at = fieldEnd(message, at)) {
     const tag = varintAt(message, at);
     const field = fields[tag >>> 3];
     if (field === undefined) continue;
@@ -62,8 +97,8 @@ function hasFewItems(message: Buffer, type: Descriptor, counts: Counts): boolean
     if (Math.max(counts.items, counts.messages) > itemsPerRequestCountMax) return false;
     if (field.type === undefined || (tag & 7) !== delimited) continue;
     const start = afterVarint(message, afterVarint(message, at));
-    if (!hasFewItems(message.subarray(start, fieldEnd(message, at)), field.type, counts))
-      return false;
+    const innerEnd = Math.min(end, fieldEnd(message, at));
+    if (!hasFewItems(message, field.type, counts, [start, innerEnd])) return false;
   }
   return true;
 }

@@ -43,6 +43,8 @@ import type { Clock, TimerHandle } from "../../base/clock.js";
 import type { Admission } from "../admission.js";
 import { statusText } from "../../base/status-text.js";
 import { hostOf } from "../../base/host-port.js";
+import { bytesOfLongRequest } from "./bounded-requests.js";
+import { nextIteration } from "./slicer.js";
 
 export interface CallContext {
   readonly caller: Caller;
@@ -369,6 +371,7 @@ async function runHandler<Request, Response>(
   handler: Handler<Request, Response>,
 ): Promise<Answer<Response>> {
   checkMetadata(call);
+  if (bytesOfLongRequest(call.request) !== undefined) await nextIteration();
   return handler(call.request, context);
 }
 

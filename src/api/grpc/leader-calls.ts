@@ -29,6 +29,7 @@ import {
 import { forwardedMarker, requestIdField } from "../request-origin.js";
 import type { Reader } from "../read-policy.js";
 import { type Answer, type CallContext, fromStatus, type Handler, type Methods } from "./call.js";
+import { bytesOfLongRequest } from "./bounded-requests.js";
 
 /**
  * The leader's placement data: lookup tables over the cluster state (`view`), the reports of data
@@ -264,8 +265,12 @@ export class GrpcLeaderLink implements LeaderLink {
     const leftMs = Math.max(0, context.deadlineMs - this.#clock.monotonicMs());
     const deadline = this.#clock.wallMs() + leftMs;
     const { signal } = context;
-    const encoding =
-      decode === undefined ? definition : { ...definition, responseDeserialize: decode };
+    const encoding = {
+      ...definition,
+      requestSerialize: (one: Request) =>
+        bytesOfLongRequest(one) ?? definition.requestSerialize(one),
+      responseDeserialize: decode ?? definition.responseDeserialize,
+    };
     const send = (client: LeaderClient): Promise<Response> =>
       unaryCall(client, encoding, { request, deadline, signal, metadata });
     try {

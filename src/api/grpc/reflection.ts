@@ -32,7 +32,11 @@ interface Reflection {
  *
  * @throws FatalError if `file`, the descriptor set from the build, is missing or invalid.
  */
-export function addReflection(server: Server, file: string, names: readonly string[]): void {
+export function addReflection(
+  server: Pick<Server, "addService">,
+  file: string,
+  names: readonly string[],
+): void {
   const files = splitDescriptorSet(readDescriptors(file), file);
   // Lists only the public services (`names`), although the file also describes internal ones.
   const services = [...names, "grpc.health.v1.Health"];

@@ -36,7 +36,7 @@ import {
 import { adminService, adminServiceName } from "./admin-service.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import { allocationService, allocationServiceName } from "./allocation-service.js";
-import { withBoundedRequests } from "./bounded-requests.js";
+import { withBoundedRequests, withShortRequests } from "./bounded-requests.js";
 import { type Gate, statusName, toStatus, tokenExpiryGuard, withReadyBytes } from "./call.js";
 import { Fragments } from "./encoded-records.js";
 import { HeartbeatForwarder } from "./leader-calls.js";
@@ -125,8 +125,8 @@ export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDep
     for (const name of ["", ...servedNames]) health.setStatus(name, status);
   };
   setServing(false);
-  health.addToServer(server);
-  addReflection(server, options.descriptorSetFile, servedNames);
+  health.addToServer(withShortRequests(server));
+  addReflection(withShortRequests(server), options.descriptorSetFile, servedNames);
   return {
     bind: async () => {
       const port = await bind(listener, options);

@@ -78,6 +78,7 @@ function* selectOpenIndices(
 ): Generator<undefined, readonly IndexRecord[]> {
   const nameWithComma = names.find((name) => name.includes(","));
   if (nameWithComma !== undefined) throw noSuchIndex(nameWithComma);
+  yield;
   const query = { expand_wildcards: "open", allow_no_indices: "false" };
   return yield* selectNamedIndices(names.join(","), query, state);
 }

@@ -187,8 +187,8 @@ export function addActionOf(
   path: Readonly<{ index: string; name: string }>,
 ): RequestedAction {
   const { index = path.index, alias = path.name, ...options } = singleAliasOf(body);
-  const indices = [index].flat().flatMap((names) => String(names).split(","));
-  if (indices.join("") === "") {
+  const indices = [index].flat().map(String).join(",").split(",");
+  if (indices.every((name) => name === "")) {
     throw illegalArgument("[indices] can't be empty: name them in the path, or in [index]");
   }
   if (alias === "") {

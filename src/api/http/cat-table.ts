@@ -6,6 +6,7 @@ import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import { globOf } from "../../base/glob.js";
 import { compareStrings, sortSteps } from "../../base/sorted.js";
+import { mapSteps, type Steps } from "../../base/steps.js";
 import { rowsPerRunCount, sortedRowsMax } from "../limits.js";
 import { RestError } from "./errors.js";
 import { LazyJson, TextRun, type Member } from "./lazy-json.js";
@@ -122,7 +123,7 @@ export async function tableBody<T>(
   // Extra columns would shift the cells of plain text, which scripts read by position.
   const extras = format === undefined ? [] : known.filter(({ isExtra }) => isExtra === true);
   const defaults = [...table.defaultColumns, ...extras.map(({ name }) => name)];
-  const columns = shownColumns(known, defaults, query);
+  const columns = await slicer.runAll(shownColumns(known, defaults, query));
   const formatQuantity = quantityText(query);
   const { s: order = "" } = query;
   const keys = sortKeys(known, order);
@@ -154,16 +155,16 @@ interface ShownColumn<T> {
 
 const timeColumns: readonly string[] = ["epoch", "timestamp"];
 
-function shownColumns<T>(
+function* shownColumns<T>(
   known: readonly Column<T>[],
   defaults: readonly string[],
   query: Query,
-): readonly ShownColumn<T>[] {
+): Steps<readonly ShownColumn<T>[]> {
   const { h: requested } = query;
   const shown =
     requested === undefined
       ? titledColumns(known, defaults)
-      : requestedColumns(known, requested, flagOf(query, "pri"));
+      : yield* requestedColumns(known, requested, flagOf(query, "pri"));
   const hasTime = query["ts"] !== "false";
   return hasTime ? shown : shown.filter(({ column }) => !timeColumns.includes(column.name));
 }
@@ -183,21 +184,21 @@ function titledColumns<T>(
  * releases have. With `withPrimaries`, each column is followed by its variant for primaries, if it
  * has one: `store.size` by `pri.store.size`, for example.
  */
-function requestedColumns<T>(
+function* requestedColumns<T>(
   known: readonly Column<T>[],
   requested: string,
   withPrimaries: boolean,
-): readonly ShownColumn<T>[] {
-  const titles = [...new Set(requested.split(","))].flatMap((given) => {
+): Steps<readonly ShownColumn<T>[]> {
+  const titles = yield* mapSteps([...new Set(requested.split(","))], (given) => {
     const title = given.trim();
     if (!title.includes("*")) return [title];
     const matches = globOf(title);
     const found = known.filter(
-      ({ name, aliases, isExtra }) => isExtra !== true && [name, ...aliases].some(matches),
+      ({ name, aliases, isExtra }) => isExtra !== true && (matches(name) || aliases.some(matches)),
     );
     return found.map(({ name }) => name);
   });
-  return titledColumns(known, [...new Set(titles)]).flatMap(({ column, title }) => {
+  return titledColumns(known, [...new Set(titles.flat())]).flatMap(({ column, title }) => {
     const ofPrimaries = withPrimaries ? columnOf(known, `pri.${column.name}`) : undefined;
     const shown = { column, title };
     return ofPrimaries === undefined

@@ -2,9 +2,10 @@
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { AssertionError } from "../../base/assert.js";
+import { isJsonObject } from "../../base/canonical-json.js";
 import { errorTable, MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
-import { httpBodyBytesMax } from "../limits.js";
+import { errorItemsCountMax, errorTextLengthMax, httpBodyBytesMax } from "../limits.js";
 import { internalErrorText } from "../request-origin.js";
 
 /**
@@ -93,7 +94,7 @@ function masterErrorBody(error: MasterError, requestId: string): ErrorBody {
 
 export function respondToErrors(app: FastifyInstance, log: Logger): void {
   app.setErrorHandler((thrown, request, reply) => {
-    const body = bodyOf(thrown, request, log);
+    const body = shortened(bodyOf(thrown, request, log));
     reply.code(body.status);
     const { error_trace: trace } = request.query as Readonly<Record<string, string | undefined>>;
     const isTraced = trace === "" || trace === "true";
@@ -102,6 +103,19 @@ export function respondToErrors(app: FastifyInstance, log: Logger): void {
       isTraced && typeof error !== "string" ? { ...body, error: withTrace(error) } : body,
     );
   });
+}
+
+/** An error can repeat a name or a list of the request several times. */
+function shortened<Value>(value: Value): Value;
+function shortened(value: unknown): unknown {
+  if (typeof value === "string") {
+    if (value.length <= errorTextLengthMax) return value;
+    const half = errorTextLengthMax / 2;
+    return `${value.slice(0, half)}...${value.slice(-half)}`;
+  }
+  if (Array.isArray(value)) return value.slice(0, errorItemsCountMax).map<unknown>(shortened);
+  if (!isJsonObject(value)) return value;
+  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, shortened(one)]));
 }
 
 function bodyOf(

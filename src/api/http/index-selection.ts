@@ -153,6 +153,7 @@ function* select(
 ): Generator<undefined, readonly IndexRecord[]> {
   const { state, kinds, allowsNone, skipsMissing } = rules;
   const parts = partsOf(expression);
+  yield;
   const expandsPatterns = kinds.has("open") || kinds.has("closed");
   const names = expandsPatterns ? yield* expandPatterns(parts, rules) : parts;
   // `expandPatterns`, if it ran, has rejected missing names unless `ignore_unavailable` is true. As
@@ -175,13 +176,14 @@ function* select(
 
 /** Ignores commas at the end of the list. @throws RestError if the list is empty */
 function partsOf(expression: string): readonly string[] {
-  const list = expression.replace(/,+$/, "");
+  const list = expression.replace(/(?<!,),+$/, "");
   if (list === "") {
     const text = "Validation Failed: 1: index / indices is missing;";
     throw new RestError(400, "action_request_validation_exception", text);
   }
   const parts = list.split(",");
-  if (parts.filter((part) => part.includes("*")).length <= indexPatternsMax) return parts;
+  const patterns = list.includes("*") ? parts.filter((part) => part.includes("*")) : [];
+  if (patterns.length <= indexPatternsMax) return parts;
   const text = `an index expression can contain at most ${String(indexPatternsMax)} parts with *`;
   throw new MasterError("invalid_argument", text);
 }
@@ -194,7 +196,7 @@ function* expandPatterns(
   parts: readonly string[],
   rules: SelectionRules,
 ): Generator<undefined, Iterable<string>> {
-  if (["_all", "*"].includes(parts.join())) {
+  if (parts.length === 1 && ["_all", "*"].includes(parts.join())) {
     return (yield* matchesOf("*", { ...rules, hasAliases: false })) ?? [];
   }
   const selected = new Set<string>();

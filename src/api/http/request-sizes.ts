@@ -10,6 +10,7 @@ import { isLongerThan, keysOf } from "../../base/large-json.js";
 import type { Steps } from "../../base/steps.js";
 import { limits } from "../../state/limits.js";
 import { requireSettingsSize } from "../../state/requested-settings.js";
+import { settingGroupsCountMax, templateListCountMax } from "../limits.js";
 
 /** Checks the settings and aliases of an index or a template. @throws MasterError */
 export function* requireSmallIndexParts({ settings, aliases }: JsonObject): Steps<void> {
@@ -27,6 +28,16 @@ export function* requireSmallIndexParts({ settings, aliases }: JsonObject): Step
   }
 }
 
+/** @throws MasterError */
+export function requireShortTemplateLists(body: unknown): void {
+  for (const key of ["index_patterns", "template", "composed_of"]) {
+    const list = isJsonObject(body) ? body[key] : undefined;
+    if (!Array.isArray(list) || list.length <= templateListCountMax) continue;
+    const text = `[${key}] has ${counted(list.length, "item")}; use at most ${String(templateListCountMax)}`;
+    throw new MasterError("invalid_argument", text, { argument: key, limit: templateListCountMax });
+  }
+}
+
 /** `settings` may be nested. @throws MasterError */
 export function* requireSmallSettings(settings: unknown): Steps<void> {
   const names: string[] = [];
@@ -36,10 +47,17 @@ export function* requireSmallSettings(settings: unknown): Steps<void> {
       const value = members[key];
       if (isJsonObject(value)) pending.push({ prefix: `${prefix}${key}.`, members: value });
       else names.push(prefix + key);
+      if (pending.length > settingGroupsCountMax) throw tooManyGroups();
       yield;
     }
   }
   requireSettingsSize(names);
+}
+
+function tooManyGroups(): MasterError {
+  const max = String(settingGroupsCountMax);
+  const text = `the settings contain more than ${max} objects; leave out the empty ones`;
+  return new MasterError("invalid_argument", text, { limit: settingGroupsCountMax });
 }
 
 /** `options` are those of an alias. @throws MasterError */

@@ -25,7 +25,7 @@ import {
   textsField,
 } from "./object-parser.js";
 import { flagOf, type Query } from "./parameters.js";
-import { requireSmallIndexParts } from "./request-sizes.js";
+import { requireShortTemplateLists, requireSmallIndexParts } from "./request-sizes.js";
 import { nestedSettings } from "./settings.js";
 
 const partFields = { settings: anyObject, mappings: anyObject, aliases: anyObject };
@@ -68,6 +68,7 @@ export function* templateBodyOf(
   order?: string,
 ): Steps<JsonObject> {
   if (given === undefined) throw parseError("request body is required");
+  requireShortTemplateLists(given);
   if (kind === "legacy") return yield* legacyBody(objectAt(given, "request body"), order);
   const required = kind === "component" ? "template" : "index_patterns";
   const fields = kind === "component" ? componentFields : indexTemplateFields;
@@ -93,11 +94,16 @@ export function invalidRequest(problem: string): RestError {
   return new RestError(400, "action_request_validation_exception", text);
 }
 
-/** @throws MasterError if the template is nested too deeply */
+/** @throws MasterError if the template is too long, or nested too deeply */
 export function* templateText(body: JsonObject): Steps<string> {
   const text = yield* canonicalJsonSteps(body, limits.jsonDepthMax);
-  if (text !== undefined) return text;
-  throw new MasterError("invalid_argument", "the template is nested too deeply");
+  if (text === undefined) {
+    throw new MasterError("invalid_argument", "the template is nested too deeply");
+  }
+  const limit = limits.commandBytesMax;
+  if (text.length <= limit) return text;
+  const problem = `the template has ${String(text.length)} characters; use at most ${String(limit)}`;
+  throw new MasterError("invalid_argument", problem, { limit });
 }
 
 /** In a legacy template, the key `template` is another name for `index_patterns`. */

@@ -51,7 +51,7 @@ export function* requireValidTemplate(template: Template, state: ClusterState): 
   yield;
   if (kind === "index") {
     yield* requireUniquePriority(template, state);
-    requireComponents(template, state);
+    yield* requireComponents(template, state);
     yield* requireValidComposition(template, state);
     return;
   }
@@ -140,9 +140,10 @@ function* requireUniquePriority(template: Template, state: ClusterState): Steps 
   throw new MasterError("invalid_argument", text, { template: name });
 }
 
-function requireComponents(template: Template, { templates }: ClusterState): void {
+function* requireComponents(template: Template, { templates }: ClusterState): Steps {
   const { composedOf } = outlineOf(template);
-  const missing = composedOf.filter((name) => !templates.has(templateKey("component", name)));
+  const isMissing = (name: string): boolean => !templates.has(templateKey("component", name));
+  const missing = yield* filterSteps(composedOf, isMissing);
   if (missing.length === 0) return;
   const names = missing.join(", ");
   const text = `index template [${template.name}] specifies component templates [${names}] that do not exist`;

@@ -9,7 +9,9 @@ import {
   nodesPerRequestMax,
   planAssumptionsMax,
   rerouteCommandsMax,
+  settingGroupsCountMax,
   shardsPerRequestMax,
+  templateListCountMax,
 } from "../../../src/api/limits.js";
 import type { MethodName } from "../../../src/net/protocol/methods.js";
 import { limits } from "../../../src/state/limits.js";
@@ -168,7 +170,7 @@ function* indexInputs(): Generator<Input, undefined> {
     ];
   });
   yield valid("PUT /_index_template/:name", "many patterns", () => {
-    const many = itemsWithin(storedBytes, (at) => `${scratch}-${word(at)}*`);
+    const many = listOf(templateListCountMax, (at) => `${scratch}-${word(at)}*`);
     return [put(`/_index_template/${scratch}`, { index_patterns: many }), put(`/${newIndex}`)];
   });
   return undefined;
@@ -204,6 +206,12 @@ const changeInputs: readonly Input[] = [
   valid("PUT /_settings", "most settings", () => [
     post(`/${scratch}/_close`),
     put(`/${scratch}/_settings`, manySettings()),
+  ]),
+  valid("PUT /_settings", "most empty objects", () => [
+    put(`/${scratch}/_settings`, {
+      ...recordOf(settingGroupsCountMax - 1, (at) => [word(at), {}]),
+      refresh_interval: "5s",
+    }),
   ]),
   valid("PUT /_settings", "all indices", () =>
     ["5s", null].map((value) =>

@@ -87,5 +87,6 @@ export const textShapes: Readonly<Record<string, (length: number) => string>> = 
   "long text": (length) => "1".repeat(length),
   "long list": (length) => listOf(length / 5, word).join(","),
   "many patterns": (length) => listOf(length / 7, (at) => `*${word(at)}*`).join(","),
+  "many commas": (length) => `${",".repeat(length - 1)}a`,
   "many stars": (length) => `${"*".repeat(length - 2)}!*`,
 };

@@ -95,6 +95,12 @@ describe("the service", () => {
       expect(await healthOf("")).toMatchObject({ status: "NOT_SERVING" });
       expect((await healthOf("another.Service")).error?.code).toBe(status.NOT_FOUND);
     });
+
+    it("rejects a long request before it is decoded, like reflection", async () => {
+      const name = "a".repeat(20_000);
+      expect((await healthOf(name)).error?.code).toBe(status.INVALID_ARGUMENT);
+      await expect(reflect("v1", { file_containing_symbol: name })).rejects.toThrow("16384 bytes");
+    });
   });
 
   describe("reflection", () => {

@@ -1,6 +1,11 @@
 /** Large requests and responses are handled in slices, or rejected by their size first. */
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 
+import {
+  errorTextLengthMax,
+  settingGroupsCountMax,
+  templateListCountMax,
+} from "../../../../src/api/limits.js";
 import { limits } from "../../../../src/state/limits.js";
 import { HttpWrites } from "../../../support/api/http-writes.js";
 
@@ -116,4 +121,26 @@ it("a reroute pauses between its commands", async () => {
   expect(
     await pausesOf("POST /_cluster/reroute?explain&metric=none", { commands }),
   ).toBeGreaterThanOrEqual(count);
+});
+
+const longList = Array.from({ length: templateListCountMax + 1 }, () => "x");
+
+it.each([
+  ["PUT /_index_template/t", { index_patterns: longList }, "[index_patterns] has 20001 items"],
+  ["PUT /_template/t", { template: longList }, "[template] has 20001 items"],
+  ["POST /_index_template/_simulate", { composed_of: longList }, "[composed_of] has 20001 items"],
+  ["PUT /logs", { settings: record(settingGroupsCountMax, {}) }, "more than 20000 objects"],
+])("%s rejects too many items before other checks", async (request, body, text) => {
+  const { status, json } = await http.ask(request, body);
+  expect(status).toBe(400);
+  expect(JSON.stringify(json)).toContain(text);
+});
+
+it.each([
+  ["POST /_aliases", { actions: [{ add: { index: "x".repeat(900_000), alias: "a" } }] }],
+  ["PUT /_alias", { index: `logs${",".repeat(900_000)}x`, alias: "a".repeat(100_000) }],
+])("%s does not repeat a long name in its error", async (request, body) => {
+  const { status, json } = await http.ask(request, body);
+  expect(status).toBeGreaterThanOrEqual(400);
+  expect(JSON.stringify(json).length).toBeLessThan(10 * errorTextLengthMax);
 });
