@@ -76,8 +76,13 @@ function testProgram(folder, { build }) {
 
 /**
  * Minimum heap limit in MiB. After an idle time, V8 would lower the limit of a small heap so far
- * that it collects garbage without a pause. V8 accepts a code cache only if it was created with
- * the same flags.
+ * that it collects garbage without a pause, which can double the processor time of a read. V8
+ * accepts a code cache only if it was created with the same flags.
+ *
+ * Two other flags also speed up reads after an idle time, but cost more.
+ * `--heap-growing-percent=100` adds a fifth to the processor time of CreateIndex.
+ * `--incremental-marking-soft-trigger=85` with a hard trigger of 95 causes pauses of up to
+ * 220 ms with 100,000 copies.
  */
 const masterFlags = ["--initial-old-space-size=80"];
 
