@@ -1,0 +1,29 @@
+/**
+ * After a change to a command, this writes docs/commands.md again:
+ * `UPDATE_GOLDEN=1 npm test -- test/unit/docs/command-reference.test.ts`
+ */
+import { readFileSync, writeFileSync } from "node:fs";
+import { expect, it } from "vitest";
+
+import { callOf } from "../../../src/cli/command.js";
+import { commands } from "../../../src/cli/commands.js";
+import { commandReference } from "../../support/command-reference.js";
+
+const { UPDATE_GOLDEN: update } = globalThis.process.env;
+const path = new URL("../../../docs/commands.md", import.meta.url);
+
+it("matches the definitions of the commands", async () => {
+  const page = readFileSync(path, "utf8");
+  const generated = await commandReference(page);
+  if (update === "1") writeFileSync(path, generated);
+  else expect(page, "run this test with UPDATE_GOLDEN=1").toBe(generated);
+});
+
+it("has one section for each command", () => {
+  const headings = readFileSync(path, "utf8").match(/(?<=^### ).*/gm) ?? [];
+  expect(headings.toSorted()).toEqual(commands.map(callOf).sort());
+});
+
+it("rejects a page without the heading of the generated part", async () => {
+  await expect(commandReference("# Commands\n")).rejects.toThrow("has no heading");
+});
