@@ -1,6 +1,6 @@
 /**
- * Encodes the longest items in pieces, so that other work can run in between. A deleted index is one
- * item with all its shards, and can have several megabytes.
+ * Encodes the longest items in pieces, so that other work can run in between. A deleted index is
+ * one item with all its shards, and can have several megabytes.
  */
 import type { Steps } from "../base/steps.js";
 import { type IndexRecord, shardCodec, type Tombstone, tombstoneCodec } from "./model.js";

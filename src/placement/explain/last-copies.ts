@@ -149,8 +149,8 @@ function fatalSets(
 const movingCopiesCountMax = 4;
 
 /**
- * Returns each combination of nodes that the active copies can be on. A move can end at any time, also
- * between this check and the restart.
+ * Returns each combination of nodes that the active copies can be on. A move can end at any time,
+ * also between this check and the restart.
  */
 function placementsOf(shard: ShardRecord): string[][] {
   const copies = activeCopies(shard);
