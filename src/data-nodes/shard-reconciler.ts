@@ -87,7 +87,7 @@ function sortEntries(
     if (fate.kind === "delete") cleanupOrder = deleteOrder(context, entry, fate);
     if (fate.kind === "restorable") cleanupOrder ??= writeBlockOrder(context, entry, fate.index);
     if (fate.kind === "dangling" || missesBlock(context, entry, fate))
-      cleanupOrder ??= danglingBlockOrder(context, entry);
+      cleanupOrder ??= formerPrimaryBlockOrder(context, entry);
   }
   return { ownEntries, cleanupOrder };
 }
@@ -103,7 +103,11 @@ function missesBlock(
 ): boolean {
   if (fate.kind === "copy" ? isAssigned(fate.copy) : fate.kind !== "keep") return false;
   const index = state.indices.get(entry.indexName);
-  return index !== undefined && (isWriteBlocked(index) || isReadOnly(state));
+  return index !== undefined && rejectsWrites(state, index);
+}
+
+function rejectsWrites(state: ClusterState, index: IndexRecord): boolean {
+  return isWriteBlocked(index) || isReadOnly(state);
 }
 
 /**
@@ -302,7 +306,7 @@ function updateIfNeeded(
   // An update would let the primary accept writes, so it must wait until the start of the primary
   // is committed and its in-sync replicas are known.
   if (primary && copy.state === "INITIALIZING") return undefined;
-  const writeBlocked = isWriteBlocked(index) || isReadOnly(context.state);
+  const writeBlocked = rejectsWrites(context.state, index);
   const isBlockCurrent = !primary || (entry.writeBlocked ?? writeBlocked) === writeBlocked;
   const isCurrent =
     isBlockCurrent &&
@@ -353,17 +357,17 @@ function writeBlockOrder(
   const copy = shard?.copies.find((one) => one.allocationId === entry.allocationId);
   // A node that was away at the deletion has not learned that its primary was lost.
   if (shard === undefined || copy === undefined || !isActive(copy))
-    return danglingBlockOrder(context, entry);
+    return formerPrimaryBlockOrder(context, entry);
   if (!entry.isPrimary || entry.failure !== "") return undefined;
   return updateIfNeeded(context, { index: { ...index, state: "closed" }, shard }, { copy, entry });
 }
 
 /**
- * Returns the order that makes a dangling primary reject writes. After a restore, it would
- * otherwise acknowledge documents that no index of the cluster has. It keeps its role and its term,
- * by which a later restore finds the newest copy.
+ * Returns the order that makes a dangling, lost or replaced primary reject writes. After a restore,
+ * a dangling one would otherwise acknowledge documents that no index of the cluster has. The copy
+ * keeps its role and its term, by which a later restore finds the newest copy.
  */
-function danglingBlockOrder(
+function formerPrimaryBlockOrder(
   { node, state }: NodeContext,
   entry: ReportedShard,
 ): UpdateOrder | undefined {

@@ -30,18 +30,18 @@ function* tombstonePieces(
   kept: IndexRecord,
   shardsCount: number,
 ): Generator<string> {
-  const frame = { ...tombstone, kept: { ...kept, shards: [] } };
-  // The shards are the last member of `kept`, and only `missing` can follow it.
-  const whole = tombstoneCodec.text(frame);
-  const { missing } = tombstone;
-  const lastMember = missing === undefined ? "" : `,"missing":${JSON.stringify(missing)}`;
-  const head = whole.slice(0, -`]}${lastMember}}`.length);
-  yield head;
+  const textWith = (count: number): string =>
+    tombstoneCodec.text({ ...tombstone, kept: { ...kept, shards: kept.shards.slice(0, count) } });
+  const [frame, withOne] = [textWith(0), textWith(1)];
+  // The two texts first differ where the shards begin.
+  let at = 0;
+  while (frame.charCodeAt(at) === withOne.charCodeAt(at)) at += 1;
+  yield frame.slice(0, at);
   for (let from = 0; from < kept.shards.length; from += shardsCount) {
     const texts = kept.shards.slice(from, from + shardsCount).map((one) => shardCodec.text(one));
     yield `${from === 0 ? "" : ","}${texts.join(",")}`;
   }
-  yield whole.slice(head.length);
+  yield frame.slice(at);
 }
 
 const piecesPerStepCount = 4;

@@ -50,7 +50,7 @@ const bugs: readonly Bug[] = [
   {
     name: "dangling-primary-accepts-writes",
     file: "data-nodes/shard-reconciler.ts",
-    find: "cleanupOrder ??= danglingBlockOrder(context, entry);",
+    find: "cleanupOrder ??= formerPrimaryBlockOrder(context, entry);",
     replace: "void entry;",
     foundBy: "name",
   },
