@@ -46,6 +46,11 @@ function* tombstonePieces(
 
 const piecesPerStepCount = 4;
 
+/** A short value is cheaper to encode directly than with {@link textSteps}. */
+export function isLong(text: ValueText | undefined): boolean {
+  return text?.pieces !== undefined;
+}
+
 /** Pauses only within a long value. An item that does not exist has an empty text. */
 export function* textSteps(text: ValueText | undefined): Steps<string> {
   if (text?.pieces === undefined) return text?.() ?? "";

@@ -132,8 +132,9 @@ function bytesOfEntries<Value>(
   if (record === undefined) return 0;
   let bytes = recordSizes.get(record);
   if (bytes !== undefined) return bytes;
-  bytes = 0;
   const keys = Object.keys(record);
+  if (keys.length === 0) return 0;
+  bytes = 0;
   for (const key of keys) {
     const value = record[key] ?? null;
     if (value !== null) bytes += entryBytes + key.length + bytesOfValue(value);

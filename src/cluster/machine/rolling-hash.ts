@@ -10,7 +10,7 @@ import { assertDefined } from "../../base/assert.js";
 import { type PastDelta, pastOf, type StateDelta } from "../../state/changes.js";
 import { ItemSum, type StateHash, type TextHash } from "../../state/hash.js";
 import { ChangedItems } from "../../state/items.js";
-import { textSteps, type ValueText } from "../../state/long-texts.js";
+import { isLong, textSteps, type ValueText } from "../../state/long-texts.js";
 import { encodedLength } from "../../state/state-size.js";
 import {
   hashedItemLength,
@@ -256,9 +256,9 @@ function* hashSlices(
   const puts: [string, string | ValueText][] = [];
   const deletes: string[] = [];
   for (const [key, { before, after }] of changed.items) {
-    const old = yield* textSteps(before);
+    const old = isLong(before) ? yield* textSteps(before) : (before?.() ?? "");
     if (before !== undefined) sum.subtract(key, old);
-    const text = yield* textSteps(after);
+    const text = isLong(after) ? yield* textSteps(after) : (after?.() ?? "");
     if (after !== undefined) {
       sum.add(key, text);
       puts.push([key, text.length > keptItemLengthMax ? after : text]);

@@ -236,12 +236,12 @@ export function exactMappingsProblem(state: Versioned, mappings: Mappings): Reje
 
 export function newIndexProblem(index: NewIndex, featureVersion: number): Rejection | undefined {
   const shards = { min: 1, max: limits.shardsPerIndexCountMax };
-  return firstOf(
-    () => indexNameProblem("index", index.name),
-    () => integerProblem("number_of_shards", index.settings.numberOfShards, shards),
-    () => patchProblem(index.settings, featureVersion),
-    () => newAliasesProblem(index, featureVersion),
-    () => mappingsProblem(index.mappings),
+  return (
+    indexNameProblem("index", index.name) ??
+    integerProblem("number_of_shards", index.settings.numberOfShards, shards) ??
+    patchProblem(index.settings, featureVersion) ??
+    newAliasesProblem(index, featureVersion) ??
+    mappingsProblem(index.mappings)
   );
 }
 
@@ -250,13 +250,13 @@ function patchProblem(patch: IndexSettingsPatch, featureVersion: number): Reject
   const { compression, tiering, custom } = patch;
   const replicas = { min: 0, max: limits.replicasPerShardCountMax };
   const delay = { min: 0, max: limits.delayedTimeoutMsMax };
-  return firstOf(
-    () => integerProblem("number_of_replicas", numberOfReplicas, replicas),
-    () => textProblem("refresh_interval", refreshInterval, limits.wordLengthMax),
-    () => compression && compressionProblem(compression),
-    () => tiering && tieringProblem(tiering),
-    () => integerProblem(delayedTimeoutKey, delayedTimeoutMs, delay),
-    () => custom && customProblem(custom, featureVersion),
+  return (
+    integerProblem("number_of_replicas", numberOfReplicas, replicas) ??
+    textProblem("refresh_interval", refreshInterval, limits.wordLengthMax) ??
+    (compression && compressionProblem(compression)) ??
+    (tiering && tieringProblem(tiering)) ??
+    integerProblem(delayedTimeoutKey, delayedTimeoutMs, delay) ??
+    (custom && customProblem(custom, featureVersion))
   );
 }
 
