@@ -65,7 +65,6 @@ import {
   type History,
 } from "../shard-copies.js";
 import {
-  firstOf,
   indexNameProblem,
   indexTargetProblem,
   integerProblem,
