@@ -25,6 +25,7 @@ import {
 import type { Reader, ReadMode } from "../read-policy.js";
 import { type Answer, type CallContext, staleTrailer } from "./call.js";
 import { fieldHead, type Fragments } from "./encoded-records.js";
+import { hasLongRouting } from "./encoded-routing.js";
 import { indexNotFound, requireText, toClusterStatus, toMasterNode } from "./convert.js";
 import type { Clock } from "../../base/clock.js";
 import { counted } from "../../base/counted.js";
@@ -274,6 +275,10 @@ export class StateAnswers {
         return { indices, routing, nextName: last };
       }
       if (query.indices) indices.push(this.#deps.fragments.listedIndex(record));
+      if (query.routing && query.copies && hasLongRouting(record)) {
+        // Fills the cache that `routing` reads.
+        await slicer.runAll(this.#deps.fragments.copiesSteps(record));
+      }
       if (query.routing) routing.push(this.#deps.fragments.routing(record, query.copies));
       last = record.name;
       if (slicer.due()) await slicer.pause();

@@ -5,17 +5,13 @@
  */
 import type { IndexRecord, NodeRecord } from "../../state/model.js";
 import { messages } from "../../net/protocol/load.js";
-import {
-  primaryLocationOf,
-  type RoutingState,
-  toIndexMetadata,
-  toIndexRouting,
-  toNodeInfo,
-} from "./convert.js";
+import { primaryLocationOf, type RoutingState, toIndexMetadata, toNodeInfo } from "./convert.js";
 import { assert } from "../../base/assert.js";
 import type { Clock } from "../../base/clock.js";
+import { runToEnd, type Steps } from "../../base/steps.js";
 import { keptMetadataBytesMax } from "../limits.js";
 import { mappingBytes } from "./encoded-mappings.js";
+import { routingTableSteps } from "./encoded-routing.js";
 import { Slicer } from "./slicer.js";
 
 /** Protobuf tag of field number 2: RoutingTable.indices, and the value of a map entry. */
@@ -62,13 +58,20 @@ export class Fragments {
   /** Part of a RoutingTable with one index: only its primaries, or all its copies. */
   routing(record: IndexRecord, withCopies: boolean): Buffer {
     if (!withCopies) return cached(this.#routing, record, () => routingEntryBytes(record));
-    return cached(this.#copies, record, () => {
-      const value = messages.IndexRoutingTable.serialize(toIndexRouting(record));
-      const name = Buffer.from(record.name);
-      const entry = [fieldHead(keyTag, name.length), name, fieldHead(entryTag, value.length)];
-      const bytes = entry.reduce((sum, part) => sum + part.length, value.length);
-      return Buffer.concat([fieldHead(entryTag, bytes), ...entry, value]);
-    });
+    return this.#copies.get(record) ?? runToEnd(this.copiesSteps(record));
+  }
+
+  /** Like {@link routing} with all copies, for an index that has too many for one step. */
+  *copiesSteps(record: IndexRecord): Steps<Buffer> {
+    const known = this.#copies.get(record);
+    if (known !== undefined) return known;
+    const value = yield* routingTableSteps(record);
+    const name = Buffer.from(record.name);
+    const entry = [fieldHead(keyTag, name.length), name, fieldHead(entryTag, value.length)];
+    const bytes = entry.reduce((sum, part) => sum + part.length, value.length);
+    const encoded = Buffer.concat([fieldHead(entryTag, bytes), ...entry, value]);
+    this.#copies.set(record, encoded);
+    return encoded;
   }
 
   /**

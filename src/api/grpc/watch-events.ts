@@ -23,11 +23,13 @@ import {
 } from "../limits.js";
 import { mappingBytes, mappingBytesMin } from "./encoded-mappings.js";
 import { fieldHead } from "./encoded-records.js";
+import { routingTableSteps } from "./encoded-routing.js";
 import { bytesOfMappings } from "../../state/shared-mappings.js";
-import { toIndexMetadata, toIndexRouting, toNodeInfo, toShardRouting } from "./convert.js";
+import { toIndexMetadata, toNodeInfo, toShardRouting } from "./convert.js";
 import { isJsonObject } from "../../base/canonical-json.js";
 import { parseJson } from "../../base/exact-number.js";
 import { sortedStrings } from "../../base/sorted.js";
+import type { Steps } from "../../base/steps.js";
 import { optionsOf } from "../../state/commands/aliases.js";
 import { clusterDefaults } from "../../state/allocation-settings.js";
 import type { Template } from "../../state/template.js";
@@ -44,11 +46,18 @@ interface TypedPiece {
 
 /** Protobuf tag of field number 3: ClusterStateChange.indices. */
 const indicesTag = 0x1a;
+/** Protobuf tag of field number 4: ClusterStateChange.routing. */
+const routingTag = 0x22;
+
+/** Encodes events when they are needed. Undefined means that the next event needs another step. */
+export type EventStream = Generator<Buffer | undefined, undefined>;
 
 /** Partial encoding of a version, shared by all watchers that wait for it. */
 interface Progress {
-  changesDone: number;
+  /** Fills `groups`. */
+  readonly steps: Steps<void>;
   readonly groups: Map<EventType, Piece[]>;
+  isGrouped: boolean;
   events: readonly Buffer[] | undefined;
 }
 
@@ -67,14 +76,20 @@ export function eventsOf(
 ): readonly Buffer[] | Generator<Buffer, undefined> | undefined {
   let progress = progressOf.get(delta.changes);
   if (progress === undefined) {
-    progress = { changesDone: 0, groups: new Map(), events: undefined };
+    const groups = new Map<EventType, Piece[]>();
+    progress = { steps: addChanges(groups, delta), groups, isGrouped: false, events: undefined };
     progressOf.set(delta.changes, progress);
   }
   if (progress.events !== undefined) return progress.events;
-  for (const change of delta.changes.slice(progress.changesDone)) {
-    if (isTimeUp()) return undefined;
-    addChange(progress.groups, change, delta);
-    progress.changesDone += 1;
+  try {
+    while (!progress.isGrouped) {
+      if (isTimeUp()) return undefined;
+      progress.isGrouped = progress.steps.next().done === true;
+    }
+  } catch (thrown) {
+    // Otherwise the next watcher would take the incomplete groups for the whole version.
+    progressOf.delete(delta.changes);
+    throw thrown;
   }
   const events = encodeGroups(progress.groups, delta.after.version);
   if ([...progress.groups.values()].flat().some((piece) => "encode" in piece)) return events;
@@ -85,13 +100,17 @@ export function eventsOf(
 
 /**
  * Encodes each event of a snapshot when it is needed: first the cluster and its settings, then
- * nodes, then indices.
+ * nodes, then indices. Yields undefined where other work can run within a long event.
  */
-export function* snapshotEvents(state: ClusterState): Generator<Buffer, undefined> {
+export function* snapshotEvents(state: ClusterState): EventStream {
   const version = state.version;
   let pieces: Piece[] = [encodeChange(clusterChange(state))];
   let bytes = pieces[0]?.length ?? 0;
   for (const piece of snapshotPieces(state)) {
+    if (piece === undefined) {
+      yield;
+      continue;
+    }
     if (bytes > 0 && bytes + piece.length > eventBytesTarget) {
       yield encodeEvent({ version, type: "EVENT_TYPE_SNAPSHOT", pieces, last: false });
       pieces = [];
@@ -104,23 +123,33 @@ export function* snapshotEvents(state: ClusterState): Generator<Buffer, undefine
   return undefined;
 }
 
-function* snapshotPieces(state: ClusterState): Generator<Piece, undefined> {
+function* snapshotPieces(state: ClusterState): Generator<Piece | undefined, undefined, undefined> {
   for (const node of state.nodes.sortedValues()) yield nodePiece(node);
   for (const name of state.indices.sortedKeys()) {
     const record = state.indices.get(name);
     if (record === undefined) continue;
     yield metadataPiece(record);
-    yield routingPiece(record);
+    yield yield* routingPiece(record);
   }
   return undefined;
 }
 
-function addChange(groups: Map<EventType, Piece[]>, change: Change, delta: PastDelta): void {
-  for (const { type, piece } of piecesOf(change, delta)) {
-    const group = groups.get(type);
-    if (group === undefined) groups.set(type, [piece]);
-    else group.push(piece);
+function* addChanges(groups: Map<EventType, Piece[]>, delta: PastDelta): Steps<void> {
+  const { changes } = delta;
+  for (const change of changes) {
+    const routing = isNewIndex(change) ? yield* routingPiece(change.after) : undefined;
+    for (const { type, piece } of piecesOf(change, delta, routing)) {
+      const group = groups.get(type);
+      if (group === undefined) groups.set(type, [piece]);
+      else group.push(piece);
+    }
+    if (change !== changes.at(-1)) yield;
   }
+}
+
+function isNewIndex(change: Change): change is Change & { readonly after: IndexRecord } {
+  if (change.kind !== "index" || change.after === undefined) return false;
+  return change.before?.uuid !== change.after.uuid;
 }
 
 function* encodeGroups(
@@ -137,8 +166,9 @@ function* encodeGroups(
 }
 
 /** Returns the pieces with the new state, and one with readable differences if there are any. */
-function piecesOf(change: Change, delta: PastDelta): TypedPiece[] {
+function piecesOf(change: Change, delta: PastDelta, routing: Buffer | undefined): TypedPiece[] {
   const typedPieces = statePieces(change, delta.after);
+  if (routing !== undefined) typedPieces.push({ type: "EVENT_TYPE_INDEX_CREATED", piece: routing });
   const differences = [...differencesOf(change, delta)];
   if (differences.length === 0) return typedPieces;
   const type = typedPieces[0]?.type ?? "EVENT_TYPE_BOOKMARK";
@@ -159,7 +189,7 @@ function statePieces(change: Change, after: StateHead): TypedPiece[] {
     case "node":
       return [nodeChangePiece(change)];
     case "index":
-      return indexChangePieces(change);
+      return [indexChangePiece(change)];
     case "shard":
       return change.after === undefined
         ? []
@@ -185,17 +215,13 @@ function nodeChangePiece(change: Extract<Change, { kind: "node" }>): TypedPiece 
   return { type, piece: nodePiece(after) };
 }
 
-function indexChangePieces(change: Extract<Change, { kind: "index" }>): TypedPiece[] {
-  const { before, after, name } = change;
+function indexChangePiece(change: Extract<Change, { kind: "index" }>): TypedPiece {
+  const { after, name } = change;
   if (after === undefined) {
-    return [{ type: "EVENT_TYPE_INDEX_DELETED", piece: encodeChange({ deleted_indices: [name] }) }];
+    return { type: "EVENT_TYPE_INDEX_DELETED", piece: encodeChange({ deleted_indices: [name] }) };
   }
-  const typedPieces: TypedPiece[] = [];
-  const isNew = before?.uuid !== after.uuid;
-  const type = isNew ? "EVENT_TYPE_INDEX_CREATED" : "EVENT_TYPE_INDEX_UPDATED";
-  typedPieces.push({ type, piece: metadataPiece(after) });
-  if (isNew) typedPieces.push({ type, piece: routingPiece(after) });
-  return typedPieces;
+  const type = isNewIndex(change) ? "EVENT_TYPE_INDEX_CREATED" : "EVENT_TYPE_INDEX_UPDATED";
+  return { type, piece: metadataPiece(after) };
 }
 
 function shardChangePiece(change: {
@@ -275,8 +301,9 @@ function metadataPiece(record: IndexRecord): Piece {
   return { length, encode: () => Buffer.concat([head, others, mappingBytes(record.mappings)]) };
 }
 
-function routingPiece(record: IndexRecord): Buffer {
-  return encodeChange({ routing: [toIndexRouting(record)] });
+function* routingPiece(record: IndexRecord): Steps<Buffer> {
+  const table = yield* routingTableSteps(record);
+  return Buffer.concat([fieldHead(routingTag, table.length), table]);
 }
 
 function splitBySize(pieces: readonly Piece[]): Piece[][] {

@@ -38,7 +38,7 @@ import { withoutSourceVersions } from "./move-filter.js";
 import { Slicer } from "./slicer.js";
 import { homeOf } from "../../state/model.js";
 import { clusterMovedRejection } from "../../state/outcome.js";
-import { eventsOf, snapshotEvents } from "./watch-events.js";
+import { type EventStream, eventsOf, snapshotEvents } from "./watch-events.js";
 
 /** Events can also be written as encoded bytes: see `withReadyBytes` in call.ts. */
 export type WatchCall = ServerWritableStream<
@@ -153,7 +153,7 @@ type QueuedWork =
        */
       readonly weightBytes: number;
     }
-  | { readonly kind: "snapshot"; readonly events: Generator<Buffer, undefined> };
+  | { readonly kind: "snapshot"; readonly events: EventStream };
 
 /**
  * Sends events to one client through a bounded queue. A client that reads too slowly is
@@ -176,7 +176,7 @@ class Watcher {
   #ready: Buffer[] = [];
   #readyBytes = 0;
   /** Events of a snapshot or of a large version, which are encoded one by one when they are sent. */
-  #stream: Generator<Buffer, undefined> | undefined;
+  #stream: EventStream | undefined;
   #inFlightBytes = 0;
 
   constructor(
@@ -342,8 +342,8 @@ class Watcher {
       }
       const step = this.#stream?.next();
       if (step === undefined) return;
-      if (step.value === undefined) this.#stream = undefined;
-      else this.#send(step.value);
+      if (step.done === true) this.#stream = undefined;
+      else if (step.value !== undefined) this.#send(step.value);
       this.#schedule();
       return;
     }

@@ -16,8 +16,10 @@ import {
 } from "../../support/state/commands.js";
 
 /** Returns the number of fields by index, and checks the size and the end mark of each event. */
-function fieldCounts(events: Iterable<Buffer> = []): Record<string, number> {
-  const decoded = [...events].map((bytes) => messages.ClusterStateEvent.deserialize(bytes));
+function fieldCounts(events: Iterable<Buffer | undefined> = []): Record<string, number> {
+  const decoded = [...events]
+    .filter((bytes) => bytes !== undefined)
+    .map((bytes) => messages.ClusterStateEvent.deserialize(bytes));
   expect(decoded.findIndex((one) => one.last_of_version)).toBe(decoded.length - 1);
   const indices = decoded.flatMap(({ payload }) => {
     expect(payload.length).toBeLessThanOrEqual(eventBytesTarget);

@@ -1,0 +1,64 @@
+/** The copies of a large index are encoded in steps, and decode like one message. */
+import { describe, expect, it } from "vitest";
+
+import { toIndexRouting } from "../../../src/api/grpc/convert.js";
+import { Fragments } from "../../../src/api/grpc/encoded-records.js";
+import { eventsOf, snapshotEvents } from "../../../src/api/grpc/watch-events.js";
+import { assertDefined } from "../../../src/base/assert.js";
+import { messages } from "../../../src/net/protocol/load.js";
+import { apply } from "../../../src/state/commands.js";
+import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
+import { ManualClock } from "../../support/api/manual-clock.js";
+import { indexCreate } from "../../support/state/commands.js";
+
+const copiesPerStepCountMax = 300;
+
+function routingIn(events: Iterable<Buffer | undefined>): unknown[] {
+  return [...events]
+    .filter((bytes) => bytes !== undefined)
+    .map((bytes) => messages.ClusterStateEvent.deserialize(bytes))
+    .flatMap(({ payload }) => messages.ClusterStateChange.deserialize(payload).routing);
+}
+
+describe.each([
+  [1, 0],
+  [128, 1],
+  [129, 1],
+  [1024, 0],
+  [100, 32],
+])("an index with %i shards and %i replicas", (numberOfShards, numberOfReplicas) => {
+  const before = new FakeControlPlane(new ManualClock()).state;
+  const command = indexCreate("wide", { numberOfShards, numberOfReplicas });
+  const { state, changes } = apply(before, command, { nowMs: 1, epoch: 1, uuid: "u".repeat(22) });
+  const record = assertDefined(state.indices.get("wide"), "the index was created");
+  const { IndexRoutingTable } = messages;
+  const table = IndexRoutingTable.deserialize(IndexRoutingTable.serialize(toIndexRouting(record)));
+  const pausesCountMin = Math.floor(
+    (numberOfShards * (numberOfReplicas + 1)) / copiesPerStepCountMax,
+  );
+
+  it("reaches a watcher whose time is up after each step", () => {
+    let checksCount = 0;
+    const isTimeUp = (): boolean => (checksCount += 1) % 2 === 0;
+    let pausesCount = -1;
+    let events;
+    for (; events === undefined; pausesCount += 1) {
+      events = eventsOf({ before, after: state, changes }, isTimeUp);
+    }
+    expect(routingIn(events)).toEqual([table]);
+    expect(pausesCount).toBeGreaterThanOrEqual(pausesCountMin);
+  });
+
+  it("is complete in the snapshot of a watch", () => {
+    const events = [...snapshotEvents(state)];
+    expect(routingIn(events)).toEqual([table]);
+    expect(events.filter((one) => one === undefined).length).toBeGreaterThanOrEqual(pausesCountMin);
+  });
+
+  it("is complete in the cluster state", () => {
+    const fragments = new Fragments();
+    expect([...fragments.copiesSteps(record)].length).toBeGreaterThanOrEqual(pausesCountMin);
+    const { indices } = messages.RoutingTable.deserialize(fragments.routing(record, true));
+    expect(indices).toEqual({ wide: table });
+  });
+});
