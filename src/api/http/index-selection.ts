@@ -84,18 +84,21 @@ export async function changeEach<T>(
   clock: Clock,
   change: (item: T) => Promise<unknown>,
 ): Promise<void> {
+  // A batch that changes nothing ends without a pause, so the time adds up across batches.
+  let busyMs = 0;
   for (let from = 0; from < items.length; from += indexChangesCountMax) {
     const batch = items.slice(from, from + indexChangesCountMax);
     const started: Promise<unknown>[] = [];
-    let sinceMs = clock.monotonicMs();
     for (const item of batch) {
+      const startMs = clock.monotonicMs();
       const changed = change(item);
       started.push(changed);
       // A failure during a pause is reported after the loop.
       changed.catch(() => undefined);
-      if (clock.monotonicMs() - sinceMs <= longValidationMs) continue;
+      busyMs += clock.monotonicMs() - startMs;
+      if (busyMs <= longValidationMs) continue;
       await nextIteration();
-      sinceMs = clock.monotonicMs();
+      busyMs = 0;
     }
     await Promise.all(started);
   }
