@@ -12,7 +12,6 @@ import { addressOf } from "../../state/node-attributes.js";
 import type { ServerDeps } from "../deps.js";
 import { globOf } from "../../base/glob.js";
 import type { Steps } from "../../base/steps.js";
-import { namesIn } from "./metric-selection.js";
 import { RestError } from "./errors.js";
 
 export interface ListedNode {
@@ -129,10 +128,14 @@ export function* selectNodes(
   nodes: readonly ListedNode[],
   expression: string,
 ): Steps<ListedNode[]> {
-  const parts = namesIn(expression);
-  const selected = new Set<ListedNode>(parts.length === 0 ? nodes : []);
-  for (const part of parts) {
+  const selected = new Set<ListedNode>();
+  let isEmpty = true;
+  // A list from a request body can have too many parts to be split in one step.
+  for (const [text] of expression.matchAll(/[^,]+/g)) {
     yield;
+    const part = text.trim();
+    if (part === "") continue;
+    isEmpty = false;
     const { isSelected, isRemoved = false } = selectionOf(part);
     for (const node of nodes) {
       if (!isSelected(node)) continue;
@@ -140,7 +143,7 @@ export function* selectNodes(
       else selected.add(node);
     }
   }
-  return nodes.filter((node) => selected.has(node));
+  return nodes.filter((node) => isEmpty || selected.has(node));
 }
 
 function toBoolean(text: string): boolean {

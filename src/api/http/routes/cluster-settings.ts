@@ -90,6 +90,7 @@ async function updateSettings(request: ChangeRequest, { api }: HttpDeps): Promis
   };
   if (given.transient.size + given.persistent.size === 0) throw nothingToUpdate();
   const { state } = await request.read();
+  await request.slicer.begin();
   const { settings } = state;
   // Until all masters support separate transient settings, both kinds are stored as persistent.
   const isLayered = isEnabled(state, "transientSettings");
