@@ -2,6 +2,7 @@
  * Estimates the memory that a state needs, and knows the mappings that its indices share. No result
  * of a command depends on either, so releases may differ in them.
  */
+import type { Steps } from "../base/steps.js";
 import type { Change } from "./changes.js";
 import type { AliasOptions, ClusterState, IndexRecord, Mappings, Tombstone } from "./model.js";
 import { bytesOfMappings, bytesOfText, MappingPool } from "./shared-mappings.js";
@@ -10,6 +11,8 @@ const indexBytes = 1024;
 export const copyBytes = 256;
 /** For a setting or an alias, in addition to its texts. */
 export const entryBytes = 96;
+/** This many changes take about a millisecond. */
+const longListCountMin = 256;
 
 interface Size {
   /** Without the mappings. */
@@ -48,13 +51,20 @@ function sizeOf(state: ClusterState): Size {
 }
 
 /** Derives the size of `after` from that of `before`, if that size is known. */
-export function carrySize(
+export function* carrySize(
   before: ClusterState,
   after: ClusterState,
   changes: readonly Change[],
-): void {
-  const known = sizes.get(before);
-  if (known !== undefined) sizes.set(after, changes.reduce(withChange, known));
+): Steps<void> {
+  let size = sizes.get(before);
+  if (size === undefined) return;
+  let count = 0;
+  for (const change of changes) {
+    size = withChange(size, change);
+    count += 1;
+    if (count % longListCountMin === 0) yield;
+  }
+  sizes.set(after, size);
 }
 
 function withChange(size: Size, change: Change): Size {
@@ -143,8 +153,19 @@ function bytesOfEntries<Value>(
   return bytes;
 }
 
-/** Estimates the characters of the items before and after a change, apart from small records. */
-export function encodedLength(change: Change): number {
+const lengthsOfLongLists = new WeakMap<readonly Change[], number>();
+
+/** Estimates the characters of the items before and after the changes, apart from small records. */
+export function encodedLength(changes: readonly Change[]): number {
+  let length = lengthsOfLongLists.get(changes);
+  if (length !== undefined) return length;
+  length = 0;
+  for (const change of changes) length += lengthOfChange(change);
+  if (changes.length >= longListCountMin) lengthsOfLongLists.set(changes, length);
+  return length;
+}
+
+function lengthOfChange(change: Change): number {
   if (change.kind === "index") return lengthOfIndex(change.before) + lengthOfIndex(change.after);
   if (change.kind === "tombstone") {
     return lengthOfIndex(change.before?.kept) + lengthOfIndex(change.after?.kept);

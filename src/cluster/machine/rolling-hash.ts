@@ -109,7 +109,7 @@ export class RollingHash {
     const { deltas } = this.#open;
     deltas.push(pastOf(delta, deltas.at(-1)));
     this.#changesCount += delta.changes.length;
-    const length = delta.changes.reduce((sum, change) => sum + encodedLength(change), 0);
+    const length = encodedLength(delta.changes);
     this.#length += length;
     const isFull = this.#changesCount >= unhashedChangesMax || this.#length >= this.#sliceLength;
     // While a job runs, the open segment grows, so that repeated changes are hashed once.

@@ -26,6 +26,8 @@ export class WatchHub {
   readonly #watchers = new Set<Watcher>();
   #state: ClusterState;
   #history: (PastDelta | undefined)[] = [];
+  /** The estimated size of each delta in `#history`. */
+  #deltaBytes: number[] = [];
   /** Position in `#history` of the oldest delta that has not been dropped. */
   #historyStart = 0;
   #historyBytes = 0;
@@ -48,7 +50,9 @@ export class WatchHub {
     }
     this.#state = delta.after;
     this.#history.push(pastOf(delta, this.#history.at(-1)));
-    this.#historyBytes += bytesOf(delta);
+    const bytes = bytesOf(delta);
+    this.#deltaBytes.push(bytes);
+    this.#historyBytes += bytes;
     this.#trim();
     for (const watcher of [...this.#watchers]) {
       // The sink of an earlier watcher in this loop may have closed this watcher.
@@ -61,6 +65,7 @@ export class WatchHub {
   replace(state: ClusterState): void {
     this.#state = state;
     this.#history = [];
+    this.#deltaBytes = [];
     this.#historyStart = 0;
     this.#historyBytes = 0;
     for (const watcher of [...this.#watchers]) {
@@ -108,9 +113,9 @@ export class WatchHub {
       this.#history.length - this.#historyStart > historyVersionsMax ||
       this.#historyBytes > historyBytesMax
     ) {
-      const oldest = this.#history[this.#historyStart];
-      assert(oldest !== undefined, "a history over its bound is not empty");
-      this.#historyBytes -= bytesOf(oldest);
+      const oldestBytes = this.#deltaBytes[this.#historyStart];
+      assert(oldestBytes !== undefined, "a history over its bound is not empty");
+      this.#historyBytes -= oldestBytes;
       // The delta can be the last reference to long settings, or to the mappings of an index.
       this.#history[this.#historyStart] = undefined;
       this.#historyStart += 1;
@@ -119,6 +124,7 @@ export class WatchHub {
     // constant.
     if (this.#historyStart * 2 > this.#history.length) {
       this.#history = this.#history.slice(this.#historyStart);
+      this.#deltaBytes = this.#deltaBytes.slice(this.#historyStart);
       this.#historyStart = 0;
     }
   }

@@ -315,8 +315,7 @@ class OwnHash implements PositionHash {
 
 /** The number of changed records, in which long values count as further records. */
 export function weightOfChanges(entryBytes: number, changes: readonly Change[] = []): number {
-  let length = entryBytes;
-  for (const change of changes) length += encodedLength(change);
+  const length = entryBytes + encodedLength(changes);
   return (
     changes.length + (length < longChangeLength ? 0 : Math.floor(length / comparedRecordLength))
   );
