@@ -92,9 +92,9 @@ interface CountedCopy {
   readonly sign: 1 | -1;
 }
 
-/** Time at which this leader first saw a copy unassigned for the reason that `marker` encodes. */
+/** Time at which this leader first saw a copy unassigned for the reason that `copy` has. */
 interface Observation {
-  readonly marker: string;
+  readonly copy: UnassignedCopy;
   readonly atMs: number;
 }
 
@@ -471,11 +471,11 @@ export class ClusterView {
     this.pending.touch(key, urgencyOf(shard));
     this.#dropObsoleteReservations(key, waiting);
     const observed = new Map<number, Observation>();
+    const earlier = this.#observationsOf(key);
     for (const copy of waiting) {
-      const marker = reasonKeyOf(copy);
-      const known = this.#observationsOf(key)?.get(copy.slot);
-      const isKnown = known?.marker === marker;
-      observed.set(copy.slot, isKnown ? known : { marker, atMs: nowMs });
+      const known = earlier?.get(copy.slot);
+      const isKnown = known !== undefined && hasSameReason(known.copy, copy);
+      observed.set(copy.slot, isKnown ? known : { copy, atMs: nowMs });
       if (!isKnown) this.lostNodes.note(indexName, copy, nowMs, timeMs);
     }
     this.#observed.set(key, observed);
@@ -632,6 +632,11 @@ function willBePrimary(shard: ShardRecord, copy: ShardCopy): boolean {
   return shard.copies.find((other) => other.slot === copy.relocatesSlot)?.role === "primary";
 }
 
-function reasonKeyOf(copy: UnassignedCopy): string {
-  return `${copy.reason} ${String(copy.failedAttempts)} ${copy.allocationId} ${copy.nodeId}`;
+function hasSameReason(one: UnassignedCopy, other: UnassignedCopy): boolean {
+  return (
+    one.reason === other.reason &&
+    one.failedAttempts === other.failedAttempts &&
+    one.allocationId === other.allocationId &&
+    one.nodeId === other.nodeId
+  );
 }
