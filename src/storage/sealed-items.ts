@@ -120,6 +120,32 @@ export function sealedItem([key, value]: readonly [string, string]): KeyValuePai
   return [itemPrefix + key, stored];
 }
 
+/** Seals a long value piece by piece. The result equals that of {@link sealedItem}. */
+export class GrowingItem {
+  readonly #key: string;
+  #sum: number;
+  #value = "";
+
+  constructor(key: string) {
+    this.#key = key;
+    this.#sum = checksum(key, 0);
+  }
+
+  get length(): number {
+    return this.#value.length;
+  }
+
+  /** A piece must not end inside a surrogate pair. */
+  add(piece: string): void {
+    this.#sum = checksum(piece, this.#sum);
+    this.#value += piece;
+  }
+
+  sealed(): KeyValuePair {
+    return [itemPrefix + this.#key, digitsOf(this.#sum) + this.#value];
+  }
+}
+
 function sealed(key: string, value: string): string {
   assert(appliedKey !== key || value.startsWith("{"), "the applied record is an object");
   return checksumText(key, value) + value;
@@ -134,7 +160,10 @@ function unsealed(key: string, stored: string): string {
 }
 
 function checksumText(key: string, value: string): string {
-  const sum = checksum(value, checksum(key, 0));
+  return digitsOf(checksum(value, checksum(key, 0)));
+}
+
+function digitsOf(sum: number): string {
   const text = sum.toString(16).padStart(crcDigits, "0");
   assert(text.length === crcDigits, "a checksum has a fixed length");
   return text;

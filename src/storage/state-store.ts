@@ -24,6 +24,7 @@ import {
 import {
   appliedKey,
   type AppliedState,
+  GrowingItem,
   UntrustedStoreError,
   type ItemPass,
   itemPrefix,
@@ -514,14 +515,14 @@ function* sealedParts(
       puts = [];
       length = 0;
     }
-    let text = "";
+    const item = new GrowingItem(key);
     for (const piece of piecesOf(value)) {
       // A part without items lets other work run.
-      if (text !== "") yield { puts: [], isLast: false };
-      text += piece;
+      if (item.length > 0) yield { puts: [], isLast: false };
+      item.add(piece);
     }
-    puts.push(sealedItem([key, text]));
-    length += text.length;
+    puts.push(item.sealed());
+    length += item.length;
   }
   yield { puts, isLast: true };
 }
