@@ -217,13 +217,22 @@ function takes({ form }: OwnedSetting): string {
   );
 }
 
-function shownDefault({ fallback }: OwnedSetting): string {
+function shownDefault({ form, fallback }: OwnedSetting): string {
+  const isTime = form.parse("1s") === 1_000;
+  if (isTime && typeof fallback === "number") return `\`${timeText(fallback)}\``;
   const value =
     typeof fallback === "object" && fallback !== null && "text" in fallback
       ? fallback.text
       : fallback;
   const text = String(value);
   return text === "" ? "-" : `\`${text}\``;
+}
+
+/** Returns a time as an operator sets it, in the largest unit that divides it, such as `30m`. */
+function timeText(timeMs: number): string {
+  const units = Object.entries({ d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000 });
+  const [unit, unitMs] = units.find(([, ms]) => timeMs % ms === 0) ?? ["ms", 1];
+  return `${String(timeMs / unitMs)}${unit}`;
 }
 
 it.each([
