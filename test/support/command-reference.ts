@@ -1,6 +1,4 @@
 /** Generates docs/commands.md from the definitions that the parser and the help also read. */
-import { format } from "prettier";
-
 import {
   callOf,
   flagOf,
@@ -11,9 +9,8 @@ import {
 } from "../../src/cli/command.js";
 import { commandsOf, groups } from "../../src/cli/commands.js";
 import { helpText } from "../../src/cli/help.js";
+import { markdownOf, tableOf, withGeneratedPart } from "./markdown.js";
 
-/** The generated part of the page starts at this heading. */
-const firstHeading = "## Connection flags";
 const connectionFlags: readonly FlagName[] = [
   "endpoint",
   "ca",
@@ -25,17 +22,14 @@ const connectionFlags: readonly FlagName[] = [
 
 /** Keeps the introduction of the page, and replaces the rest. @throws if the heading is missing */
 export async function commandReference(page: string): Promise<string> {
-  const start = page.indexOf(firstHeading);
-  if (start < 0) throw new Error(`docs/commands.md has no heading [${firstHeading}]`);
-  const blocks = [
-    firstHeading,
+  return withGeneratedPart(page, [
+    "## Connection flags",
     flagTable(connectionFlags),
     "## Groups",
     tableOf(["group", "purpose", "commands"], groups.map(groupRow)),
     "## Commands",
     ...groups.flatMap(commandsOf).flatMap(commandBlocks),
-  ];
-  return format(page.slice(0, start) + blocks.join("\n\n"), { parser: "markdown" });
+  ]);
 }
 
 function groupRow(group: GroupName): string[] {
@@ -78,19 +72,4 @@ function flagTable(names: readonly FlagName[], command?: Command): string {
 function flagRow(name: FlagName, command?: Command): string[] {
   const { value, text } = flagOf(name, command);
   return [value === undefined ? `\`--${name}\`` : `\`--${name} ${value}\``, markdownOf(text)];
-}
-
-function tableOf(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  return [head, head.map(() => "---"), ...rows]
-    .map((cells) => `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`)
-    .join("\n");
-}
-
-/** Formats quoted commands, flags and variables as code, and escapes the markup in other text. */
-function markdownOf(text: string): string {
-  const parts = /(?<!\w)['`]([^'`]+)['`](?!\w)|(?<!\w)(--[a-z][a-z-]*|\$[A-Z_]+)|[\\`*<[~]/g;
-  return text.replace(parts, (markup, quoted?: string, name?: string) => {
-    const code = quoted ?? name;
-    return code === undefined ? `\\${markup}` : `\`${code}\``;
-  });
 }

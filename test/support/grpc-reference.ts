@@ -1,0 +1,102 @@
+/** Generates docs/grpc.md from the files in proto/ and the table of methods. */
+import { readFileSync } from "node:fs";
+
+import { accessRoles } from "../../src/base/access-role.js";
+import { isMethodName, methodFacts, type MethodFacts } from "../../src/net/protocol/methods.js";
+import { isAllowed, plainCaller } from "../../src/security/access/callers.js";
+import { markdownOf, tableOf, withGeneratedPart } from "./markdown.js";
+import {
+  protoDeclarations,
+  type ProtoDeclaration,
+  type ProtoField,
+  type ProtoMethod,
+} from "./proto-declarations.js";
+
+const declarations = ["master.proto", "allocation.proto", "admin.proto"].flatMap((file) => {
+  const source = readFileSync(new URL(`../../proto/${file}`, import.meta.url), "utf8");
+  return protoDeclarations(source).map((declaration) => ({ ...declaration, file }));
+});
+const services = declarations.filter(({ kind }) => kind === "service");
+const types = declarations
+  .filter(({ kind }) => kind !== "service")
+  .sort((a, b) => a.name.localeCompare(b.name, "en"));
+const typeNames = new Set(types.map(({ name }) => name));
+
+const retryTexts: Readonly<Record<MethodFacts["retry"], string>> = {
+  always: "client, master",
+  "by-client": "client",
+  "by-master": "master",
+  never: "neither",
+};
+
+/** Keeps the introduction of the page, and replaces the rest. @throws if the heading is missing */
+export async function grpcReference(page: string): Promise<string> {
+  return withGeneratedPart(page, [
+    "## Services",
+    tableOf(
+      ["service", "definition"],
+      services.map(({ name, file }) => [linkTo(name), `[${file}](../proto/${file})`]),
+    ),
+    ...services.flatMap(serviceBlocks),
+    "## Messages and enums",
+    ...types.flatMap(typeBlocks),
+  ]);
+}
+
+function serviceBlocks({ name, comment, methods }: ProtoDeclaration): string[] {
+  return [
+    `## ${name}`,
+    ...paragraphsOf(comment),
+    tableOf(["method", "roles", "runs on", "repeated by", "audit"], methods.map(methodRow)),
+    ...methods.flatMap(methodBlocks),
+  ];
+}
+
+function methodRow({ name }: ProtoMethod): string[] {
+  if (!isMethodName(name)) throw new Error(`the table of methods has no entry for ${name}`);
+  const { permission, runsOn, retry, audit } = methodFacts[name];
+  const roles = accessRoles.filter((role) => isAllowed(plainCaller([role]), permission));
+  return [linkTo(name), roles.join(", "), runsOn, retryTexts[retry], audit];
+}
+
+function methodBlocks({ name, comment, request, response, isStream }: ProtoMethod): string[] {
+  return [
+    `### ${name}`,
+    `Request: ${linkTo(request)}. Response: ${isStream ? "a stream of " : ""}${linkTo(response)}.`,
+    ...paragraphsOf(comment),
+  ];
+}
+
+function typeBlocks({ kind, name, comment, fields }: ProtoDeclaration): string[] {
+  const isEnum = kind === "enum";
+  const head = isEnum ? ["value", "number", "meaning"] : ["field", "number", "type", "meaning"];
+  const rows = fields.map((field) => [
+    `\`${field.name}\``,
+    String(field.number),
+    ...(isEnum ? [] : [typeText(field, name)]),
+    paragraphsOf(field.comment).join("<br>"),
+  ]);
+  return [
+    `### ${name}`,
+    ...paragraphsOf(comment),
+    rows.length === 0 ? "No fields." : tableOf(head, rows),
+  ];
+}
+
+/** Links the types of the package. A type that is nested in `messageName` has priority. */
+function typeText({ type, oneof }: ProtoField, messageName: string): string {
+  const text = markdownOf(type).replace(/[\w.]+/g, (word) => {
+    const name = [`${messageName}.${word}`, word].find((one) => typeNames.has(one));
+    return name === undefined ? word : linkTo(name);
+  });
+  return oneof === "" ? text : `${text} (oneof \`${oneof}\`)`;
+}
+
+function paragraphsOf(comment: string): string[] {
+  const paragraphs = comment === "" ? [] : comment.split("\n\n");
+  return paragraphs.map((text) => markdownOf(text.replace(/\s+/g, " ")));
+}
+
+function linkTo(heading: string): string {
+  return `[${heading}](#${heading.toLowerCase().replaceAll(".", "")})`;
+}

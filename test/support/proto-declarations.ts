@@ -1,0 +1,92 @@
+/**
+ * Reads the declarations of a .proto file with their comments, which the gRPC loader discards. It
+ * supports only the layout of the files in proto/: one declaration on each line.
+ */
+
+export interface ProtoMethod {
+  readonly name: string;
+  readonly comment: string;
+  readonly request: string;
+  readonly response: string;
+  /** True if the response is a stream. */
+  readonly isStream: boolean;
+}
+
+/** A field of a message, or a value of an enum. */
+export interface ProtoField {
+  readonly name: string;
+  readonly comment: string;
+  readonly number: number;
+  /** Type as written, with `optional` or `repeated`. Empty for a value of an enum. */
+  readonly type: string;
+  /** Name of the enclosing `oneof`, or empty. */
+  readonly oneof: string;
+}
+
+export interface ProtoDeclaration {
+  readonly kind: "service" | "message" | "enum";
+  /** Name within the package, such as `IndexMetadata.IndexState`. */
+  readonly name: string;
+  readonly comment: string;
+  readonly methods: ProtoMethod[];
+  readonly fields: ProtoField[];
+}
+
+const blockPattern = /^(service|message|enum) (\w+) \{(\})?$/;
+const oneofPattern = /^oneof (\w+) \{$/;
+const methodPattern = /^rpc (\w+)\((\w+)\) returns \((stream )?(\w+)\);$/;
+const fieldPattern = /^(?:(.+) )?(\w+) = (\d+);$/;
+
+/** @throws if a line has an unsupported form, so that no declaration is omitted silently */
+export function protoDeclarations(source: string): ProtoDeclaration[] {
+  const declarations: ProtoDeclaration[] = [];
+  const open: ProtoDeclaration[] = [];
+  let oneof = "";
+  for (const { line, comment } of statementsOf(source)) {
+    const parent = open.at(-1);
+    const [, kind, name = "", end] = blockPattern.exec(line) ?? [];
+    if (kind === "service" || kind === "message" || kind === "enum") {
+      const path = parent === undefined ? name : `${parent.name}.${name}`;
+      const declaration: ProtoDeclaration = { kind, name: path, comment, methods: [], fields: [] };
+      declarations.push(declaration);
+      if (end === undefined) open.push(declaration);
+    } else if (line === "}") {
+      if (oneof === "") open.pop();
+      oneof = "";
+    } else if (oneofPattern.test(line)) {
+      oneof = line.replace(oneofPattern, "$1");
+    } else if (parent?.kind === "service") {
+      parent.methods.push(methodOf(line, comment));
+    } else {
+      if (parent === undefined) throw unsupported(line);
+      parent.fields.push({ ...fieldOf(line), comment, oneof });
+    }
+  }
+  return declarations;
+}
+
+/** Returns each line of code with the comment directly above it. Omits the header of the file. */
+function statementsOf(source: string): { readonly line: string; readonly comment: string }[] {
+  return [...source.matchAll(/^((?: *\/\/.*\n)*) *([^\s/].*)$/gm)]
+    .map(([, comment = "", line = ""]) => ({
+      line,
+      comment: comment.replace(/^ *\/\/ ?/gm, "").trim(),
+    }))
+    .filter(({ line }) => !/^(syntax|package|import|option) /.test(line));
+}
+
+function methodOf(line: string, comment: string): ProtoMethod {
+  const [, name, request = "", stream, response = ""] = methodPattern.exec(line) ?? [];
+  if (name === undefined) throw unsupported(line);
+  return { name, comment, request, response, isStream: stream !== undefined };
+}
+
+function fieldOf(line: string): Pick<ProtoField, "name" | "type" | "number"> {
+  const [, type = "", name, number] = fieldPattern.exec(line) ?? [];
+  if (name === undefined) throw unsupported(line);
+  return { name, type, number: Number(number) };
+}
+
+function unsupported(line: string): Error {
+  return new Error(`unsupported line in a .proto file: ${line}`);
+}
