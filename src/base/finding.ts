@@ -2,6 +2,7 @@
  * A finding is a condition of the cluster that an operator should know about. `quidditch-admin
  * status`, the dashboard, the metrics and the REST API all show the same findings.
  */
+import type { FindingKind } from "./finding-kinds.js";
 
 /**
  * `critical`: documents cannot be read or written, or the cluster has no leader. `warning`: one
@@ -10,8 +11,8 @@
 export type Severity = "critical" | "warning" | "info";
 
 export interface Finding {
-  /** Kind of condition, for scripts: lower case with underscores, such as `node_lost`. */
-  readonly kind: string;
+  /** Kind of condition, for scripts. A master of another release can send a kind not listed. */
+  readonly kind: FindingKind;
   /**
    * Names of the members, nodes, indices or files with the condition, sorted. A finding with the
    * same kind and subjects is the same finding, and keeps its start time.

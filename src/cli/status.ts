@@ -10,6 +10,7 @@ import { leaderWaitMs, masterSilentMs, memberSilentMs, ownViewMs } from "./limit
 import type { MasterClient } from "./master-client.js";
 import { isOnKubernetes, isVoter } from "./members-view.js";
 import { durationText } from "../base/text.js";
+import type { FindingKind } from "../base/finding-kinds.js";
 import { type Finding, type Heading, headingOf } from "../base/finding.js";
 import { orDash, timeText } from "./table.js";
 import type { Colour } from "./terminal.js";
@@ -108,7 +109,9 @@ function membersOf(view: Members__Output): ClusterStatus["members"] {
   }));
 }
 
-interface StatusFinding extends Omit<Finding, "startedMs"> {
+interface StatusFinding extends Omit<Finding, "kind" | "startedMs"> {
+  /** Kind as the master sent it. A master of another release can send an unknown or empty one. */
+  readonly kind: string;
   /** Wall clock time at which the condition began. 0 if unknown. */
   readonly since_ms: number;
   /** True if the condition may have begun before `since_ms`. */
@@ -268,7 +271,7 @@ async function olderReleaseReport(context: CommandContext): Promise<Report> {
 
 function finding(
   severity: Finding__Output["severity"],
-  kind: string,
+  kind: FindingKind | "",
   text: string,
   commands: string[] = [],
 ): Finding__Output {

@@ -2,6 +2,7 @@
  * Findings (problems that `status` shows) about intents. An intent is an operator's order to drain,
  * replace, restart or exclude a node.
  */
+import type { FindingKind } from "../../base/finding-kinds.js";
 import type { Finding, Severity } from "../../base/finding.js";
 import { durationText } from "../../base/text.js";
 import { isEmptying } from "../../placement/rules/node-selection.js";
@@ -105,7 +106,7 @@ function copiesLeftTexts({ dataNodes }: ClusterFacts, intent: NodeIntent): strin
   return count > 0 ? [`${counted(count, "copy has", "copies have")} not left yet`] : [];
 }
 
-function kindOf(isDone: boolean, isOld: boolean): string {
+function kindOf(isDone: boolean, isOld: boolean): FindingKind {
   if (isDone) return "node_drained";
   return isOld ? "old_node_intent" : "node_intent";
 }

@@ -6,6 +6,7 @@
  * majority. A spare is a Raft learner that is kept to replace a lost voter automatically. `silence`
  * is the reason why a master's API does not answer.
  */
+import type { FindingKind } from "../../base/finding-kinds.js";
 import type { Finding } from "../../base/finding.js";
 import type { OldMaster, WaitingMaster } from "../../cluster/member.js";
 import { compareStrings } from "../../base/sorted.js";
@@ -106,7 +107,7 @@ function certificateRemedy({
   };
 }
 
-const rejectedCertificateKinds: ReadonlySet<string> = new Set([
+const rejectedCertificateKinds: ReadonlySet<FindingKind> = new Set([
   "certificate_expired",
   "certificate_not_yet_valid",
   "certificate_distrusted",
@@ -350,7 +351,7 @@ export function ownFindings({
   const { isSuspect, waitsBecause, care } = memberStatus();
   const differingCount = care?.differingMembersCount ?? 0;
   const finding = (
-    kind: string,
+    kind: FindingKind,
     text: string,
     rest: Partial<Pick<Finding, "severity" | "advice" | "commands">> = {},
   ): Finding => ({
@@ -400,7 +401,7 @@ export function ownFindings({
 
 function oldMasterFinding({ nodeId, address, rejoins }: OldMaster): Finding {
   const text = `Rejected the old master ${nodeId} at ${address}, whose data is from before the cluster was revived, restored or moved`;
-  const shared = { kind: "old_master", text, subjects: [], commands: ["member list"] };
+  const shared = { kind: "old_master" as const, text, subjects: [], commands: ["member list"] };
   if (rejoins) {
     const advice = "Keep it running: it moves its data to set-aside/ and rejoins automatically";
     return { ...shared, severity: "warning", consequences: [], advice };
@@ -416,7 +417,7 @@ function oldMasterFinding({ nodeId, address, rejoins }: OldMaster): Finding {
 }
 
 /** While a master has one of these findings, the other masters must keep running. */
-const stopObstacleKinds: ReadonlySet<string> = new Set([
+const stopObstacleKinds: ReadonlySet<FindingKind> = new Set([
   "master_data_distrusted",
   "master_waiting",
   "master_state_differs",

@@ -5,6 +5,7 @@
 import { Metadata, status, type MethodDefinition, type ServiceError } from "@grpc/grpc-js";
 
 import type { Clock } from "../../base/clock.js";
+import type { FindingKind } from "../../base/finding-kinds.js";
 import type { Finding__Output } from "../../net/protocol/gen/quidditch/master/Finding.js";
 import type { ListFindingsResponse__Output } from "../../net/protocol/gen/quidditch/master/ListFindingsResponse.js";
 import type { ListMembersResponse__Output } from "../../net/protocol/gen/quidditch/master/ListMembersResponse.js";
@@ -108,7 +109,7 @@ export class GrpcMemberLink implements MemberLink {
 /** Converts the plain messages that members of older releases send instead of findings. */
 function legacyFindings({ troubles, warnings }: ListMembersResponse__Output): Finding__Output[] {
   return [...new Set([...troubles, ...warnings])].map((text) => ({
-    kind: "master_report",
+    kind: "master_report" satisfies FindingKind,
     subjects: [],
     severity: "SEVERITY_WARNING",
     text,

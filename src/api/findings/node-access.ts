@@ -5,6 +5,7 @@
 import type { NodeConnectionProblem } from "../../placement/view/leader-stats.js";
 import { connectionErrorText } from "../../base/status-text.js";
 import { durationText } from "../../base/text.js";
+import type { FindingKind } from "../../base/finding-kinds.js";
 import type { Finding } from "../../base/finding.js";
 import { sortedBy, sortedStrings } from "../../base/sorted.js";
 import { hasCapability, type ClusterState, type NodeRecord } from "../../state/model.js";
@@ -237,7 +238,7 @@ function failureCause(
 }
 
 function warning(
-  kind: string,
+  kind: FindingKind,
   subjects: readonly string[],
   texts: Pick<Finding, "text" | "consequences" | "advice">,
 ): Finding {

@@ -5,6 +5,7 @@
  */
 import { durationText } from "../../base/text.js";
 import { timeText } from "./time-text.js";
+import type { FindingKind } from "../../base/finding-kinds.js";
 import type { Finding } from "../../base/finding.js";
 import { allocationSettings } from "../../state/allocation-settings.js";
 import { massLossDelayMs } from "../../state/mass-loss.js";
@@ -111,7 +112,7 @@ function removedNodesFinding(facts: ClusterFacts, groups: readonly CauseGroup[])
   const restart = restartIntentOf(facts, names[0] ?? "");
   const example = groups.find((group) => group.example.isUnusable) ?? groups[0];
   const isUnusable = isAnyUnusable(groups);
-  const condition =
+  const condition: Pick<Finding, "kind" | "text" | "advice"> =
     restart === undefined
       ? {
           kind: "node_removed",
@@ -250,7 +251,7 @@ function diskFindings(facts: ClusterFacts): Finding[] {
   const flooded = online.filter((node) => node.copiesCount > 0 && isAbove(diskFlood, node));
   const full = online.filter((node) => isAbove(diskHigh, node) && !flooded.includes(node));
   const finding = (
-    kind: string,
+    kind: FindingKind,
     nodes: readonly { readonly nodeId: string }[],
     texts: Pick<Finding, "text" | "consequences" | "advice">,
   ): Finding[] => {

@@ -2,6 +2,7 @@
  * The report of findings (problems of the cluster) that `status`, the dashboard and the metrics
  * show, and its conversion to and from gRPC messages.
  */
+import type { FindingKind } from "../../base/finding-kinds.js";
 import type { Finding, Severity } from "../../base/finding.js";
 import type {
   Finding as Message,
@@ -69,7 +70,8 @@ function contentMessage(finding: Content): Message {
 function contentOf(message: Finding__Output): Content {
   const { kind, subjects, severity, text, consequences, advice, commands } = message;
   return {
-    ...{ kind, subjects, text, consequences, advice, commands },
+    // An unknown kind, sent by a newer release, is passed on unchanged.
+    ...{ kind: kind as FindingKind, subjects, text, consequences, advice, commands },
     severity: severities[severity] ?? "warning",
   };
 }

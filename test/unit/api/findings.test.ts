@@ -491,22 +491,22 @@ describe("the findings about a cluster", () => {
 
   it("end with the start time that was seen first, which a new leader does not know", () => {
     const times = new StartTimes();
-    const finding = (kind: string, startedMs?: number): Finding => ({
+    const finding = (kind: Finding["kind"], startedMs?: number): Finding => ({
       ...{ kind, subjects: ["n1"], severity: "warning", text: "", consequences: [] },
       ...{ advice: "", commands: [], ...(startedMs !== undefined && { startedMs }) },
     });
     const stamped = (nowMs: number, ...findings: readonly Finding[]): readonly unknown[] =>
       times.stamp(findings, nowMs).map(({ sinceMs, isOlder }) => [sinceMs, isOlder]);
-    expect(stamped(1_000, finding("a"))).toEqual([[1_000, true]]);
-    expect(stamped(2_000, finding("a"), finding("b"))).toEqual([
+    expect(stamped(1_000, finding("node_lost"))).toEqual([[1_000, true]]);
+    expect(stamped(2_000, finding("node_lost"), finding("node_intent"))).toEqual([
       [1_000, true],
       [2_000, false],
     ]);
-    expect(stamped(3_000, finding("b"), finding("c", 500))).toEqual([
+    expect(stamped(3_000, finding("node_intent"), finding("node_drained", 500))).toEqual([
       [2_000, false],
       [500, false],
     ]);
     times.reset();
-    expect(stamped(4_000, finding("b"))).toEqual([[4_000, true]]);
+    expect(stamped(4_000, finding("node_intent"))).toEqual([[4_000, true]]);
   });
 });

@@ -130,7 +130,7 @@ describe("probes", () => {
   });
 
   it("name only the master's own certificate while there is no leader", async () => {
-    const finding = (kind: string, text: string): Finding => ({
+    const finding = (kind: Finding["kind"], text: string): Finding => ({
       ...{ kind, text, subjects: [], severity: "warning", consequences: [] },
       ...{ advice: "", commands: [] },
     });
