@@ -84,7 +84,13 @@ function testProgram(folder, { build }) {
  * `--incremental-marking-soft-trigger=85` with a hard trigger of 95 causes pauses of up to
  * 220 ms with 100,000 copies.
  */
-const masterFlags = ["--initial-old-space-size=80"];
+const heapFlag = "--initial-old-space-size=80";
+/**
+ * Under a new load, V8 compiles hundreds of functions at once. By default, it frees their working
+ * memory only after the last of them, and glibc then keeps up to 30 MiB of it.
+ */
+const compilerFlag = "--no-maglev-destroy-on-background";
+const masterFlags = [heapFlag, compilerFlag];
 
 const launchers = [
   { program: "quidditch-master", main: "main.js", flags: masterFlags },
