@@ -54,10 +54,9 @@ export type EventStream = Generator<Buffer | undefined, undefined>;
 
 /** Partial encoding of a version, shared by all watchers that wait for it. */
 interface Progress {
-  /** Fills `groups`. */
-  readonly steps: Steps<void>;
+  /** Fills `groups`. Dropped at its end, because it keeps the states of the version in memory. */
+  steps: Steps<void> | undefined;
   readonly groups: Map<EventType, Piece[]>;
-  isGrouped: boolean;
   events: readonly Buffer[] | undefined;
 }
 
@@ -77,14 +76,14 @@ export function eventsOf(
   let progress = progressOf.get(delta.changes);
   if (progress === undefined) {
     const groups = new Map<EventType, Piece[]>();
-    progress = { steps: addChanges(groups, delta), groups, isGrouped: false, events: undefined };
+    progress = { steps: addChanges(groups, delta), groups, events: undefined };
     progressOf.set(delta.changes, progress);
   }
   if (progress.events !== undefined) return progress.events;
   try {
-    while (!progress.isGrouped) {
+    while (progress.steps !== undefined) {
       if (isTimeUp()) return undefined;
-      progress.isGrouped = progress.steps.next().done === true;
+      if (progress.steps.next().done === true) progress.steps = undefined;
     }
   } catch (thrown) {
     // Otherwise the next watcher would take the incomplete groups for the whole version.

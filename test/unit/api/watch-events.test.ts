@@ -8,6 +8,7 @@ import { apply } from "../../../src/state/commands.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
 import { ManualClock } from "../../support/api/manual-clock.js";
+import { collectGarbage } from "../../support/garbage.js";
 import {
   aliasAdd,
   indexAliases,
@@ -48,3 +49,19 @@ it("sends each index with its own mapping, to each watcher", () => {
   expect(fieldCounts(eventsOf(delta, () => false))).toEqual(counts);
   expect(fieldCounts(snapshotEvents(after))).toEqual(counts);
 }, 30_000);
+
+it.each([1, 1000])("keeps no state in memory for the events of %i fields", async (fieldsCount) => {
+  const encoded = (): { changes: unknown; states: WeakRef<object>[] } => {
+    const { state: before } = new FakeControlPlane(new ManualClock());
+    const command = { ...indexCreate("logs"), mappings: keywordFields(fieldsCount) };
+    const context = { nowMs: 1, epoch: 1, uuid: "u".repeat(22) };
+    const { state: after, changes } = apply(before, command, context);
+    expect(fieldCounts(eventsOf({ before, after, changes }, () => false))).toHaveProperty("logs");
+    return { changes, states: [new WeakRef(before), new WeakRef(after)] };
+  };
+  // The history for watchers keeps the changes, and with them their events.
+  const { changes, states } = encoded();
+  await collectGarbage();
+  expect(changes).not.toEqual([]);
+  expect(states.filter((state) => state.deref() !== undefined)).toHaveLength(0);
+});

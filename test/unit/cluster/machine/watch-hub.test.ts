@@ -1,7 +1,4 @@
 /** Fan-out of versions: order, resuming, starting over, closing inside a callback, and bounds. */
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
-
 import { describe, expect, it } from "vitest";
 
 import { assertDefined } from "../../../../src/base/assert.js";
@@ -12,6 +9,7 @@ import { type ClusterState, type IndexRecord, initialState } from "../../../../s
 import { RecordingSink } from "../../../contract/control-plane.suite.js";
 import { apply, type Command } from "../../../../src/state/commands.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
+import { collectGarbage } from "../../../support/garbage.js";
 import { aliasAdd, indexAliases, indexCreate } from "../../../support/state/commands.js";
 
 function at(version: number): ClusterState {
@@ -151,8 +149,6 @@ describe("the weight of the history", () => {
   );
 
   it("is given back as it is trimmed", async () => {
-    setFlagsFromString("--expose-gc");
-    const collect = runInNewContext("gc") as () => void;
     const hub = new WatchHub(at(0));
     const heavy = (): StateDelta["changes"] =>
       Array.from({ length: 40_000 }, () => ({ kind: "cluster" }) as const);
@@ -164,26 +160,17 @@ describe("the weight of the history", () => {
       hub.publish({ before: state, after, changes: n === 0 ? (first.deref() ?? []) : heavy() });
       state = after;
     }
-    // A reference that was read stays alive until the task ends.
-    await new Promise((resolve) => {
-      setImmediate(resolve);
-    });
-    collect();
+    await collectGarbage();
     expect(first.deref()).toBeUndefined();
   });
 });
 
 describe("versions that have passed", () => {
   it("are told without their states, which nobody keeps", async () => {
-    setFlagsFromString("--expose-gc");
-    const collect = runInNewContext("gc") as () => void;
     const { hub, publish } = hubAt(1);
     const passed = new WeakRef(assertDefined(stateOf(hub), "a state"));
     for (let n = 0; n < 3; n += 1) publish();
-    await new Promise((resolve) => {
-      setImmediate(resolve);
-    });
-    collect();
+    await collectGarbage();
     expect(passed.deref()).toBeUndefined();
     const sink = new RecordingSink();
     hub.subscribe(1, sink);
