@@ -45,7 +45,7 @@ export const findingTexts: Readonly<Record<FindingKind, FindingText>> = {
     section: "Cluster",
     severities: ["info"],
     cause: "A master is moving the cluster between Raft and Kubernetes.",
-    remedy: "Keep all masters running. `quidditch-admin cluster move` shows the progress.",
+    remedy: "Keep all masters running. `quidditch-admin status` lists the move until it has ended.",
   },
   cluster_moved: {
     section: "Cluster",
@@ -314,7 +314,8 @@ export const findingTexts: Readonly<Record<FindingKind, FindingText>> = {
     remedy:
       "Start the node. Its log says why it stopped. If the leader still receives its " +
       "heartbeats, check its `--advertise-addr` and the firewall. If it is lost for good, run " +
-      "`quidditch-admin node remove NODE`.",
+      "`quidditch-admin node remove NODE`. That command refuses if the node has the only " +
+      "complete copy of a shard.",
   },
   node_unhealthy: {
     section: "Data nodes",
@@ -435,7 +436,7 @@ export const findingTexts: Readonly<Record<FindingKind, FindingText>> = {
   shards_unusable: {
     section: "Indices and copies",
     severities: ["critical"],
-    cause: "Some shards have no usable copy, and no other finding explains it.",
+    cause: "Some shards have no usable copy, and no other finding has the severity `act now`.",
     remedy:
       "`quidditch-admin shard explain` names the node or setting that each shard waits for. " +
       "Start that node before you do anything else.",
@@ -459,10 +460,8 @@ export const findingTexts: Readonly<Record<FindingKind, FindingText>> = {
   },
   too_few_nodes: {
     section: "Indices and copies",
-    severities: ["critical", "warning"],
-    cause:
-      "An index has more copies of each shard than the cluster has data nodes. The severity is " +
-      "`act now` if a shard has no usable copy.",
+    severities: ["warning"],
+    cause: "An index has more copies of each shard than there are data nodes that are not offline.",
     remedy:
       "Add data nodes, or run `quidditch-admin index settings INDEX number_of_replicas=N` with " +
       "a lower number.",

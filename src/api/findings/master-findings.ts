@@ -386,7 +386,7 @@ export function ownFindings({
       () =>
         finding("cluster_moving", "It is moving the cluster between Raft and Kubernetes", {
           severity: "info",
-          commands: ["cluster move"],
+          advice: "Keep all masters running until the move has ended",
         }),
     ],
   ];
