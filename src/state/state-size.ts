@@ -23,6 +23,7 @@ interface Size {
 type Metadata = Pick<IndexRecord, "settings" | "aliases" | "aliasOptions" | "rollovers">;
 
 const sizes = new WeakMap<ClusterState, Size>();
+const lengthsOfLongLists = new WeakMap<readonly Change[], number>();
 
 export function stateBytes(state: ClusterState): number {
   const { bytes, pool } = sizeOf(state);
@@ -50,21 +51,27 @@ function sizeOf(state: ClusterState): Size {
   return size;
 }
 
-/** Derives the size of `after` from that of `before`, if that size is known. */
+/**
+ * Derives the size of `after` from that of `before`, if that size is known. Also prepares
+ * {@link encodedLength} for a long list, because its callers cannot pause.
+ */
 export function* carrySize(
   before: ClusterState,
   after: ClusterState,
   changes: readonly Change[],
 ): Steps<void> {
   let size = sizes.get(before);
-  if (size === undefined) return;
+  const isLong = changes.length >= longListCountMin;
+  let length = 0;
   let count = 0;
   for (const change of changes) {
-    size = withChange(size, change);
+    if (size !== undefined) size = withChange(size, change);
+    if (isLong) length += lengthOfChange(change);
     count += 1;
     if (count % longListCountMin === 0) yield;
   }
-  sizes.set(after, size);
+  if (size !== undefined) sizes.set(after, size);
+  if (isLong) lengthsOfLongLists.set(changes, length);
 }
 
 function withChange(size: Size, change: Change): Size {
@@ -153,15 +160,12 @@ function bytesOfEntries<Value>(
   return bytes;
 }
 
-const lengthsOfLongLists = new WeakMap<readonly Change[], number>();
-
 /** Estimates the characters of the items before and after the changes, apart from small records. */
 export function encodedLength(changes: readonly Change[]): number {
   let length = lengthsOfLongLists.get(changes);
   if (length !== undefined) return length;
   length = 0;
   for (const change of changes) length += lengthOfChange(change);
-  if (changes.length >= longListCountMin) lengthsOfLongLists.set(changes, length);
   return length;
 }
 
