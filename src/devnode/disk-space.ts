@@ -5,7 +5,7 @@
 import { status } from "@grpc/grpc-js";
 
 import { ownValue } from "../base/own-value.js";
-import { CallError } from "./call-error.js";
+import { CallError } from "../node-library/call-error.js";
 import type { SimulatedHardware, PaceRules } from "./equipment.js";
 import type { FaultGate } from "./faults.js";
 import type { ShardCopy, ShardRecord } from "./shard-copy.js";

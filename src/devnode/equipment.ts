@@ -6,7 +6,7 @@ import { status } from "@grpc/grpc-js";
 
 import type { Clock } from "../base/clock.js";
 import { pause } from "../host/pause.js";
-import { CallError } from "./call-error.js";
+import { CallError } from "../node-library/call-error.js";
 
 /** A value of 0 turns that part of the simulation off. */
 export interface SimulatedHardware {

@@ -18,12 +18,12 @@ import type { Logger } from "../base/log.js";
 import type { DataNodeStats } from "../net/protocol/gen/quidditch/data/DataNodeStats.js";
 import type { ShardInfo } from "../net/protocol/gen/quidditch/data/ShardInfo.js";
 import type { ShardStats } from "../net/protocol/gen/quidditch/data/ShardStats.js";
-import { Mutex } from "./async.js";
-import { CallError } from "./call-error.js";
-import type { DataCalls, DocumentCalls, NodeBehaviour } from "./calls.js";
+import { Mutex } from "../node-library/async.js";
+import { CallError } from "../node-library/call-error.js";
+import type { DataCalls, DocumentCalls, NodeBehaviour } from "../node-library/network/calls.js";
 import { checkDocument, DocumentLog } from "./document-log.js";
 import type { FaultGate } from "./faults.js";
-import type { NodeFiles } from "./files.js";
+import type { NodeFiles } from "../node-library/files.js";
 import type { DevNodeOptions } from "./options.js";
 
 interface GoShard {

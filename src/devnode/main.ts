@@ -6,7 +6,7 @@ import { exitCode, FatalError } from "../base/errors.js";
 import type { Logger } from "../base/log.js";
 import { Fleet } from "./fleet.js";
 import { createJsonLog } from "./json-log.js";
-import { openNodeSecurity } from "./node-tls.js";
+import { openNodeSecurity } from "../node-library/network/node-tls.js";
 import { type DevNodeHandle, startDevNode } from "./node.js";
 import { type Invocation, parseCommandLine, usage } from "./options.js";
 

@@ -15,13 +15,13 @@ import type { LoadReport } from "../net/protocol/gen/quidditch/data/LoadReport.j
 import type { ShardInfo } from "../net/protocol/gen/quidditch/data/ShardInfo.js";
 import type { ShardStats } from "../net/protocol/gen/quidditch/data/ShardStats.js";
 import type { NodeStats } from "../net/protocol/gen/quidditch/master/NodeStats.js";
-import { CallError } from "./call-error.js";
-import type { ConnectionProblems } from "./connection-problems.js";
+import { CallError } from "../node-library/call-error.js";
+import type { ConnectionProblems } from "../node-library/network/connection-problems.js";
 import type { DiskSpace } from "./disk-space.js";
 import type { FaultGate } from "./faults.js";
-import type { FenceRecord } from "./fence.js";
+import type { FenceRecord } from "../node-library/copies/fence.js";
 import { loadFadeMs, loadSpanMinMs, rateFadeMs, reportedLoadsCountMax } from "./limits.js";
-import type { Reporter } from "./reports.js";
+import type { Reporter } from "../node-library/copies/reports.js";
 import type { ShardCopy } from "./shard-copy.js";
 import type { ShardRegistry } from "./shard-registry.js";
 

@@ -4,7 +4,7 @@
  */
 import { status } from "@grpc/grpc-js";
 import { assertDefined } from "../../src/base/assert.js";
-import { CallError } from "../../src/devnode/call-error.js";
+import { CallError } from "../../src/node-library/call-error.js";
 import type { NetworkCall, NodeNetwork } from "../support/devnode/node-network.js";
 import type { Lane } from "./lane.js";
 import type { SimNetwork } from "./network.js";

@@ -2,7 +2,7 @@
 import { status } from "@grpc/grpc-js";
 
 import type { Clock } from "../../src/base/clock.js";
-import { CallError } from "../../src/devnode/call-error.js";
+import { CallError } from "../../src/node-library/call-error.js";
 
 /** When a call ends without an answer; `deadlineMs` Infinity = never. */
 export interface Limits {

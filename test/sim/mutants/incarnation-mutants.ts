@@ -43,7 +43,7 @@ export const incarnationMutants: readonly Mutant[] = [
     ...shared,
     name: "data-node-obeys-old-master",
     foundBy: "fencing",
-    file: "devnode/fence.ts",
+    file: "node-library/copies/fence.ts",
     find: "if (order.epoch < epoch) {",
     replace: "if (false) {",
     seedsMax: 300,

@@ -207,7 +207,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     name: "primary-accepts-before-it-knows-its-replicas",
     pitfall: 0,
-    file: "devnode/shard-orders.ts",
+    file: "node-library/copies/shard-orders.ts",
     find: "    if (source !== null) this.#replica.recover(copy, source);\n",
     replace:
       "    if (source !== null) this.#replica.recover(copy, source);\n" +

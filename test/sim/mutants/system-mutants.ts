@@ -6,7 +6,7 @@ type Bug = Omit<Mutant, "pitfall" | "mode" | "seedsMax">;
 const bugs: readonly Bug[] = [
   {
     name: "restarted-primary-forgets-recoveries",
-    file: "devnode/shard-orders.ts",
+    file: "node-library/copies/shard-orders.ts",
     find: "hasServed ? peers : []",
     replace: "[]",
     foundBy: "documents",

@@ -8,7 +8,7 @@ import { EventEmitter } from "node:events";
 
 import { Metadata, status, type ServiceError } from "@grpc/grpc-js";
 
-import { CallError } from "../../../src/devnode/call-error.js";
+import { CallError } from "../../../src/node-library/call-error.js";
 import type { ServerDeps } from "../../../src/api/deps.js";
 import { Fragments } from "../../../src/api/grpc/encoded-records.js";
 import { forwardedMarker } from "../../../src/api/request-origin.js";

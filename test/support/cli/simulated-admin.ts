@@ -9,7 +9,7 @@ import { changeFailure } from "../../../src/cli/call-failures.js";
 import type { CommandContext } from "../../../src/cli/context.js";
 import type { MasterClient } from "../../../src/cli/master-client.js";
 import type { Controller } from "../../../src/data-nodes/controller.js";
-import { CallError } from "../../../src/devnode/call-error.js";
+import { CallError } from "../../../src/node-library/call-error.js";
 import { pause } from "../../../src/host/pause.js";
 import { createDirectService, type DirectCall } from "../api/direct-service.js";
 import { unreadMetrics } from "../api/unread-metrics.js";

@@ -7,7 +7,7 @@ import type { CallLimits, DataNodeClient } from "../../../src/data-nodes/data-no
 import type { DataNodeExchanges } from "../../../src/data-nodes/data-node-wire.js";
 import { clientOver, failureOf } from "../../../src/data-nodes/data-node-wire.js";
 import { answerOf } from "./wire-answer.js";
-import { statusOf, textOf } from "../../../src/devnode/call-error.js";
+import { statusOf, textOf } from "../../../src/node-library/call-error.js";
 import type { DataNodeStats__Output } from "../../../src/net/protocol/gen/quidditch/data/DataNodeStats.js";
 import type { NodeNetwork } from "../devnode/node-network.js";
 import { limitedCall } from "../limited-call.js";

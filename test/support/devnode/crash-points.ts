@@ -1,6 +1,6 @@
 /** Crashes a data node's process or machine at a chosen call to its disk. */
-import type { NodeFiles, OpenFile } from "../../../src/devnode/files.js";
-import { createDeferred } from "../../../src/devnode/async.js";
+import type { NodeFiles, OpenFile } from "../../../src/node-library/files.js";
+import { createDeferred } from "../../../src/node-library/async.js";
 import type { CrashKind, MemoryFiles } from "./memory-files.js";
 
 /** The outcome of {@link crashAtCall}. */

@@ -9,7 +9,7 @@ import { plainEquipment, type SimulatedHardware } from "../../../src/devnode/equ
 import { createJsonLog } from "../../../src/devnode/json-log.js";
 import { startDevNode, type DevNodeHandle } from "../../../src/devnode/node.js";
 import type { DevNodeOptions } from "../../../src/devnode/options.js";
-import { clientOptions } from "../../../src/devnode/connections.js";
+import { clientOptions } from "../../../src/node-library/network/connections.js";
 import type { CreateShardRequest } from "../../../src/net/protocol/gen/quidditch/data/CreateShardRequest.js";
 import type { CreateShardResponse__Output } from "../../../src/net/protocol/gen/quidditch/data/CreateShardResponse.js";
 import type { DataNodeStats__Output } from "../../../src/net/protocol/gen/quidditch/data/DataNodeStats.js";

@@ -6,7 +6,7 @@
 import { status } from "@grpc/grpc-js";
 
 import type { Clock, TimerHandle } from "../../../src/base/clock.js";
-import { CallError } from "../../../src/devnode/call-error.js";
+import { CallError } from "../../../src/node-library/call-error.js";
 
 /** See the file comment. */
 export class Life {

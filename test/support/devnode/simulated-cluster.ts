@@ -15,7 +15,7 @@ import {
 } from "../../../src/data-nodes/restored-cluster.js";
 import { revivalPatienceMs } from "../../../src/cluster/limits.js";
 import { InlinePlanner } from "../data-nodes/inline-planner.js";
-import { CallError } from "../../../src/devnode/call-error.js";
+import { CallError } from "../../../src/node-library/call-error.js";
 import type { Logger } from "../../../src/base/log.js";
 import {
   isActive,

@@ -9,25 +9,25 @@ import { assert, assertDefined } from "../../../src/base/assert.js";
 import type { Clock } from "../../../src/base/clock.js";
 import type { Logger } from "../../../src/base/log.js";
 import type { Random } from "../../../src/base/random.js";
-import { CallError } from "../../../src/devnode/call-error.js";
+import { CallError } from "../../../src/node-library/call-error.js";
 import type { StoredDocument } from "../../../src/devnode/document-log.js";
 import { plainEquipment, type SimulatedHardware } from "../../../src/devnode/equipment.js";
 import { FaultGate, noFaults, type Faults } from "../../../src/devnode/faults.js";
 import { openGoNode } from "../../../src/devnode/go-node.js";
-import { Masters } from "../../../src/devnode/masters.js";
+import { Masters } from "../../../src/node-library/network/masters.js";
 import {
   keepMembership,
   membershipTimes,
   registerLikeGo,
   registration,
   unregister,
-} from "../../../src/devnode/membership.js";
+} from "../../../src/node-library/network/membership.js";
 import type {
   DataCalls,
   DocumentCalls,
   NodeBehaviour,
   UnaryCall,
-} from "../../../src/devnode/calls.js";
+} from "../../../src/node-library/network/calls.js";
 import { openReferenceNode, ReferenceNode } from "../../../src/devnode/reference-node.js";
 import type { ShardRecord } from "../../../src/devnode/shard-copy.js";
 import type { DataNodeStats } from "../../../src/net/protocol/gen/quidditch/data/DataNodeStats.js";

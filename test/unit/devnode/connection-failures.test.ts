@@ -5,10 +5,13 @@ import { status } from "@grpc/grpc-js";
 import { afterAll, afterEach, expect, it } from "vitest";
 
 import type { TlsMode } from "../../../src/config/model.js";
-import { CallError } from "../../../src/devnode/call-error.js";
-import { ConnectionError, ConnectionProblems } from "../../../src/devnode/connection-problems.js";
-import { GrpcMasterLink, GrpcPeerLinks } from "../../../src/devnode/connections.js";
-import { openNodeSecurity } from "../../../src/devnode/node-tls.js";
+import { CallError } from "../../../src/node-library/call-error.js";
+import {
+  ConnectionError,
+  ConnectionProblems,
+} from "../../../src/node-library/network/connection-problems.js";
+import { GrpcMasterLink, GrpcPeerLinks } from "../../../src/node-library/network/connections.js";
+import { openNodeSecurity } from "../../../src/node-library/network/node-tls.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import { FakeLog } from "../../support/api/grpc-harness.js";
 import { Certificates } from "../../support/security/tls/certificates.js";

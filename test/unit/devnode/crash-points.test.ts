@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 
 import { createRandom } from "../../../src/base/random.js";
-import type { NodeFiles } from "../../../src/devnode/files.js";
+import type { NodeFiles } from "../../../src/node-library/files.js";
 import type { ShardCopy, ShardRecord } from "../../../src/devnode/shard-copy.js";
 import { ShardRegistry } from "../../../src/devnode/shard-registry.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";

@@ -1,6 +1,6 @@
 /** Of the copies of one name the newest is meant, whatever clocks did when they were made. */
 import { expect, it } from "vitest";
-import { creationMs } from "../../../src/devnode/shard-orders.js";
+import { creationMs } from "../../../src/node-library/copies/shard-orders.js";
 
 it("dates a copy after all others", () => {
   expect(creationMs(1000, [])).toBe(1000);

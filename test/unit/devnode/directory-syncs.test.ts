@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 import { expect, it, onTestFinished } from "vitest";
 
-import { syncDirectory } from "../../../src/devnode/files.js";
+import { syncDirectory } from "../../../src/node-library/files.js";
 
 it("share a sync only with requests that came before it started", async () => {
   const directory = mkdtempSync(join(tmpdir(), "directory-syncs-"));

@@ -13,7 +13,7 @@ import {
   isNewer,
   type StoredDocument,
 } from "../../../src/devnode/document-log.js";
-import { diskFiles } from "../../../src/devnode/files.js";
+import { diskFiles } from "../../../src/node-library/files.js";
 
 const documentOf = (id: string, sequence: number, term = 1): StoredDocument => ({
   id,

@@ -6,8 +6,8 @@ import { status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { exitCode } from "../../../src/base/errors.js";
-import { diskFiles } from "../../../src/devnode/files.js";
-import { Fence } from "../../../src/devnode/fence.js";
+import { diskFiles } from "../../../src/node-library/files.js";
+import { Fence } from "../../../src/node-library/copies/fence.js";
 
 let directory: string;
 

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
 
 import { createRandom } from "../../../src/base/random.js";
-import { writeJsonFile, type NodeFiles } from "../../../src/devnode/files.js";
+import { writeJsonFile, type NodeFiles } from "../../../src/node-library/files.js";
 import { MemoryFiles } from "../../support/devnode/memory-files.js";
 import { VirtualTime } from "../../support/devnode/virtual-time.js";
 

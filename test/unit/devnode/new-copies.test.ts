@@ -1,7 +1,7 @@
 import { beforeEach, expect, it } from "vitest";
 
 import { createRandom } from "../../../src/base/random.js";
-import type { NodeFiles } from "../../../src/devnode/files.js";
+import type { NodeFiles } from "../../../src/node-library/files.js";
 import { obsoleteLinesMax } from "../../../src/devnode/limits.js";
 import { NewCopies } from "../../../src/devnode/new-copies.js";
 import { MemoryFiles } from "../../support/devnode/memory-files.js";

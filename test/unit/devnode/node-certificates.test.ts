@@ -6,8 +6,8 @@ import { connect } from "node:tls";
 import { credentials } from "@grpc/grpc-js";
 import { afterAll, afterEach, beforeEach, expect, it, vi } from "vitest";
 
-import { createNodeServer, openPort } from "../../../src/devnode/server.js";
-import { openNodeSecurity } from "../../../src/devnode/node-tls.js";
+import { createNodeServer, openPort } from "../../../src/node-library/network/server.js";
+import { openNodeSecurity } from "../../../src/node-library/network/node-tls.js";
 import { filesPollMs } from "../../../src/security/tls/limits.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { FakeLog } from "../../support/api/grpc-harness.js";

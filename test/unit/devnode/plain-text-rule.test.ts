@@ -1,10 +1,10 @@
 /** A data node with TLS accepts plain text exactly while the masters do. */
 import { afterAll, afterEach, expect, it } from "vitest";
 
-import { createNodeServer, openPort } from "../../../src/devnode/server.js";
-import { openNodeSecurity } from "../../../src/devnode/node-tls.js";
-import { ConnectionProblems } from "../../../src/devnode/connection-problems.js";
-import { GrpcPeerLinks } from "../../../src/devnode/connections.js";
+import { createNodeServer, openPort } from "../../../src/node-library/network/server.js";
+import { openNodeSecurity } from "../../../src/node-library/network/node-tls.js";
+import { ConnectionProblems } from "../../../src/node-library/network/connection-problems.js";
+import { GrpcPeerLinks } from "../../../src/node-library/network/connections.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { FakeLog } from "../../support/api/grpc-harness.js";

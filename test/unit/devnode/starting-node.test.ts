@@ -2,7 +2,7 @@
 import { status } from "@grpc/grpc-js";
 import { afterEach, expect, it } from "vitest";
 
-import { createNodeServer, openPort } from "../../../src/devnode/server.js";
+import { createNodeServer, openPort } from "../../../src/node-library/network/server.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { DocumentClient } from "../../support/document-client.js";
 import { FakeLog } from "../../support/api/grpc-harness.js";

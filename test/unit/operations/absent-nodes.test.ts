@@ -2,7 +2,7 @@
 import { status } from "@grpc/grpc-js";
 import { describe, expect, it, vi } from "vitest";
 
-import { CallError } from "../../../src/devnode/call-error.js";
+import { CallError } from "../../../src/node-library/call-error.js";
 import type { ListDataNodesResponse__Output as Nodes } from "../../../src/net/protocol/gen/quidditch/master/ListDataNodesResponse.js";
 import type { ListDeletedIndicesResponse__Output as Deleted } from "../../../src/net/protocol/gen/quidditch/master/ListDeletedIndicesResponse.js";
 import { clusterHealth } from "../../../src/state/health.js";

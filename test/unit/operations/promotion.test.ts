@@ -3,7 +3,7 @@ import { status } from "@grpc/grpc-js";
 import { describe, expect, it } from "vitest";
 
 import { createRandom } from "../../../src/base/random.js";
-import { CallError } from "../../../src/devnode/call-error.js";
+import { CallError } from "../../../src/node-library/call-error.js";
 import { pause } from "../../../src/host/pause.js";
 import { primaryOf } from "../../../src/state/model.js";
 import { casesCount } from "../../support/cases.js";

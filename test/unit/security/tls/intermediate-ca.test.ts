@@ -4,7 +4,10 @@ import { createServer, type AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { expect, it, onTestFinished } from "vitest";
 
-import { openNodeSecurity, type NodeSecurity } from "../../../../src/devnode/node-tls.js";
+import {
+  openNodeSecurity,
+  type NodeSecurity,
+} from "../../../../src/node-library/network/node-tls.js";
 import { systemClock as clock } from "../../../../src/host/system-clock.js";
 import { openDialer } from "../../../../src/security/tls/dialer.js";
 import type { DaemonTls } from "../../../../src/daemon/daemon-tls.js";

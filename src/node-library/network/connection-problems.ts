@@ -4,10 +4,10 @@
  */
 import { status } from "@grpc/grpc-js";
 
-import type { Clock } from "../base/clock.js";
-import { connectionErrorText } from "../base/status-text.js";
-import { CallError, statusOf, textOf } from "./call-error.js";
-import { problemKeptMs, problemsCountMax } from "./limits.js";
+import type { Clock } from "../../base/clock.js";
+import { connectionErrorText } from "../../base/status-text.js";
+import { CallError, statusOf, textOf } from "../call-error.js";
+import { problemKeptMs, problemsCountMax } from "../../devnode/limits.js";
 
 export interface ConnectionProblem extends Pick<Target, "address" | "role">, Explanation {
   /**

@@ -3,57 +3,57 @@
  * `DocumentCalls`, and makes those of `MasterCalls` and `PeerLinks`. Tests replace gRPC with a
  * simulated network. A failed call throws an error with a gRPC status (call-error.ts).
  */
-import type { CreateShardRequest__Output } from "../net/protocol/gen/quidditch/data/CreateShardRequest.js";
-import type { CreateShardResponse } from "../net/protocol/gen/quidditch/data/CreateShardResponse.js";
-import type { DataNodeStats } from "../net/protocol/gen/quidditch/data/DataNodeStats.js";
-import type { DeleteShardRequest__Output } from "../net/protocol/gen/quidditch/data/DeleteShardRequest.js";
-import type { DeleteShardResponse } from "../net/protocol/gen/quidditch/data/DeleteShardResponse.js";
-import type { FlushShardRequest__Output } from "../net/protocol/gen/quidditch/data/FlushShardRequest.js";
-import type { FlushShardResponse } from "../net/protocol/gen/quidditch/data/FlushShardResponse.js";
-import type { GetNodeStatsRequest__Output } from "../net/protocol/gen/quidditch/data/GetNodeStatsRequest.js";
-import type { GetShardInfoRequest__Output } from "../net/protocol/gen/quidditch/data/GetShardInfoRequest.js";
-import type { GetShardStatsRequest__Output } from "../net/protocol/gen/quidditch/data/GetShardStatsRequest.js";
-import type { RefreshShardRequest__Output } from "../net/protocol/gen/quidditch/data/RefreshShardRequest.js";
-import type { RefreshShardResponse } from "../net/protocol/gen/quidditch/data/RefreshShardResponse.js";
-import type { SearchRequest__Output } from "../net/protocol/gen/quidditch/data/SearchRequest.js";
-import type { SearchResponse } from "../net/protocol/gen/quidditch/data/SearchResponse.js";
-import type { ShardInfo } from "../net/protocol/gen/quidditch/data/ShardInfo.js";
-import type { ShardStats } from "../net/protocol/gen/quidditch/data/ShardStats.js";
-import type { UpdateShardRequest__Output } from "../net/protocol/gen/quidditch/data/UpdateShardRequest.js";
-import type { UpdateShardResponse } from "../net/protocol/gen/quidditch/data/UpdateShardResponse.js";
-import type { GetDocumentRequest__Output } from "../net/protocol/gen/quidditch/devnode/GetDocumentRequest.js";
-import type { GetDocumentResponse } from "../net/protocol/gen/quidditch/devnode/GetDocumentResponse.js";
-import type { ListDocumentsRequest__Output } from "../net/protocol/gen/quidditch/devnode/ListDocumentsRequest.js";
-import type { ListDocumentsResponse } from "../net/protocol/gen/quidditch/devnode/ListDocumentsResponse.js";
-import type { PutDocumentRequest__Output } from "../net/protocol/gen/quidditch/devnode/PutDocumentRequest.js";
-import type { PutDocumentResponse } from "../net/protocol/gen/quidditch/devnode/PutDocumentResponse.js";
+import type { CreateShardRequest__Output } from "../../net/protocol/gen/quidditch/data/CreateShardRequest.js";
+import type { CreateShardResponse } from "../../net/protocol/gen/quidditch/data/CreateShardResponse.js";
+import type { DataNodeStats } from "../../net/protocol/gen/quidditch/data/DataNodeStats.js";
+import type { DeleteShardRequest__Output } from "../../net/protocol/gen/quidditch/data/DeleteShardRequest.js";
+import type { DeleteShardResponse } from "../../net/protocol/gen/quidditch/data/DeleteShardResponse.js";
+import type { FlushShardRequest__Output } from "../../net/protocol/gen/quidditch/data/FlushShardRequest.js";
+import type { FlushShardResponse } from "../../net/protocol/gen/quidditch/data/FlushShardResponse.js";
+import type { GetNodeStatsRequest__Output } from "../../net/protocol/gen/quidditch/data/GetNodeStatsRequest.js";
+import type { GetShardInfoRequest__Output } from "../../net/protocol/gen/quidditch/data/GetShardInfoRequest.js";
+import type { GetShardStatsRequest__Output } from "../../net/protocol/gen/quidditch/data/GetShardStatsRequest.js";
+import type { RefreshShardRequest__Output } from "../../net/protocol/gen/quidditch/data/RefreshShardRequest.js";
+import type { RefreshShardResponse } from "../../net/protocol/gen/quidditch/data/RefreshShardResponse.js";
+import type { SearchRequest__Output } from "../../net/protocol/gen/quidditch/data/SearchRequest.js";
+import type { SearchResponse } from "../../net/protocol/gen/quidditch/data/SearchResponse.js";
+import type { ShardInfo } from "../../net/protocol/gen/quidditch/data/ShardInfo.js";
+import type { ShardStats } from "../../net/protocol/gen/quidditch/data/ShardStats.js";
+import type { UpdateShardRequest__Output } from "../../net/protocol/gen/quidditch/data/UpdateShardRequest.js";
+import type { UpdateShardResponse } from "../../net/protocol/gen/quidditch/data/UpdateShardResponse.js";
+import type { GetDocumentRequest__Output } from "../../net/protocol/gen/quidditch/devnode/GetDocumentRequest.js";
+import type { GetDocumentResponse } from "../../net/protocol/gen/quidditch/devnode/GetDocumentResponse.js";
+import type { ListDocumentsRequest__Output } from "../../net/protocol/gen/quidditch/devnode/ListDocumentsRequest.js";
+import type { ListDocumentsResponse } from "../../net/protocol/gen/quidditch/devnode/ListDocumentsResponse.js";
+import type { PutDocumentRequest__Output } from "../../net/protocol/gen/quidditch/devnode/PutDocumentRequest.js";
+import type { PutDocumentResponse } from "../../net/protocol/gen/quidditch/devnode/PutDocumentResponse.js";
 import type {
   RecoverChunk,
   RecoverChunk__Output,
-} from "../net/protocol/gen/quidditch/devnode/RecoverChunk.js";
+} from "../../net/protocol/gen/quidditch/devnode/RecoverChunk.js";
 import type {
   RecoverRequest,
   RecoverRequest__Output,
-} from "../net/protocol/gen/quidditch/devnode/RecoverRequest.js";
+} from "../../net/protocol/gen/quidditch/devnode/RecoverRequest.js";
 import type {
   ReplicateDocumentRequest,
   ReplicateDocumentRequest__Output,
-} from "../net/protocol/gen/quidditch/devnode/ReplicateDocumentRequest.js";
+} from "../../net/protocol/gen/quidditch/devnode/ReplicateDocumentRequest.js";
 import type {
   ReplicateDocumentResponse,
   ReplicateDocumentResponse__Output,
-} from "../net/protocol/gen/quidditch/devnode/ReplicateDocumentResponse.js";
-import type { NodeHeartbeatRequest } from "../net/protocol/gen/quidditch/master/NodeHeartbeatRequest.js";
-import type { NodeHeartbeatResponse__Output } from "../net/protocol/gen/quidditch/master/NodeHeartbeatResponse.js";
-import type { NodeStats } from "../net/protocol/gen/quidditch/master/NodeStats.js";
-import type { RegisterNodeRequest } from "../net/protocol/gen/quidditch/master/RegisterNodeRequest.js";
-import type { RegisterNodeResponse__Output } from "../net/protocol/gen/quidditch/master/RegisterNodeResponse.js";
-import type { ReportShardFailedRequest } from "../net/protocol/gen/quidditch/master/ReportShardFailedRequest.js";
-import type { ReportShardFailedResponse__Output } from "../net/protocol/gen/quidditch/master/ReportShardFailedResponse.js";
-import type { ReportShardStartedRequest } from "../net/protocol/gen/quidditch/master/ReportShardStartedRequest.js";
-import type { ReportShardStartedResponse__Output } from "../net/protocol/gen/quidditch/master/ReportShardStartedResponse.js";
-import type { UnregisterNodeRequest } from "../net/protocol/gen/quidditch/master/UnregisterNodeRequest.js";
-import type { UnregisterNodeResponse__Output } from "../net/protocol/gen/quidditch/master/UnregisterNodeResponse.js";
+} from "../../net/protocol/gen/quidditch/devnode/ReplicateDocumentResponse.js";
+import type { NodeHeartbeatRequest } from "../../net/protocol/gen/quidditch/master/NodeHeartbeatRequest.js";
+import type { NodeHeartbeatResponse__Output } from "../../net/protocol/gen/quidditch/master/NodeHeartbeatResponse.js";
+import type { NodeStats } from "../../net/protocol/gen/quidditch/master/NodeStats.js";
+import type { RegisterNodeRequest } from "../../net/protocol/gen/quidditch/master/RegisterNodeRequest.js";
+import type { RegisterNodeResponse__Output } from "../../net/protocol/gen/quidditch/master/RegisterNodeResponse.js";
+import type { ReportShardFailedRequest } from "../../net/protocol/gen/quidditch/master/ReportShardFailedRequest.js";
+import type { ReportShardFailedResponse__Output } from "../../net/protocol/gen/quidditch/master/ReportShardFailedResponse.js";
+import type { ReportShardStartedRequest } from "../../net/protocol/gen/quidditch/master/ReportShardStartedRequest.js";
+import type { ReportShardStartedResponse__Output } from "../../net/protocol/gen/quidditch/master/ReportShardStartedResponse.js";
+import type { UnregisterNodeRequest } from "../../net/protocol/gen/quidditch/master/UnregisterNodeRequest.js";
+import type { UnregisterNodeResponse__Output } from "../../net/protocol/gen/quidditch/master/UnregisterNodeResponse.js";
 
 export interface CallLimits {
   /** Maximum duration of the call, or Infinity for no limit. */

@@ -1,18 +1,18 @@
 /** gRPC connections of a data node to masters and other data nodes. They never repeat a call. */
 import { type ChannelOptions, type MethodDefinition, status } from "@grpc/grpc-js";
 
-import type { Logger } from "../base/log.js";
-import type { DocumentServiceClient } from "../net/protocol/gen/quidditch/devnode/DocumentService.js";
-import type { RecoverChunk__Output } from "../net/protocol/gen/quidditch/devnode/RecoverChunk.js";
-import type { RecoverRequest } from "../net/protocol/gen/quidditch/devnode/RecoverRequest.js";
-import type { ReplicateDocumentRequest } from "../net/protocol/gen/quidditch/devnode/ReplicateDocumentRequest.js";
-import type { ReplicateDocumentResponse__Output } from "../net/protocol/gen/quidditch/devnode/ReplicateDocumentResponse.js";
-import type { MasterServiceClient } from "../net/protocol/gen/quidditch/master/MasterService.js";
-import { FreshConnection, unaryCall } from "../net/protocol/grpc-client.js";
-import { wire } from "../net/protocol/load.js";
-import { credentialsOf, type OutgoingSecurity } from "../net/protocol/security.js";
-import { nodeClock } from "./async.js";
-import { CallError, statusOf, textOf } from "./call-error.js";
+import type { Logger } from "../../base/log.js";
+import type { DocumentServiceClient } from "../../net/protocol/gen/quidditch/devnode/DocumentService.js";
+import type { RecoverChunk__Output } from "../../net/protocol/gen/quidditch/devnode/RecoverChunk.js";
+import type { RecoverRequest } from "../../net/protocol/gen/quidditch/devnode/RecoverRequest.js";
+import type { ReplicateDocumentRequest } from "../../net/protocol/gen/quidditch/devnode/ReplicateDocumentRequest.js";
+import type { ReplicateDocumentResponse__Output } from "../../net/protocol/gen/quidditch/devnode/ReplicateDocumentResponse.js";
+import type { MasterServiceClient } from "../../net/protocol/gen/quidditch/master/MasterService.js";
+import { FreshConnection, unaryCall } from "../../net/protocol/grpc-client.js";
+import { wire } from "../../net/protocol/load.js";
+import { credentialsOf, type OutgoingSecurity } from "../../net/protocol/security.js";
+import { nodeClock } from "../async.js";
+import { CallError, statusOf, textOf } from "../call-error.js";
 import type { CallLimits, MasterCalls, MasterLink, PeerLinks } from "./calls.js";
 import {
   ConnectionError,
@@ -20,10 +20,10 @@ import {
   explainFailure,
   type Target,
 } from "./connection-problems.js";
-import { reconnectBackoffMaxMs, reconnectBackoffMinMs } from "./limits.js";
+import { reconnectBackoffMaxMs, reconnectBackoffMinMs } from "../../devnode/limits.js";
 import { Masters } from "./masters.js";
 import type { NodeSecurity } from "./node-tls.js";
-import type { DevNodeOptions } from "./options.js";
+import type { DevNodeOptions } from "../../devnode/options.js";
 
 async function withProblemTracking<T>(
   target: Target,

@@ -5,11 +5,11 @@
  */
 import { status } from "@grpc/grpc-js";
 
-import type { ReportShardFailedRequest } from "../net/protocol/gen/quidditch/master/ReportShardFailedRequest.js";
-import { CallError } from "./call-error.js";
-import { failReplicaBudgetMs } from "./limits.js";
-import type { Masters } from "./masters.js";
-import type { Peer, ShardCopy } from "./shard-copy.js";
+import type { ReportShardFailedRequest } from "../../net/protocol/gen/quidditch/master/ReportShardFailedRequest.js";
+import { CallError } from "../call-error.js";
+import { failReplicaBudgetMs } from "../../devnode/limits.js";
+import type { Masters } from "../network/masters.js";
+import type { Peer, ShardCopy } from "../../devnode/shard-copy.js";
 
 export interface Reporter {
   readonly nodeId: string;

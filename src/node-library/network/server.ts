@@ -10,18 +10,18 @@ import type {
   ServerWritableStream,
 } from "@grpc/grpc-js";
 
-import { exitCode, FatalError } from "../base/errors.js";
-import { hostPortText } from "../base/host-port.js";
-import type { Logger } from "../base/log.js";
-import { statusText } from "../base/status-text.js";
-import { NativeServer } from "../net/grpc/server.js";
-import { BoundedListener } from "../net/protocol/bounded-listener.js";
-import type { DataServiceHandlers } from "../net/protocol/gen/quidditch/data/DataService.js";
-import type { DocumentServiceHandlers } from "../net/protocol/gen/quidditch/devnode/DocumentService.js";
-import { wire } from "../net/protocol/load.js";
-import type { IncomingSecurity } from "../net/protocol/security.js";
-import { nodeClock } from "./async.js";
-import { statusOf, textOf } from "./call-error.js";
+import { exitCode, FatalError } from "../../base/errors.js";
+import { hostPortText } from "../../base/host-port.js";
+import type { Logger } from "../../base/log.js";
+import { statusText } from "../../base/status-text.js";
+import { NativeServer } from "../../net/grpc/server.js";
+import { BoundedListener } from "../../net/protocol/bounded-listener.js";
+import type { DataServiceHandlers } from "../../net/protocol/gen/quidditch/data/DataService.js";
+import type { DocumentServiceHandlers } from "../../net/protocol/gen/quidditch/devnode/DocumentService.js";
+import { wire } from "../../net/protocol/load.js";
+import type { IncomingSecurity } from "../../net/protocol/security.js";
+import { nodeClock } from "../async.js";
+import { statusOf, textOf } from "../call-error.js";
 import type { DataCalls, DocumentCalls, StreamCall, UnaryCall } from "./calls.js";
 import {
   callsPerConnectionMax,
@@ -33,8 +33,8 @@ import {
   documentBatchBytesMax,
   keepaliveIntervalMs,
   keepaliveTimeoutMs,
-} from "./limits.js";
-import type { DevNodeOptions } from "./options.js";
+} from "../../devnode/limits.js";
+import type { DevNodeOptions } from "../../devnode/options.js";
 
 /** Despite its type, the result has only those methods of a grpc-js server that a node uses. */
 export function createNodeServer(logger: Logger): Server {

@@ -7,19 +7,25 @@
  */
 import { status } from "@grpc/grpc-js";
 
-import type { Clock } from "../base/clock.js";
-import type { CreateShardRequest__Output } from "../net/protocol/gen/quidditch/data/CreateShardRequest.js";
-import type { DeleteShardRequest__Output } from "../net/protocol/gen/quidditch/data/DeleteShardRequest.js";
-import type { ShardOrder__Output } from "../net/protocol/gen/quidditch/data/ShardOrder.js";
-import type { UpdateShardRequest__Output } from "../net/protocol/gen/quidditch/data/UpdateShardRequest.js";
-import { CallError } from "./call-error.js";
-import type { DiskSpace } from "./disk-space.js";
-import type { FaultGate } from "./faults.js";
+import type { Clock } from "../../base/clock.js";
+import type { CreateShardRequest__Output } from "../../net/protocol/gen/quidditch/data/CreateShardRequest.js";
+import type { DeleteShardRequest__Output } from "../../net/protocol/gen/quidditch/data/DeleteShardRequest.js";
+import type { ShardOrder__Output } from "../../net/protocol/gen/quidditch/data/ShardOrder.js";
+import type { UpdateShardRequest__Output } from "../../net/protocol/gen/quidditch/data/UpdateShardRequest.js";
+import { CallError } from "../call-error.js";
+import type { DiskSpace } from "../../devnode/disk-space.js";
+import type { FaultGate } from "../../devnode/faults.js";
 import type { Fence, FenceRecord } from "./fence.js";
-import { deletedIdsCountMax } from "./limits.js";
-import type { Replica } from "./replica.js";
-import type { Authority, Peer, RecoverySource, ShardCopy, ShardRecord } from "./shard-copy.js";
-import type { FoundDocuments, ShardRegistry } from "./shard-registry.js";
+import { deletedIdsCountMax } from "../../devnode/limits.js";
+import type { Replica } from "../../devnode/replica.js";
+import type {
+  Authority,
+  Peer,
+  RecoverySource,
+  ShardCopy,
+  ShardRecord,
+} from "../../devnode/shard-copy.js";
+import type { FoundDocuments, ShardRegistry } from "../../devnode/shard-registry.js";
 
 export interface OrderDeps {
   /** An order for another process of the same node is rejected. */

@@ -8,14 +8,14 @@
  */
 import { status } from "@grpc/grpc-js";
 
-import type { Clock } from "../base/clock.js";
-import { exitCode, FatalError } from "../base/errors.js";
-import type { Logger } from "../base/log.js";
-import { pause } from "../host/pause.js";
-import type { NodeStats } from "../net/protocol/gen/quidditch/master/NodeStats.js";
-import type { RegisterNodeRequest } from "../net/protocol/gen/quidditch/master/RegisterNodeRequest.js";
-import type { UnregisterNodeRequest } from "../net/protocol/gen/quidditch/master/UnregisterNodeRequest.js";
-import { statusOf, textOf } from "./call-error.js";
+import type { Clock } from "../../base/clock.js";
+import { exitCode, FatalError } from "../../base/errors.js";
+import type { Logger } from "../../base/log.js";
+import { pause } from "../../host/pause.js";
+import type { NodeStats } from "../../net/protocol/gen/quidditch/master/NodeStats.js";
+import type { RegisterNodeRequest } from "../../net/protocol/gen/quidditch/master/RegisterNodeRequest.js";
+import type { UnregisterNodeRequest } from "../../net/protocol/gen/quidditch/master/UnregisterNodeRequest.js";
+import { statusOf, textOf } from "../call-error.js";
 import type { MasterLink, NodeBehaviour } from "./calls.js";
 import { ConnectionError } from "./connection-problems.js";
 import {
@@ -28,9 +28,9 @@ import {
   otherMasterIntervalMs,
   registerDeadlineMs,
   registerRetryMs,
-} from "./limits.js";
+} from "../../devnode/limits.js";
 import type { Masters } from "./masters.js";
-import type { DevNodeOptions } from "./options.js";
+import type { DevNodeOptions } from "../../devnode/options.js";
 
 export interface MembershipTimes {
   readonly heartbeatIntervalMs: number;
