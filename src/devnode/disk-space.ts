@@ -2,22 +2,13 @@
  * Simulates the disk of the reference data node (quidditch-devnode): its size, the space that
  * copies and other files use, and the errors of a full disk. The real files are not affected.
  */
-import { status } from "@grpc/grpc-js";
-
 import { ownValue } from "../base/own-value.js";
-import { CallError } from "../node-library/call-error.js";
-import type { SimulatedHardware, PaceRules } from "./equipment.js";
+import { DiskFullError } from "../node-library/call-error.js";
+import type { ShardRecord } from "../node-library/copies/ordered-copy.js";
+import type { PaceRules, SimulatedHardware } from "./equipment.js";
 import type { FaultGate } from "./faults.js";
-import type { ShardCopy, ShardRecord } from "./shard-copy.js";
+import type { ShardCopy } from "./shard-copy.js";
 import type { ShardRegistry } from "./shard-registry.js";
-
-export class DiskFullError extends CallError {
-  override readonly name = "CallError";
-
-  constructor(message: string) {
-    super(status.RESOURCE_EXHAUSTED, message);
-  }
-}
 
 export class DiskSpace {
   readonly #equipment: SimulatedHardware;

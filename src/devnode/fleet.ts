@@ -7,7 +7,7 @@ import { join } from "node:path";
 
 import { assertDefined } from "../base/assert.js";
 import { fleetStartsCountMax } from "./limits.js";
-import { startDevNode, type DevNodeDeps, type DevNodeHandle } from "./node.js";
+import { type DevNodeDeps, type DevNodeHandle, startDevNode } from "./node.js";
 import type { DevNodeOptions, FleetPlan } from "./options.js";
 
 export class Fleet {

@@ -20,10 +20,11 @@ import type { ShardInfo } from "../net/protocol/gen/quidditch/data/ShardInfo.js"
 import type { ShardStats } from "../net/protocol/gen/quidditch/data/ShardStats.js";
 import { Mutex } from "../node-library/async.js";
 import { CallError } from "../node-library/call-error.js";
-import type { DataCalls, DocumentCalls, NodeBehaviour } from "../node-library/network/calls.js";
+import type { NodeFiles } from "../node-library/files.js";
+import type { DataCalls } from "../node-library/network/calls.js";
+import type { DevNodeBehaviour, DocumentCalls } from "./document-calls.js";
 import { checkDocument, DocumentLog } from "./document-log.js";
 import type { FaultGate } from "./faults.js";
-import type { NodeFiles } from "../node-library/files.js";
 import type { DevNodeOptions } from "./options.js";
 
 interface GoShard {
@@ -42,13 +43,13 @@ interface GoNodeDeps {
   readonly logger: Logger;
 }
 
-export async function openGoNode(deps: GoNodeDeps): Promise<NodeBehaviour> {
+export async function openGoNode(deps: GoNodeDeps): Promise<DevNodeBehaviour> {
   const node = new GoNode(deps);
   await node.load();
   return node;
 }
 
-class GoNode implements NodeBehaviour {
+class GoNode implements DevNodeBehaviour {
   readonly capabilities: readonly string[] = [];
   readonly processUuid = undefined;
   readonly #options: GoNodeDeps["options"];

@@ -4,9 +4,9 @@
  */
 import { exitCode, FatalError } from "../base/errors.js";
 import type { Logger } from "../base/log.js";
+import { openNodeSecurity } from "../node-library/network/node-tls.js";
 import { Fleet } from "./fleet.js";
 import { createJsonLog } from "./json-log.js";
-import { openNodeSecurity } from "../node-library/network/node-tls.js";
 import { type DevNodeHandle, startDevNode } from "./node.js";
 import { type Invocation, parseCommandLine, usage } from "./options.js";
 

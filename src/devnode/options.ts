@@ -1,30 +1,14 @@
 /** Options of a data node, and the parser for the command line of quidditch-devnode. */
 import { parseArgs } from "node:util";
 
-import { FatalError, exitCode } from "../base/errors.js";
-import type { TlsPaths } from "../security/tls/material.js";
+import { exitCode, FatalError } from "../base/errors.js";
+import type { NodeOptions } from "../node-library/node-options.js";
 import type { SimulatedHardware } from "./equipment.js";
 import { fleetCountMax } from "./limits.js";
 
 export type NodeMode = "reference" | "go";
 
-export interface DevNodeOptions {
-  readonly nodeId: string;
-  readonly bindAddr: string;
-  /** 0 selects a free port. */
-  readonly grpcPort: number;
-  /** Host for connections from other nodes. If omitted, `bindAddr` is used. */
-  readonly advertiseAddr?: string;
-  /** gRPC addresses of the masters, as `host:port`. */
-  readonly masters: readonly string[];
-  /** If omitted, the node uses plain text. */
-  readonly tls?: TlsPaths;
-  readonly dataDir: string;
-  readonly tier: string;
-  /** 0 means no limit. */
-  readonly maxShards: number;
-  readonly labels: Readonly<Record<string, string>>;
-  readonly version: string;
+export interface DevNodeOptions extends NodeOptions {
   readonly equipment: SimulatedHardware;
   readonly mode: NodeMode;
 }

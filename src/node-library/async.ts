@@ -1,4 +1,4 @@
-/** The mutex, the deferred promise and the system clock that the reference data node uses. */
+/** The mutex, the deferred promise and the system clock that data nodes use. */
 import type { Clock } from "../base/clock.js";
 
 /**

@@ -49,3 +49,11 @@ const rejectionCodes: readonly status[] = [
 export function isRejection(thrown: unknown): boolean {
   return rejectionCodes.includes(statusOf(thrown));
 }
+
+export class DiskFullError extends CallError {
+  override readonly name = "CallError";
+
+  constructor(message: string) {
+    super(status.RESOURCE_EXHAUSTED, message);
+  }
+}

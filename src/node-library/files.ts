@@ -1,7 +1,4 @@
-/**
- * File system of the reference data node (quidditch-devnode). Tests replace {@link diskFiles} with
- * files in memory.
- */
+/** File system of a data node. Tests replace {@link diskFiles} with files in memory. */
 import { closeSync, constants, fsync, openSync } from "node:fs";
 import {
   type FileHandle,

@@ -1,6 +1,6 @@
 /** Shards on the disk of a data node that has not started yet. */
 import type { StoredDocument } from "../../src/devnode/document-log.js";
-import type { ShardRecord } from "../../src/devnode/shard-copy.js";
+import type { ShardRecord } from "../../src/node-library/copies/ordered-copy.js";
 
 /** A copy with its documents, as a process that is gone left it. */
 export interface LeftCopy {

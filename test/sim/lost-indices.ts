@@ -3,7 +3,7 @@
  * copy on another node, and an operator takes it over while everything else goes on. From then on
  * its documents count as acknowledged. What is left over he has deleted.
  */
-import type { ShardRecord } from "../../src/devnode/shard-copy.js";
+import type { ShardRecord } from "../../src/node-library/copies/ordered-copy.js";
 import type { NodeRecord } from "../../src/state/model.js";
 import type { AdoptIndexRequest } from "../../src/net/protocol/gen/quidditch/master/AdoptIndexRequest.js";
 import type { DiscardIndexRequest } from "../../src/net/protocol/gen/quidditch/master/DiscardIndexRequest.js";

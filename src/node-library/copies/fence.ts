@@ -8,9 +8,9 @@ import { join } from "node:path";
 
 import { status } from "@grpc/grpc-js";
 
-import { FatalError, exitCode } from "../../base/errors.js";
+import { exitCode, FatalError } from "../../base/errors.js";
 import { CallError } from "../call-error.js";
-import { readJsonFile, writeJsonFile, type NodeFiles } from "../files.js";
+import { type NodeFiles, readJsonFile, writeJsonFile } from "../files.js";
 
 /** The UUID is empty until the node has accepted its first leader. */
 export interface FenceRecord {

@@ -1,15 +1,15 @@
 /**
- * Reports the started and failed copies of the reference data node (quidditch-devnode) to the
- * masters. Each report is repeated until a master accepts or rejects it, but a report about an
- * unreachable replica for at most `failReplicaBudgetMs`.
+ * Reports the started and failed copies of a data node to the masters. Each report is repeated
+ * until a master accepts or rejects it, but a report about an unreachable replica for at most
+ * `failReplicaBudgetMs`.
  */
 import { status } from "@grpc/grpc-js";
 
 import type { ReportShardFailedRequest } from "../../net/protocol/gen/quidditch/master/ReportShardFailedRequest.js";
 import { CallError } from "../call-error.js";
-import { failReplicaBudgetMs } from "../../devnode/limits.js";
+import { failReplicaBudgetMs } from "../limits.js";
 import type { Masters } from "../network/masters.js";
-import type { Peer, ShardCopy } from "../../devnode/shard-copy.js";
+import type { OrderedCopy, Peer } from "./ordered-copy.js";
 
 export interface Reporter {
   readonly nodeId: string;
@@ -29,7 +29,7 @@ export class Reports {
   }
 
   /** Reports that the copy has all documents that its primary had in `term`. */
-  async started(copy: ShardCopy, term: number, signal: AbortSignal): Promise<void> {
+  async started(copy: OrderedCopy, term: number, signal: AbortSignal): Promise<void> {
     const request = { ...this.#copyFields(copy), primary_term: term };
     const answer = await this.#masters.callUntilDecided("ReportShardStarted", request, {
       budgetMs: Infinity,
@@ -38,7 +38,7 @@ export class Reports {
     mustBeAcknowledged(answer);
   }
 
-  async failed(copy: ShardCopy, detail: string): Promise<void> {
+  async failed(copy: OrderedCopy, detail: string): Promise<void> {
     await this.#reportFailure({ ...this.#copyFields(copy), detail }, Infinity);
   }
 
@@ -46,7 +46,12 @@ export class Reports {
    * Resolves when the masters have removed an unreachable replica from the in-sync set. Until then,
    * the primary must not acknowledge writes that the replica lacks.
    */
-  async replicaFailed(copy: ShardCopy, term: number, replica: Peer, detail: string): Promise<void> {
+  async replicaFailed(
+    copy: OrderedCopy,
+    term: number,
+    replica: Peer,
+    detail: string,
+  ): Promise<void> {
     const request: ReportShardFailedRequest = {
       ...this.#copyFields(copy),
       allocation_id: replica.allocationId,
@@ -65,7 +70,7 @@ export class Reports {
     mustBeAcknowledged(answer);
   }
 
-  #copyFields(copy: ShardCopy): {
+  #copyFields(copy: OrderedCopy): {
     node_id: string;
     process_uuid: string;
     index_name: string;

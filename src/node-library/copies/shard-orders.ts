@@ -1,9 +1,9 @@
 /**
- * Handles the calls CreateShard, UpdateShard and DeleteShard, which masters send to the reference
- * data node (quidditch-devnode). These calls are named orders. Orders can arrive twice or late: a
- * repeated order has no further effect, and an old order is rejected or ignored. The fence
- * (fence.ts) stores the epoch of the newest leader, and rejects the orders of earlier leaders.
- * Orders for the same shard run one at a time.
+ * Handles the calls CreateShard, UpdateShard and DeleteShard, which masters send to a data node.
+ * These calls are named orders. Orders can arrive twice or late: a repeated order has no further
+ * effect, and an old order is rejected or ignored. The fence (fence.ts) stores the epoch of the
+ * newest leader, and rejects the orders of earlier leaders. Orders for the same shard run one at a
+ * time.
  */
 import { status } from "@grpc/grpc-js";
 
@@ -13,30 +13,26 @@ import type { DeleteShardRequest__Output } from "../../net/protocol/gen/quidditc
 import type { ShardOrder__Output } from "../../net/protocol/gen/quidditch/data/ShardOrder.js";
 import type { UpdateShardRequest__Output } from "../../net/protocol/gen/quidditch/data/UpdateShardRequest.js";
 import { CallError } from "../call-error.js";
-import type { DiskSpace } from "../../devnode/disk-space.js";
-import type { FaultGate } from "../../devnode/faults.js";
+import { deletedIdsCountMax } from "../limits.js";
+import type { CopyRegistry, FoundDocuments } from "./copy-registry.js";
 import type { Fence, FenceRecord } from "./fence.js";
-import { deletedIdsCountMax } from "../../devnode/limits.js";
-import type { Replica } from "../../devnode/replica.js";
-import type {
-  Authority,
-  Peer,
-  RecoverySource,
-  ShardCopy,
-  ShardRecord,
-} from "../../devnode/shard-copy.js";
-import type { FoundDocuments, ShardRegistry } from "../../devnode/shard-registry.js";
+import { OrderTurns } from "./order-turns.js";
+import type { Authority, OrderedCopy, Peer, RecoverySource, ShardRecord } from "./ordered-copy.js";
+import type { Recoveries } from "./recoveries.js";
 
-export interface OrderDeps {
+export interface OrderDeps<Copy extends OrderedCopy> {
   /** An order for another process of the same node is rejected. */
   readonly processUuid: string;
-  readonly disk: DiskSpace;
-  /** Lets tests crash the node at a named step. */
-  readonly gate: FaultGate;
-  readonly registry: ShardRegistry;
+  readonly registry: CopyRegistry<Copy>;
   readonly fence: Fence;
-  readonly replica: Replica;
+  readonly recoveries: Pick<Recoveries<Copy>, "recover">;
   readonly clock: Clock;
+  /** Throws if the disk has no space for a new copy. */
+  readonly mustFitCopy?: (record: ShardRecord) => void;
+  /** Awaited at each named step. */
+  readonly passStep?: (step: "create-ordered" | "create-done" | "delete-ordered") => Promise<void>;
+  /** Called after UpdateShard, which can change the peers in the authority of the copy. */
+  readonly onUpdated?: (copy: Copy) => void;
 }
 
 /** Position of a CreateShard order among the orders for its shard. */
@@ -45,23 +41,21 @@ interface Creation {
   readonly shardVersion: number;
 }
 
-export class ShardOrders {
-  readonly #deps: OrderDeps;
-  readonly #registry: ShardRegistry;
-  readonly #replica: Replica;
+export class ShardOrders<Copy extends OrderedCopy> {
+  readonly #deps: OrderDeps<Copy>;
+  readonly #registry: CopyRegistry<Copy>;
   readonly #maxShards: number;
   readonly #turns = new OrderTurns();
   /** Not stored on disk, because a restarted node rejects all orders for its previous process. */
-  readonly #newestCreations = new WeakMap<ShardCopy, Creation>();
+  readonly #newestCreations = new WeakMap<Copy, Creation>();
   /** Epoch of each deletion by allocation ID, the oldest first. A restore can use an ID again. */
   readonly #deletions = new Map<string, number>();
   #creatingCount = 0;
   #lastCreatedMs: number;
 
-  constructor(deps: OrderDeps, maxShards: number) {
+  constructor(deps: OrderDeps<Copy>, maxShards: number) {
     this.#deps = deps;
     this.#registry = deps.registry;
-    this.#replica = deps.replica;
     this.#maxShards = maxShards;
     this.#lastCreatedMs = creationMs(
       0,
@@ -72,17 +66,12 @@ export class ShardOrders {
   /** Creates a copy: empty, from its primary, or from the files that are already in its folder. */
   create(request: CreateShardRequest__Output): Promise<void> {
     return this.#runOrder(request, async (order) => {
-      if (request.index_name === "" || order.allocation_id === "") {
-        throw invalid("the order lacks the index name or the allocation ID");
-      }
-      if (request.source === "RECOVERY_SOURCE_STALE" && !request.is_primary) {
-        throw invalid("a replica cannot use existing files: its source must be the primary");
-      }
+      mustBeComplete(request, order);
       if (this.#deletions.get(order.allocation_id) === order.epoch) {
         const text = `the order for copy ${order.allocation_id} is late: that copy was deleted`;
         throw new CallError(status.ABORTED, text);
       }
-      await this.#deps.gate.passStep("create-ordered");
+      await this.#deps.passStep?.("create-ordered");
       const nowMs = Math.floor(this.#deps.clock.wallMs());
       this.#lastCreatedMs = Math.max(nowMs, this.#lastCreatedMs + 1);
       const record = recordOf(request, order, this.#lastCreatedMs);
@@ -104,7 +93,7 @@ export class ShardOrders {
         copy.confirmedEpoch = order.epoch;
         this.#newestCreations.set(copy, creation);
       }
-      await this.#deps.gate.passStep("create-done");
+      await this.#deps.passStep?.("create-done");
     });
   }
 
@@ -120,6 +109,7 @@ export class ShardOrders {
       mustNotBeOlder(copy, { primaryTerm: order.primary_term });
       await applyUpdate(copy, request, order);
       if (!copy.writeBlocked) copy.confirmedEpoch = order.epoch;
+      this.#deps.onUpdated?.(copy);
     });
   }
 
@@ -130,7 +120,7 @@ export class ShardOrders {
       if (copy === undefined) return;
       // An order without an allocation ID deletes the copy of this shard, whichever ID it has.
       if (order.allocation_id !== "" && order.allocation_id !== copy.record.allocationId) return;
-      await this.#deps.gate.passStep("delete-ordered");
+      await this.#deps.passStep?.("delete-ordered");
       await this.#registry.delete(copy);
       this.#deletions.set(copy.record.allocationId, order.epoch);
       const [oldest = ""] = this.#deletions.keys();
@@ -153,7 +143,7 @@ export class ShardOrders {
   }
 
   /** Runs a step while no order for the copy runs. */
-  inTurn({ record }: ShardCopy, step: () => Promise<void>): Promise<void> {
+  inTurn({ record }: Copy, step: () => Promise<void>): Promise<void> {
     return this.#turns.run(turnKey(record.indexUuid, record.shard), step);
   }
 
@@ -184,7 +174,7 @@ export class ShardOrders {
   }
 
   /** Compares only the orders of one leader. The fence rejects those of earlier leaders. */
-  #isLate(copy: ShardCopy, { epoch, shardVersion }: Creation): boolean {
+  #isLate(copy: Copy, { epoch, shardVersion }: Creation): boolean {
     const newest = this.#newestCreations.get(copy);
     return newest?.epoch === epoch && shardVersion < newest.shardVersion;
   }
@@ -194,7 +184,7 @@ export class ShardOrders {
       const text = `max shards limit reached (${this.#maxShards})`;
       throw new CallError(status.RESOURCE_EXHAUSTED, text);
     }
-    if (found !== "stale") this.#deps.disk.mustFitCopy(record);
+    if (found !== "stale") this.#deps.mustFitCopy?.(record);
     this.#creatingCount += 1;
     try {
       this.#recoverIfNeeded(await this.#registry.create(record, found));
@@ -206,7 +196,7 @@ export class ShardOrders {
   /**
    * A repeated order restarts the recovery if it is not running, or if the order has a newer term.
    */
-  async #handleRepeat(copy: ShardCopy, record: ShardRecord): Promise<void> {
+  async #handleRepeat(copy: Copy, record: ShardRecord): Promise<void> {
     if (!copy.readable) throw new CallError(status.DATA_LOSS, copy.failure);
     const { source } = record;
     if (copy.record.state === "STARTED" || source === null) return;
@@ -214,12 +204,12 @@ export class ShardOrders {
     const isNewTerm = source.term > (copy.record.source?.term ?? copy.record.primaryTerm);
     if (copy.recovery !== undefined && !isNewTerm) return;
     await copy.change({ primaryTerm: record.primaryTerm, source });
-    this.#replica.recover(copy, source);
+    this.#deps.recoveries.recover(copy, source);
   }
 
   /** Replaces a copy that has another allocation ID with the copy in the order. */
   async #supersede(
-    copy: ShardCopy,
+    copy: Copy,
     record: ShardRecord,
     found: Exclude<FoundDocuments, "stale">,
   ): Promise<void> {
@@ -244,9 +234,9 @@ export class ShardOrders {
    * but it must not accept writes before the first UpdateShard. Until then, the masters may replace
    * the copy, which would lose these writes.
    */
-  #recoverIfNeeded(copy: ShardCopy): void {
+  #recoverIfNeeded(copy: Copy): void {
     const { source } = copy.record;
-    if (source !== null) this.#replica.recover(copy, source);
+    if (source !== null) this.#deps.recoveries.recover(copy, source);
   }
 }
 
@@ -254,7 +244,7 @@ export class ShardOrders {
  * Reuses the existing copy as a stale primary (an outdated copy that an operator has chosen), with
  * the allocation ID and term of the order. Keeps its files, even if they lack documents.
  */
-async function reopen(copy: ShardCopy, record: ShardRecord): Promise<void> {
+async function reopen(copy: OrderedCopy, record: ShardRecord): Promise<void> {
   if (!copy.readable) throw new CallError(status.DATA_LOSS, copy.failure);
   copy.standDown();
   copy.stopRecovery();
@@ -262,25 +252,34 @@ async function reopen(copy: ShardCopy, record: ShardRecord): Promise<void> {
   await copy.change({ ...record, everStarted: true });
 }
 
-function mustNotBeOlder(copy: ShardCopy, order: { readonly primaryTerm: number }): void {
+function mustBeComplete(request: CreateShardRequest__Output, order: ShardOrder__Output): void {
+  if (request.index_name === "" || order.allocation_id === "") {
+    throw invalid("the order lacks the index name or the allocation ID");
+  }
+  if (request.source === "RECOVERY_SOURCE_STALE" && !request.is_primary) {
+    throw invalid("a replica cannot use existing files: its source must be the primary");
+  }
+}
+
+function mustNotBeOlder(copy: OrderedCopy, order: { readonly primaryTerm: number }): void {
   const { primaryTerm } = copy.record;
   if (order.primaryTerm >= primaryTerm) return;
   const text = `${copy.key} follows primary term ${primaryTerm}, but the order has term `;
   throw new CallError(status.FAILED_PRECONDITION, `${text}${order.primaryTerm}`);
 }
 
-function lateCreation(copy: ShardCopy, { allocationId }: ShardRecord): CallError {
+function lateCreation(copy: OrderedCopy, { allocationId }: ShardRecord): CallError {
   const text = `the order for copy ${allocationId} of ${copy.key} is late: a newer order has created copy `;
   return new CallError(status.ABORTED, `${text}${copy.record.allocationId}`);
 }
 
 async function applyUpdate(
-  copy: ShardCopy,
+  copy: OrderedCopy,
   request: UpdateShardRequest__Output,
   order: ShardOrder__Output,
 ): Promise<void> {
   const role = request.is_primary ? "primary" : "replica";
-  const hasServed = hasServedInTerm(copy.record, order.primary_term);
+  const hasServed = hasServedInTerm(copy, order.primary_term);
   if (role === "replica") copy.standDown();
   const storedRole = request.keeps_role === true ? copy.record.role : role;
   await changeRecord(
@@ -316,19 +315,18 @@ async function applyUpdate(
 }
 
 async function changeRecord(
-  copy: ShardCopy,
+  copy: OrderedCopy,
   { role, primaryTerm }: Pick<ShardRecord, "role" | "primaryTerm">,
   shardVersion: number,
 ): Promise<void> {
-  const { state, source, formerSequenceMax, ...before } = copy.record;
+  const { state, source, ...before } = copy.record;
   // A copy that was created empty is STARTED from the beginning. It only receives an update after
   // the masters have accepted its start. A copy that is still recovering can receive one earlier.
   const everStarted = before.everStarted || (state === "STARTED" && source === null);
   const patch = { role, primaryTerm, shardVersion, everStarted };
   const isSameRole = role === before.role && primaryTerm === before.primaryTerm;
-  // `formerSequenceMax`, the upper limit of the sequence numbers from before a restart of the node,
-  // must be on disk before any new write gets a sequence number.
-  if (isSameRole && formerSequenceMax === undefined) copy.changeWithNextDocument(patch);
+  // A copy can change its record when it is loaded, and that must be on disk before any new write.
+  if (isSameRole && !copy.isReloaded) copy.changeWithNextDocument(patch);
   else await copy.change(patch);
 }
 
@@ -340,8 +338,8 @@ function turnKey(indexUuid: string, shard: number): string {
  * True if the copy may have been the primary in this term before a restart or a step-down. Then it
  * has forgotten which copies have recovered from it.
  */
-function hasServedInTerm(record: ShardRecord, term: number): boolean {
-  const wasActive = record.everStarted || record.formerSequenceMax !== undefined;
+function hasServedInTerm({ record, isReloaded }: OrderedCopy, term: number): boolean {
+  const wasActive = record.everStarted || isReloaded;
   return wasActive && record.role === "primary" && record.primaryTerm === term;
 }
 
@@ -415,41 +413,4 @@ function recordOf(
 
 function invalid(text: string): CallError {
   return new CallError(status.INVALID_ARGUMENT, text);
-}
-
-/**
- * Runs steps for different shards concurrently, and those for one shard in order. A step for the
- * whole node runs alone. If a step throws, later steps still run.
- */
-class OrderTurns {
-  /** Last step for each shard since the last step that ran alone. */
-  readonly #shards = new Map<string, Promise<void>>();
-  #alone: Promise<void> = Promise.resolve();
-
-  run<T>(shard: string, step: () => Promise<T>): Promise<T> {
-    const result = (this.#shards.get(shard) ?? this.#alone).then(step);
-    const end = ended(result).then(() => {
-      if (this.#shards.get(shard) === end) this.#shards.delete(shard);
-    });
-    this.#shards.set(shard, end);
-    return result;
-  }
-
-  runAlone<T>(step: () => Promise<T>): Promise<T> {
-    const result = this.idle().then(step);
-    this.#shards.clear();
-    this.#alone = ended(result);
-    return result;
-  }
-
-  async idle(): Promise<void> {
-    await Promise.all([this.#alone, ...this.#shards.values()]);
-  }
-}
-
-function ended(step: Promise<unknown>): Promise<void> {
-  return step.then(
-    () => undefined,
-    () => undefined,
-  );
 }

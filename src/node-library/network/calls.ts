@@ -1,6 +1,5 @@
 /**
- * The gRPC calls of a data node as interfaces. Each node answers the calls of `DataCalls` and
- * `DocumentCalls`, and makes those of `MasterCalls` and `PeerLinks`. Tests replace gRPC with a
+ * The gRPC calls between a data node and the masters as interfaces. Tests replace gRPC with a
  * simulated network. A failed call throws an error with a gRPC status (call-error.ts).
  */
 import type { CreateShardRequest__Output } from "../../net/protocol/gen/quidditch/data/CreateShardRequest.js";
@@ -21,28 +20,6 @@ import type { ShardInfo } from "../../net/protocol/gen/quidditch/data/ShardInfo.
 import type { ShardStats } from "../../net/protocol/gen/quidditch/data/ShardStats.js";
 import type { UpdateShardRequest__Output } from "../../net/protocol/gen/quidditch/data/UpdateShardRequest.js";
 import type { UpdateShardResponse } from "../../net/protocol/gen/quidditch/data/UpdateShardResponse.js";
-import type { GetDocumentRequest__Output } from "../../net/protocol/gen/quidditch/devnode/GetDocumentRequest.js";
-import type { GetDocumentResponse } from "../../net/protocol/gen/quidditch/devnode/GetDocumentResponse.js";
-import type { ListDocumentsRequest__Output } from "../../net/protocol/gen/quidditch/devnode/ListDocumentsRequest.js";
-import type { ListDocumentsResponse } from "../../net/protocol/gen/quidditch/devnode/ListDocumentsResponse.js";
-import type { PutDocumentRequest__Output } from "../../net/protocol/gen/quidditch/devnode/PutDocumentRequest.js";
-import type { PutDocumentResponse } from "../../net/protocol/gen/quidditch/devnode/PutDocumentResponse.js";
-import type {
-  RecoverChunk,
-  RecoverChunk__Output,
-} from "../../net/protocol/gen/quidditch/devnode/RecoverChunk.js";
-import type {
-  RecoverRequest,
-  RecoverRequest__Output,
-} from "../../net/protocol/gen/quidditch/devnode/RecoverRequest.js";
-import type {
-  ReplicateDocumentRequest,
-  ReplicateDocumentRequest__Output,
-} from "../../net/protocol/gen/quidditch/devnode/ReplicateDocumentRequest.js";
-import type {
-  ReplicateDocumentResponse,
-  ReplicateDocumentResponse__Output,
-} from "../../net/protocol/gen/quidditch/devnode/ReplicateDocumentResponse.js";
 import type { NodeHeartbeatRequest } from "../../net/protocol/gen/quidditch/master/NodeHeartbeatRequest.js";
 import type { NodeHeartbeatResponse__Output } from "../../net/protocol/gen/quidditch/master/NodeHeartbeatResponse.js";
 import type { NodeStats } from "../../net/protocol/gen/quidditch/master/NodeStats.js";
@@ -87,24 +64,7 @@ export interface MasterLink {
   close(): void;
 }
 
-export interface PeerLinks {
-  replicate(
-    address: string,
-    request: ReplicateDocumentRequest,
-    limits: CallLimits,
-  ): Promise<ReplicateDocumentResponse__Output>;
-  /** Streams all documents of the primary at `address`. Fails when the signal is aborted. */
-  recover(
-    address: string,
-    request: RecoverRequest,
-    signal: AbortSignal,
-  ): AsyncIterable<RecoverChunk__Output>;
-  close(): void;
-}
-
 export type UnaryCall<Req, Res> = (request: Req) => Res | Promise<Res>;
-
-export type StreamCall<Req, Res> = (request: Req) => Iterable<Res>;
 
 /** DataService: the calls of the masters, and of clients that search. */
 export interface DataCalls {
@@ -119,26 +79,13 @@ export interface DataCalls {
   readonly Search: UnaryCall<SearchRequest__Output, SearchResponse>;
 }
 
-/** DocumentService: the calls of clients that write documents, and of other data nodes. */
-export interface DocumentCalls {
-  readonly PutDocument: UnaryCall<PutDocumentRequest__Output, PutDocumentResponse>;
-  readonly GetDocument: UnaryCall<GetDocumentRequest__Output, GetDocumentResponse>;
-  readonly ListDocuments: UnaryCall<ListDocumentsRequest__Output, ListDocumentsResponse>;
-  readonly ReplicateDocument: UnaryCall<
-    ReplicateDocumentRequest__Output,
-    ReplicateDocumentResponse
-  >;
-  readonly Recover: StreamCall<RecoverRequest__Output, RecoverChunk>;
-}
-
-/** The part of a data node that processes calls (reference-node.ts or go-node.ts). */
+/** The part of a data node that processes calls. */
 export interface NodeBehaviour {
   /** Sent with the registration. */
   readonly capabilities: readonly string[];
   /** Sent with the registration, to distinguish processes with the same node ID. */
   readonly processUuid: string | undefined;
   readonly data: DataCalls;
-  readonly documents: DocumentCalls;
   /** Returns the statistics for the next heartbeat, or undefined if the node sends none. */
   heartbeatStats(): Promise<NodeStats | undefined>;
   onRegistered(): void;

@@ -7,7 +7,7 @@ import { status } from "@grpc/grpc-js";
 import type { Clock } from "../../base/clock.js";
 import { connectionErrorText } from "../../base/status-text.js";
 import { CallError, statusOf, textOf } from "../call-error.js";
-import { problemKeptMs, problemsCountMax } from "../../devnode/limits.js";
+import { problemKeptMs, problemsCountMax } from "../limits.js";
 
 export interface ConnectionProblem extends Pick<Target, "address" | "role">, Explanation {
   /**

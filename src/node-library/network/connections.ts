@@ -1,29 +1,30 @@
 /** gRPC connections of a data node to masters and other data nodes. They never repeat a call. */
-import { type ChannelOptions, type MethodDefinition, status } from "@grpc/grpc-js";
+import {
+  type ChannelCredentials,
+  type ChannelOptions,
+  type Client,
+  type MethodDefinition,
+  status,
+} from "@grpc/grpc-js";
 
 import type { Logger } from "../../base/log.js";
-import type { DocumentServiceClient } from "../../net/protocol/gen/quidditch/devnode/DocumentService.js";
-import type { RecoverChunk__Output } from "../../net/protocol/gen/quidditch/devnode/RecoverChunk.js";
-import type { RecoverRequest } from "../../net/protocol/gen/quidditch/devnode/RecoverRequest.js";
-import type { ReplicateDocumentRequest } from "../../net/protocol/gen/quidditch/devnode/ReplicateDocumentRequest.js";
-import type { ReplicateDocumentResponse__Output } from "../../net/protocol/gen/quidditch/devnode/ReplicateDocumentResponse.js";
 import type { MasterServiceClient } from "../../net/protocol/gen/quidditch/master/MasterService.js";
 import { FreshConnection, unaryCall } from "../../net/protocol/grpc-client.js";
 import { wire } from "../../net/protocol/load.js";
 import { credentialsOf, type OutgoingSecurity } from "../../net/protocol/security.js";
 import { nodeClock } from "../async.js";
-import { CallError, statusOf, textOf } from "../call-error.js";
-import type { CallLimits, MasterCalls, MasterLink, PeerLinks } from "./calls.js";
+import { statusOf, textOf } from "../call-error.js";
+import { reconnectBackoffMaxMs, reconnectBackoffMinMs } from "../limits.js";
+import type { NodeOptions } from "../node-options.js";
+import type { CallLimits, MasterCalls, MasterLink } from "./calls.js";
 import {
   ConnectionError,
   ConnectionProblems,
   explainFailure,
   type Target,
 } from "./connection-problems.js";
-import { reconnectBackoffMaxMs, reconnectBackoffMinMs } from "../../devnode/limits.js";
 import { Masters } from "./masters.js";
 import type { NodeSecurity } from "./node-tls.js";
-import type { DevNodeOptions } from "../../devnode/options.js";
 
 async function withProblemTracking<T>(
   target: Target,
@@ -108,11 +109,19 @@ export class GrpcMasterLink implements MasterLink {
   }
 }
 
-export class GrpcPeerLinks implements PeerLinks {
+type ClientClass<Peer> = new (
+  address: string,
+  credentials: ChannelCredentials,
+  options: ChannelOptions,
+) => Peer;
+
+/** Connections to one service of other data nodes. */
+export abstract class PeerConnections<Peer extends Client> {
   readonly #callerId: string;
   readonly #security: OutgoingSecurity | undefined;
   readonly #problems: ConnectionProblems;
-  readonly #connections = new Map<string, FreshConnection<DocumentServiceClient>>();
+  readonly #connections = new Map<string, FreshConnection<Peer>>();
+  protected abstract readonly service: ClientClass<Peer>;
 
   constructor(
     callerId: string,
@@ -124,66 +133,48 @@ export class GrpcPeerLinks implements PeerLinks {
     this.#problems = problems;
   }
 
-  replicate(
-    address: string,
-    request: ReplicateDocumentRequest,
-    limits: CallLimits,
-  ): Promise<ReplicateDocumentResponse__Output> {
-    const { deadlineMs, signal } = limits;
-    const { ReplicateDocument: method } = wire.DocumentService.service;
-    const send = (client: DocumentServiceClient): Promise<ReplicateDocumentResponse__Output> =>
-      unaryCall(client, method, { request, deadline: Date.now() + deadlineMs, signal });
-    return withProblemTracking(this.#targetAt(address), this.#problems, () =>
-      this.#connectionTo(address).call(deadlineMs, send),
-    );
-  }
-
-  async *recover(
-    address: string,
-    request: RecoverRequest,
-    signal: AbortSignal,
-  ): AsyncIterable<RecoverChunk__Output> {
-    signal.throwIfAborted();
-    const client = await this.#connectionTo(address).ready(Infinity);
-    signal.throwIfAborted();
-    const stream = client.Recover(request);
-    const cancel = (): void => {
-      stream.cancel();
-    };
-    signal.addEventListener("abort", cancel);
-    try {
-      yield* stream as AsyncIterable<RecoverChunk__Output>;
-      this.#problems.resolve(address);
-    } catch (thrown) {
-      // replica.ts aborts a silent stream with a `CallError`, which describes the real failure.
-      const isTimedOut = signal.aborted && signal.reason instanceof CallError;
-      const cause: unknown = isTimedOut ? signal.reason : thrown;
-      throw recordFailure(cause, this.#targetAt(address), this.#problems);
-    } finally {
-      signal.removeEventListener("abort", cancel);
-    }
-  }
-
   /** Later calls open new connections. */
   close(): void {
     for (const connection of this.#connections.values()) connection.close();
     this.#connections.clear();
   }
 
-  #targetAt(address: string): Target {
-    const isSecured = this.#security !== undefined;
-    return { role: "data node", address, callerId: this.#callerId, isSecured };
+  protected unary<Req, Res>(
+    address: string,
+    method: MethodDefinition<Req, Res>,
+    request: Req,
+    { deadlineMs, signal }: CallLimits,
+  ): Promise<Res> {
+    const send = (client: Peer): Promise<Res> =>
+      unaryCall(client, method, { request, deadline: Date.now() + deadlineMs, signal });
+    return withProblemTracking(this.#targetAt(address), this.#problems, () =>
+      this.connectionTo(address).call(deadlineMs, send),
+    );
   }
 
-  #connectionTo(address: string): FreshConnection<DocumentServiceClient> {
+  protected noteSuccess(address: string): void {
+    this.#problems.resolve(address);
+  }
+
+  /** Returns the error with an explanation, if there is one. */
+  protected noteFailure(address: string, thrown: unknown): unknown {
+    return recordFailure(thrown, this.#targetAt(address), this.#problems);
+  }
+
+  protected connectionTo(address: string): FreshConnection<Peer> {
     const known = this.#connections.get(address);
     if (known !== undefined) return known;
     const connection = new FreshConnection(
       address,
-      () => new wire.DocumentService(address, credentialsOf(this.#security), clientOptions),
+      () => new this.service(address, credentialsOf(this.#security), clientOptions),
     );
     this.#connections.set(address, connection);
     return connection;
+  }
+
+  #targetAt(address: string): Target {
+    const isSecured = this.#security !== undefined;
+    return { role: "data node", address, callerId: this.#callerId, isSecured };
   }
 }
 
@@ -201,9 +192,15 @@ export const clientOptions: ChannelOptions = {
   "grpc.service_config_disable_resolution": 1,
 };
 
-export interface NodeLinks {
+export type PeerLinksClass<Peers> = new (
+  callerId: string,
+  security: OutgoingSecurity | undefined,
+  problems: ConnectionProblems,
+) => Peers;
+
+export interface NodeLinks<Peers> {
   readonly masters: Masters<GrpcMasterLink>;
-  readonly peers: GrpcPeerLinks;
+  readonly peers: Peers;
   readonly problems: ConnectionProblems;
   /**
    * Receives true if the masters accept plain text, and false if they require TLS. A node with TLS
@@ -212,16 +209,17 @@ export interface NodeLinks {
   readonly onPlainTextRule: (acceptsPlainText: boolean) => void;
 }
 
-export function createLinks(
-  { nodeId: callerId, masters }: Pick<DevNodeOptions, "nodeId" | "masters">,
+export function createLinks<Peers extends { close(): void }>(
+  { nodeId: callerId, masters }: Pick<NodeOptions, "nodeId" | "masters">,
   security: NodeSecurity | undefined,
   logger: Logger,
-): NodeLinks {
+  peerLinks: PeerLinksClass<Peers>,
+): NodeLinks<Peers> {
   const problems = new ConnectionProblems(nodeClock);
   const links = masters.map(
     (address) => new GrpcMasterLink({ address, callerId }, security?.masters, problems),
   );
-  const peers = new GrpcPeerLinks(callerId, security?.own?.peers, problems);
+  const peers = new peerLinks(callerId, security?.own?.peers, problems);
   return {
     masters: new Masters(links, nodeClock),
     peers,

@@ -9,8 +9,8 @@ import type { Clock } from "../../base/clock.js";
 import { pause } from "../../host/pause.js";
 import type { NodeHeartbeatRequest } from "../../net/protocol/gen/quidditch/master/NodeHeartbeatRequest.js";
 import { isRejection, statusOf } from "../call-error.js";
+import { reportDeadlineMs, reportRetryMs } from "../limits.js";
 import type { CallLimits, MasterCalls, MasterLink } from "./calls.js";
-import { reportDeadlineMs, reportRetryMs } from "../../devnode/limits.js";
 
 export interface Persistence {
   readonly budgetMs: number;

@@ -1,10 +1,7 @@
 /**
- * Registers a data node with the masters.
- *
- * By default (`--mode reference`), the node repeats its registration until that succeeds, then
- * sends a heartbeat every two seconds. It registers again if a heartbeat fails, or if the masters
- * do not know the node. With `--mode go`, it imitates the older data node that is written in Go: it
- * makes only a few attempts to register, and sends no heartbeats.
+ * Registers a data node with the masters. The node repeats its registration until that succeeds,
+ * then sends a heartbeat every two seconds. It registers again if a heartbeat fails, or if the
+ * masters do not know the node.
  */
 import { status } from "@grpc/grpc-js";
 
@@ -16,36 +13,26 @@ import type { NodeStats } from "../../net/protocol/gen/quidditch/master/NodeStat
 import type { RegisterNodeRequest } from "../../net/protocol/gen/quidditch/master/RegisterNodeRequest.js";
 import type { UnregisterNodeRequest } from "../../net/protocol/gen/quidditch/master/UnregisterNodeRequest.js";
 import { statusOf, textOf } from "../call-error.js";
-import type { MasterLink, NodeBehaviour } from "./calls.js";
-import { ConnectionError } from "./connection-problems.js";
 import {
-  goDialDeadlineMs,
-  goDialPausesMs,
-  goRegisterPauseMs,
-  goRegisterTries,
   heartbeatDeadlineMs,
   heartbeatIntervalMs,
   otherMasterIntervalMs,
   registerDeadlineMs,
   registerRetryMs,
-} from "../../devnode/limits.js";
+} from "../limits.js";
+import type { NodeOptions } from "../node-options.js";
+import type { MasterLink, NodeBehaviour } from "./calls.js";
+import { ConnectionError } from "./connection-problems.js";
 import type { Masters } from "./masters.js";
-import type { DevNodeOptions } from "../../devnode/options.js";
 
 export interface MembershipTimes {
   readonly heartbeatIntervalMs: number;
   readonly registerRetryMs: number;
-  readonly goDialDeadlineMs: number;
-  readonly goDialPausesMs: readonly number[];
-  readonly goRegisterPauseMs: number;
 }
 
 export const membershipTimes: MembershipTimes = {
   heartbeatIntervalMs,
   registerRetryMs,
-  goDialDeadlineMs,
-  goDialPausesMs,
-  goRegisterPauseMs,
 };
 
 export interface MembershipDeps<Link extends MasterLink = MasterLink> {
@@ -62,7 +49,7 @@ export interface MembershipDeps<Link extends MasterLink = MasterLink> {
 }
 
 /**
- * Registers a reference node and sends heartbeats until the signal is aborted. Retries after all
+ * Registers a node and sends heartbeats until the signal is aborted. Retries after all
  * failures that can be temporary.
  *
  * @throws FatalError if the node was never registered, and no configured address belongs to a
@@ -98,7 +85,7 @@ export async function keepMembership(deps: MembershipDeps, signal: AbortSignal):
 
 const retryText = "could not register; trying again";
 
-async function registerOnce(
+export async function registerOnce(
   deps: MembershipDeps,
   deadlineMs: number,
   signal: AbortSignal,
@@ -147,42 +134,6 @@ function senderOf(registered: RegisterNodeRequest): UnregisterNodeRequest {
   };
 }
 
-interface DialedLink extends MasterLink {
-  reachable(deadlineMs: number, signal: AbortSignal): Promise<boolean>;
-}
-
-export async function registerLikeGo(
-  deps: MembershipDeps<DialedLink>,
-  signal: AbortSignal,
-): Promise<boolean> {
-  if (!(await dialLikeGo(deps, signal))) return false;
-  for (let tries = 1; ; tries++) {
-    try {
-      await registerOnce(deps, Infinity, signal);
-      deps.onRegistered();
-      return true;
-    } catch (error) {
-      if (signal.aborted) return false;
-      const mayRepeat = statusOf(error) === status.FAILED_PRECONDITION && tries < goRegisterTries;
-      const event = mayRepeat ? "register-failed" : "register-given-up";
-      deps.logger.warn({ event, tries, why: textOf(error) }, "The registration failed");
-      if (!mayRepeat) return false;
-    }
-    await pause(deps.clock, deps.times.goRegisterPauseMs, signal);
-  }
-}
-
-async function dialLikeGo(deps: MembershipDeps<DialedLink>, signal: AbortSignal): Promise<boolean> {
-  for (const pauseMs of deps.times.goDialPausesMs) {
-    if (signal.aborted) return false;
-    if (await deps.masters.current.reachable(deps.times.goDialDeadlineMs, signal)) return true;
-    deps.logger.warn({ event: "dial-failed", pauseMs }, "cannot connect to a master");
-    deps.masters.selectNext();
-    await pause(deps.clock, pauseMs, signal);
-  }
-  return false;
-}
-
 export async function unregister(
   masters: Masters,
   registered: RegisterNodeRequest,
@@ -199,7 +150,7 @@ function isAborted(signal: AbortSignal): boolean {
 
 export function registration(
   options: Pick<
-    DevNodeOptions,
+    NodeOptions,
     "nodeId" | "bindAddr" | "advertiseAddr" | "tier" | "maxShards" | "labels" | "version"
   >,
   port: number,

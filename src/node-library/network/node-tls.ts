@@ -2,14 +2,14 @@
 import type { Duplex } from "node:stream";
 import { TLSSocket } from "node:tls";
 
-import { FatalError, exitCode } from "../../base/errors.js";
+import { exitCode, FatalError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
 import type { IncomingSecurity, OutgoingSecurity } from "../../net/protocol/security.js";
 import { CertificateFiles } from "../../security/tls/certificate-files.js";
 import { Dialer, dialerOfClient, type DialerOptions } from "../../security/tls/dialer.js";
 import { roles } from "../../security/tls/identity.js";
 import type { TlsPaths } from "../../security/tls/material.js";
-import { TlsGate, type GateOptions } from "../../security/tls/tls-gate.js";
+import { type GateOptions, TlsGate } from "../../security/tls/tls-gate.js";
 import { nodeClock } from "../async.js";
 
 export interface NodeSecurity {

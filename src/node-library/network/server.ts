@@ -2,13 +2,7 @@
  * The gRPC server of a data node. It uses {@link NativeServer}, which needs a third of the CPU time
  * of a grpc-js server.
  */
-import type {
-  handleServerStreamingCall,
-  handleUnaryCall,
-  sendUnaryData,
-  Server,
-  ServerWritableStream,
-} from "@grpc/grpc-js";
+import type { handleUnaryCall, sendUnaryData, Server } from "@grpc/grpc-js";
 
 import { exitCode, FatalError } from "../../base/errors.js";
 import { hostPortText } from "../../base/host-port.js";
@@ -17,12 +11,10 @@ import { statusText } from "../../base/status-text.js";
 import { NativeServer } from "../../net/grpc/server.js";
 import { BoundedListener } from "../../net/protocol/bounded-listener.js";
 import type { DataServiceHandlers } from "../../net/protocol/gen/quidditch/data/DataService.js";
-import type { DocumentServiceHandlers } from "../../net/protocol/gen/quidditch/devnode/DocumentService.js";
 import { wire } from "../../net/protocol/load.js";
 import type { IncomingSecurity } from "../../net/protocol/security.js";
 import { nodeClock } from "../async.js";
 import { statusOf, textOf } from "../call-error.js";
-import type { DataCalls, DocumentCalls, StreamCall, UnaryCall } from "./calls.js";
 import {
   callsPerConnectionMax,
   connectionAgeGraceMs,
@@ -30,17 +22,18 @@ import {
   connectionHeldBytesMax,
   connectionIdleMaxMs,
   connectionsMax,
-  documentBatchBytesMax,
   keepaliveIntervalMs,
   keepaliveTimeoutMs,
-} from "../../devnode/limits.js";
-import type { DevNodeOptions } from "../../devnode/options.js";
+  requestBytesMax,
+} from "../limits.js";
+import type { NodeOptions } from "../node-options.js";
+import type { DataCalls, UnaryCall } from "./calls.js";
 
 /** Despite its type, the result has only those methods of a grpc-js server that a node uses. */
 export function createNodeServer(logger: Logger): Server {
   const server = new NativeServer({
     clock: nodeClock,
-    requestBytesMax: documentBatchBytesMax,
+    requestBytesMax,
     answerBytesMax: connectionHeldBytesMax,
     connection: {
       streamsCountMax: callsPerConnectionMax,
@@ -80,7 +73,7 @@ export interface NodePort {
  */
 export async function openPort(
   server: Server,
-  { bindAddr: host, grpcPort: port }: Pick<DevNodeOptions, "bindAddr" | "grpcPort">,
+  { bindAddr: host, grpcPort: port }: Pick<NodeOptions, "bindAddr" | "grpcPort">,
   { security, log }: { readonly security: IncomingSecurity | undefined; readonly log: Logger },
 ): Promise<NodePort> {
   try {
@@ -100,8 +93,8 @@ export async function openPort(
   }
 }
 
-/** Lets tests delay or reject a call before its handler runs (faults.ts). */
-interface Gate {
+/** Lets tests delay or reject a call before its handler runs. */
+export interface Gate {
   pass(): Promise<void>;
 }
 
@@ -111,15 +104,14 @@ interface ShardName {
 }
 
 /**
- * Adds DataService and DocumentService to a server, and logs each order of a master (a call that
- * creates, updates or deletes a shard copy).
+ * Adds DataService to a server, and logs each order of a master (a call that creates, updates or
+ * deletes a shard copy).
  */
-export function addNodeServices(
+export function addDataService(
   server: Server,
   { gate, logger }: { readonly gate: Gate; readonly logger: Logger },
-  node: { readonly data: DataCalls; readonly documents: DocumentCalls },
+  data: DataCalls,
 ): void {
-  const { data, documents } = node;
   const logged =
     <Req extends ShardName, Res>(
       event: string,
@@ -141,18 +133,10 @@ export function addNodeServices(
     GetNodeStats: unaryHandler(gate, data.GetNodeStats),
     Search: unaryHandler(gate, data.Search),
   };
-  const documentHandlers: DocumentServiceHandlers = {
-    PutDocument: unaryHandler(gate, documents.PutDocument),
-    GetDocument: unaryHandler(gate, documents.GetDocument),
-    ListDocuments: unaryHandler(gate, documents.ListDocuments),
-    ReplicateDocument: unaryHandler(gate, documents.ReplicateDocument),
-    Recover: streamHandler(gate, documents.Recover),
-  };
   server.addService(wire.DataService.service, dataHandlers);
-  server.addService(wire.DocumentService.service, documentHandlers);
 }
 
-function unaryHandler<Req, Res>(
+export function unaryHandler<Req, Res>(
   gate: Gate,
   handler: UnaryCall<Req, Res>,
 ): handleUnaryCall<Req, Res> {
@@ -169,45 +153,4 @@ function unaryHandler<Req, Res>(
         },
       );
   };
-}
-
-function streamHandler<Req, Res>(
-  gate: Gate,
-  handler: StreamCall<Req, Res>,
-): handleServerStreamingCall<Req, Res> {
-  return (call) => {
-    gate
-      .pass()
-      .then(() => send(call, handler(call.request)))
-      .then(
-        () => {
-          call.end();
-        },
-        (error: unknown) => {
-          call.emit("error", { code: statusOf(error), details: statusText(textOf(error)) });
-        },
-      );
-  };
-}
-
-async function send<Req, Res>(
-  call: ServerWritableStream<Req, Res>,
-  messages: Iterable<Res>,
-): Promise<void> {
-  for (const message of messages) {
-    if (call.cancelled) return;
-    if (!call.write(message)) await drained(call);
-  }
-}
-
-function drained<Req, Res>(call: ServerWritableStream<Req, Res>): Promise<void> {
-  return new Promise((resolve) => {
-    const done = (): void => {
-      call.off("drain", done);
-      call.off("cancelled", done);
-      resolve();
-    };
-    call.once("drain", done);
-    call.once("cancelled", done);
-  });
 }

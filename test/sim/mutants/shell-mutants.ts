@@ -208,9 +208,9 @@ export const shellMutants: readonly Mutant[] = [
     name: "primary-accepts-before-it-knows-its-replicas",
     pitfall: 0,
     file: "node-library/copies/shard-orders.ts",
-    find: "    if (source !== null) this.#replica.recover(copy, source);\n",
+    find: "    if (source !== null) this.#deps.recoveries.recover(copy, source);\n",
     replace:
-      "    if (source !== null) this.#replica.recover(copy, source);\n" +
+      "    if (source !== null) this.#deps.recoveries.recover(copy, source);\n" +
       '    else if (copy.record.role === "primary") {\n' +
       "      copy.authority = newAuthority(copy.record.primaryTerm, []);\n" +
       "    }\n",

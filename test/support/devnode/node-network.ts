@@ -5,11 +5,11 @@
  */
 import type { CancelSignal } from "../../../src/base/cancel-signal.js";
 import type { Clock } from "../../../src/base/clock.js";
+import type { PeerLinks } from "../../../src/devnode/document-calls.js";
 import type {
   CallLimits,
   MasterCalls,
   MasterLink,
-  PeerLinks,
 } from "../../../src/node-library/network/calls.js";
 import type { RecoverChunk__Output } from "../../../src/net/protocol/gen/quidditch/devnode/RecoverChunk.js";
 import type { RecoverRequest } from "../../../src/net/protocol/gen/quidditch/devnode/RecoverRequest.js";

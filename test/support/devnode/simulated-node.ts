@@ -9,41 +9,37 @@ import { assert, assertDefined } from "../../../src/base/assert.js";
 import type { Clock } from "../../../src/base/clock.js";
 import type { Logger } from "../../../src/base/log.js";
 import type { Random } from "../../../src/base/random.js";
-import { CallError } from "../../../src/node-library/call-error.js";
+import type { DevNodeBehaviour, DocumentCalls } from "../../../src/devnode/document-calls.js";
 import type { StoredDocument } from "../../../src/devnode/document-log.js";
 import { plainEquipment, type SimulatedHardware } from "../../../src/devnode/equipment.js";
-import { FaultGate, noFaults, type Faults } from "../../../src/devnode/faults.js";
+import { FaultGate, type Faults, noFaults } from "../../../src/devnode/faults.js";
 import { openGoNode } from "../../../src/devnode/go-node.js";
-import { Masters } from "../../../src/node-library/network/masters.js";
-import {
-  keepMembership,
-  membershipTimes,
-  registerLikeGo,
-  registration,
-  unregister,
-} from "../../../src/node-library/network/membership.js";
-import type {
-  DataCalls,
-  DocumentCalls,
-  NodeBehaviour,
-  UnaryCall,
-} from "../../../src/node-library/network/calls.js";
+import { registerLikeGo } from "../../../src/devnode/go-registration.js";
 import { openReferenceNode, ReferenceNode } from "../../../src/devnode/reference-node.js";
-import type { ShardRecord } from "../../../src/devnode/shard-copy.js";
 import type { DataNodeStats } from "../../../src/net/protocol/gen/quidditch/data/DataNodeStats.js";
 import type { ListDocumentsResponse } from "../../../src/net/protocol/gen/quidditch/devnode/ListDocumentsResponse.js";
 import type { RecoverChunk } from "../../../src/net/protocol/gen/quidditch/devnode/RecoverChunk.js";
 import type { RecoverRequest__Output } from "../../../src/net/protocol/gen/quidditch/devnode/RecoverRequest.js";
 import { wire } from "../../../src/net/protocol/load.js";
+import { CallError } from "../../../src/node-library/call-error.js";
+import type { ShardRecord } from "../../../src/node-library/copies/ordered-copy.js";
+import type { DataCalls, UnaryCall } from "../../../src/node-library/network/calls.js";
+import { Masters } from "../../../src/node-library/network/masters.js";
+import {
+  keepMembership,
+  membershipTimes,
+  registration,
+  unregister,
+} from "../../../src/node-library/network/membership.js";
 import { silentLogger } from "../cluster/silent-logger.js";
 import { receivedRequest, receivedResponse } from "../wire-messages.js";
 import { Life } from "./life.js";
 import type { CrashKind, MemoryFiles } from "./memory-files.js";
 import {
+  type NetworkCall,
   NetworkMasterLink,
   NetworkPeerLinks,
   nextPartMethod,
-  type NetworkCall,
   type NodeNetwork,
   type StreamPart,
 } from "./node-network.js";
@@ -153,7 +149,7 @@ export function createSimulatedNode(deps: SimulatedNodeDeps): SimulatedNode {
 /** A running process. */
 interface Process {
   readonly life: Life;
-  readonly node: NodeBehaviour;
+  readonly node: DevNodeBehaviour;
   readonly data: DataCalls;
   readonly documents: DocumentCalls;
   readonly gate: FaultGate;
@@ -321,7 +317,7 @@ class Node implements SimulatedNode {
     return Object.assign(process, { membership, data: node.data, documents: node.documents });
   }
 
-  #registration(node: NodeBehaviour): ReturnType<typeof registration> {
+  #registration(node: DevNodeBehaviour): ReturnType<typeof registration> {
     const { nodeId, address, maxShards = 0, tier = "", labels = {} } = this.#deps;
     const { version = "1.0.0" } = this.#deps;
     const colon = address.lastIndexOf(":");

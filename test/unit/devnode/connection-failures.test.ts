@@ -10,7 +10,8 @@ import {
   ConnectionError,
   ConnectionProblems,
 } from "../../../src/node-library/network/connection-problems.js";
-import { GrpcMasterLink, GrpcPeerLinks } from "../../../src/node-library/network/connections.js";
+import { GrpcPeerLinks } from "../../../src/devnode/peer-links.js";
+import { GrpcMasterLink } from "../../../src/node-library/network/connections.js";
 import { openNodeSecurity } from "../../../src/node-library/network/node-tls.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import { FakeLog } from "../../support/api/grpc-harness.js";

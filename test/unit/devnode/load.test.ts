@@ -1,7 +1,7 @@
 /** The reference node measures the time that its copies spend on requests. */
 import { describe, expect, it, onTestFinished } from "vitest";
 
-import { TimeMeter } from "../../../src/devnode/node-stats.js";
+import { TimeMeter } from "../../../src/node-library/meters.js";
 import { primaryOf } from "../../../src/state/model.js";
 import { createEmpty, Harness, update } from "../../support/devnode/harness.js";
 import { MemoryFiles } from "../../support/devnode/memory-files.js";

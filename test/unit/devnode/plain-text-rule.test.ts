@@ -4,7 +4,7 @@ import { afterAll, afterEach, expect, it } from "vitest";
 import { createNodeServer, openPort } from "../../../src/node-library/network/server.js";
 import { openNodeSecurity } from "../../../src/node-library/network/node-tls.js";
 import { ConnectionProblems } from "../../../src/node-library/network/connection-problems.js";
-import { GrpcPeerLinks } from "../../../src/node-library/network/connections.js";
+import { GrpcPeerLinks } from "../../../src/devnode/peer-links.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { FakeLog } from "../../support/api/grpc-harness.js";

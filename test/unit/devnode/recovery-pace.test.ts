@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 
-import { RateMeter } from "../../../src/devnode/node-stats.js";
+import { RateMeter } from "../../../src/node-library/meters.js";
 import { RecoveryPace, type PaceRules } from "../../../src/devnode/equipment.js";
 import { VirtualTime } from "../../support/devnode/virtual-time.js";
 

@@ -1,0 +1,49 @@
+/** gRPC connections of a reference node to other reference nodes. They never repeat a call. */
+import type { DocumentServiceClient } from "../net/protocol/gen/quidditch/devnode/DocumentService.js";
+import type { RecoverChunk__Output } from "../net/protocol/gen/quidditch/devnode/RecoverChunk.js";
+import type { RecoverRequest } from "../net/protocol/gen/quidditch/devnode/RecoverRequest.js";
+import type { ReplicateDocumentRequest } from "../net/protocol/gen/quidditch/devnode/ReplicateDocumentRequest.js";
+import type { ReplicateDocumentResponse__Output } from "../net/protocol/gen/quidditch/devnode/ReplicateDocumentResponse.js";
+import { wire } from "../net/protocol/load.js";
+import { CallError } from "../node-library/call-error.js";
+import type { CallLimits } from "../node-library/network/calls.js";
+import { PeerConnections } from "../node-library/network/connections.js";
+import type { PeerLinks } from "./document-calls.js";
+
+export class GrpcPeerLinks extends PeerConnections<DocumentServiceClient> implements PeerLinks {
+  protected readonly service: typeof wire.DocumentService = wire.DocumentService;
+
+  replicate(
+    address: string,
+    request: ReplicateDocumentRequest,
+    limits: CallLimits,
+  ): Promise<ReplicateDocumentResponse__Output> {
+    return this.unary(address, wire.DocumentService.service.ReplicateDocument, request, limits);
+  }
+
+  async *recover(
+    address: string,
+    request: RecoverRequest,
+    signal: AbortSignal,
+  ): AsyncIterable<RecoverChunk__Output> {
+    signal.throwIfAborted();
+    const client = await this.connectionTo(address).ready(Infinity);
+    signal.throwIfAborted();
+    const stream = client.Recover(request);
+    const cancel = (): void => {
+      stream.cancel();
+    };
+    signal.addEventListener("abort", cancel);
+    try {
+      yield* stream as AsyncIterable<RecoverChunk__Output>;
+      this.noteSuccess(address);
+    } catch (thrown) {
+      // replica.ts aborts a silent stream with a `CallError`, which describes the real failure.
+      const isTimedOut = signal.aborted && signal.reason instanceof CallError;
+      const cause: unknown = isTimedOut ? signal.reason : thrown;
+      throw this.noteFailure(address, cause);
+    } finally {
+      signal.removeEventListener("abort", cancel);
+    }
+  }
+}

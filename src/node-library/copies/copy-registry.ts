@@ -1,0 +1,58 @@
+/** The copies of a node, as the orders of the masters need them, and the names of their folders. */
+import { status } from "@grpc/grpc-js";
+
+import { CallError } from "../call-error.js";
+import type { OrderedCopy, ShardRecord } from "./ordered-copy.js";
+
+/**
+ * Treatment of documents that are already in the folder of a new copy:
+ *
+ * - `empty`: fail.
+ * - `replace`: delete them.
+ * - `peer`: keep them, and update them from the primary.
+ * - `stale`: use them. Fail if there are none.
+ */
+export type FoundDocuments = "empty" | "replace" | "peer" | "stale";
+
+export interface CopyRegistry<Copy extends OrderedCopy> {
+  readonly size: number;
+  all(): readonly Copy[];
+  find(indexUuid: string, shard: number): Copy | undefined;
+  /** Resolves when the copy is durable. */
+  create(record: ShardRecord, treatment: FoundDocuments): Promise<Copy>;
+  /** After a crash, the copy is either complete or deleted. */
+  delete(copy: Copy): Promise<void>;
+}
+
+/**
+ * Finds a copy by index name. If several indices have had that name, returns the newest of those
+ * that the latest leader has confirmed. After a restore, that is not always the newest index.
+ */
+export function namedCopy<Copy extends OrderedCopy>(
+  copies: readonly Copy[],
+  indexName: string,
+  shard: number,
+): Copy {
+  const [found] = copies
+    .filter((copy) => copy.record.indexName === indexName && copy.record.shard === shard)
+    .sort(
+      (a, b) => b.confirmedEpoch - a.confirmedEpoch || b.record.createdAtMs - a.record.createdAtMs,
+    );
+  if (found !== undefined) return found;
+  throw new CallError(status.NOT_FOUND, `shard ${indexName}:${shard} not found`);
+}
+
+export function nothingToOpen({ indexName, shard }: ShardRecord): CallError {
+  return new CallError(status.NOT_FOUND, `no files of ${indexName}:${shard} found to open`);
+}
+
+/** Throws for an invalid UUID or shard number, which must not become part of a path. */
+export function folderName(indexUuid: string, shard: number): string {
+  if (!/^[A-Za-z0-9_-]{1,64}$/.test(indexUuid)) {
+    throw new CallError(status.INVALID_ARGUMENT, `'${indexUuid}' is not an index uuid`);
+  }
+  if (!Number.isInteger(shard) || shard < 0) {
+    throw new CallError(status.INVALID_ARGUMENT, `${shard} is not a shard number`);
+  }
+  return `i-${indexUuid}.${shard}`;
+}

@@ -1,0 +1,68 @@
+/** Answers the calls that the masters send to a data node. */
+import { status } from "@grpc/grpc-js";
+
+import { CallError } from "../call-error.js";
+import type { DataCalls } from "../network/calls.js";
+import { type CopyRegistry, namedCopy } from "./copy-registry.js";
+import type { Fence } from "./fence.js";
+import type { StatsCollector } from "./node-stats.js";
+import type { OrderedCopy } from "./ordered-copy.js";
+import type { ShardOrders } from "./shard-orders.js";
+
+/** The capabilities that a node gets by answering with {@link dataCallsOf}. */
+export const capabilities: readonly string[] = [
+  "empty_replicas",
+  "fencing",
+  "index_uuids",
+  "peer_recovery",
+];
+
+interface Parts<Copy extends OrderedCopy> {
+  readonly registry: CopyRegistry<Copy>;
+  readonly orders: ShardOrders<Copy>;
+  readonly stats: StatsCollector<Copy>;
+  readonly fence: Fence;
+}
+
+export function dataCallsOf<Copy extends OrderedCopy>(parts: Parts<Copy>): DataCalls {
+  const { registry, orders, stats, fence } = parts;
+  const named = (request: { readonly index_name: string; readonly shard_id: number }): Copy =>
+    namedCopy(registry.all(), request.index_name, request.shard_id);
+  return {
+    CreateShard: async (request) => {
+      await orders.create(request);
+      return { acknowledged: true, shard_key: `${request.index_name}:${request.shard_id}` };
+    },
+    UpdateShard: async (request) => {
+      await orders.update(request);
+      return { acknowledged: true };
+    },
+    DeleteShard: async (request) => {
+      await orders.remove(request);
+      return { acknowledged: true };
+    },
+    GetShardInfo: (request) => stats.shardInfo(named(request)),
+    GetShardStats: (request) => stats.shardStats(named(request)),
+    // Refresh and flush only check that the copy exists: acknowledged writes are always synced
+    // and visible.
+    RefreshShard: (request) => {
+      named(request);
+      return { acknowledged: true };
+    },
+    FlushShard: (request) => {
+      named(request);
+      return { acknowledged: true };
+    },
+    Search: () => {
+      throw new CallError(status.UNIMPLEMENTED, "this node does not serve Search");
+    },
+    GetNodeStats: async (request) => {
+      await orders.observeLeader({
+        clusterUuid: request.cluster_uuid ?? "",
+        epoch: request.epoch ?? 0,
+      });
+      const answer = await stats.nodeStats(request.include_shards, fence.record);
+      return request.include_load === true ? { ...answer, load: stats.load() } : answer;
+    },
+  };
+}

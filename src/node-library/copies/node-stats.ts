@@ -1,0 +1,244 @@
+/** Creates the statistics that a data node reports: documents, sizes, rates and load. */
+import { status } from "@grpc/grpc-js";
+
+import type { Clock } from "../../base/clock.js";
+import type { DataNodeStats } from "../../net/protocol/gen/quidditch/data/DataNodeStats.js";
+import type { LoadReport } from "../../net/protocol/gen/quidditch/data/LoadReport.js";
+import type { ShardInfo } from "../../net/protocol/gen/quidditch/data/ShardInfo.js";
+import type { ShardStats } from "../../net/protocol/gen/quidditch/data/ShardStats.js";
+import type { NodeStats } from "../../net/protocol/gen/quidditch/master/NodeStats.js";
+import { CallError } from "../call-error.js";
+import type { HostLoad } from "../host-load.js";
+import { reportedLoadsCountMax } from "../limits.js";
+import { RateMeter, TimeMeter } from "../meters.js";
+import type { ConnectionProblems } from "../network/connection-problems.js";
+import type { CopyRegistry } from "./copy-registry.js";
+import type { FenceRecord } from "./fence.js";
+import type { OrderedCopy } from "./ordered-copy.js";
+import type { Reporter } from "./reports.js";
+
+export interface StatsDeps<Copy extends OrderedCopy> {
+  readonly reporter: Reporter;
+  readonly registry: Pick<CopyRegistry<Copy>, "all" | "size">;
+  readonly bytesOf: (copy: Copy) => number;
+  /** True for a copy that the statistics omit. */
+  readonly isHidden?: (copy: Copy) => boolean;
+  /** Returns values that replace the measured ones. */
+  readonly overrides?: () => Partial<Totals>;
+  readonly clock: Clock;
+  readonly hostLoad: () => Promise<HostLoad>;
+  readonly problems: Pick<ConnectionProblems, "all">;
+}
+
+export interface Totals {
+  readonly docsCount: number;
+  readonly sizeBytes: number;
+  readonly cpuPercent: number;
+  readonly memoryPercent: number;
+  readonly diskTotalBytes: number;
+  readonly diskUsedBytes: number;
+  readonly searchPerSec: number;
+  readonly indexingPerSec: number;
+}
+
+export class StatsCollector<Copy extends OrderedCopy> {
+  readonly #deps: StatsDeps<Copy>;
+  readonly #startedMs: number;
+  readonly #searches: RateMeter = new RateMeter();
+  readonly #writes: RateMeter = new RateMeter();
+  readonly #times = new WeakMap<Copy, CopyTimes>();
+
+  constructor(deps: StatsDeps<Copy>) {
+    this.#deps = deps;
+    this.#startedMs = deps.clock.monotonicMs();
+  }
+
+  /** If `search` returns a promise, the time until its result counts. */
+  timeSearch<T>(copy: Copy, search: () => T): T {
+    const { clock } = this.#deps;
+    const startMs = clock.monotonicMs();
+    copy.searchesCount += 1;
+    this.#searches.note(startMs);
+    const found = search();
+    const end = (): void => {
+      this.#timesOf(copy).searches.note(startMs, clock.monotonicMs());
+    };
+    if (found instanceof Promise) found.then(end, end);
+    else end();
+    return found;
+  }
+
+  /**
+   * Calls `write` synchronously, and measures the time until the write (from a client or from the
+   * primary) is durable.
+   */
+  timeWrite(copy: Copy, write: () => Promise<void>): Promise<void> {
+    const { clock } = this.#deps;
+    const startMs = clock.monotonicMs();
+    copy.writesCount += 1;
+    this.#writes.note(startMs);
+    const durable = write();
+    const end = (): void => {
+      this.#timesOf(copy).writes.note(startMs, clock.monotonicMs());
+    };
+    durable.then(end, end);
+    return durable;
+  }
+
+  load(): LoadReport {
+    const nowMs = this.#deps.clock.monotonicMs();
+    const loads = this.#visibleCopies().flatMap((copy) => {
+      const times = this.#times.get(copy);
+      const search = times?.searches.msPerSec(nowMs) ?? 0;
+      const write = times?.writes.msPerSec(nowMs) ?? 0;
+      return search + write < idleMsPerSec ? [] : [{ record: copy.record, search, write }];
+    });
+    loads.sort((a, b) => b.search + b.write - a.search - a.write);
+    const copies = loads.slice(0, reportedLoadsCountMax).map(({ record, search, write }) => ({
+      index_name: record.indexName,
+      shard_id: record.shard,
+      allocation_id: record.allocationId,
+      search_ms_per_sec: search,
+      write_ms_per_sec: write,
+    }));
+    return { copies };
+  }
+
+  async heartbeat(): Promise<NodeStats> {
+    const totals = await this.#totals();
+    return {
+      total_shards: this.#deps.registry.size,
+      docs_count: totals.docsCount,
+      store_size_bytes: totals.sizeBytes,
+      cpu_usage_percent: totals.cpuPercent,
+      memory_usage_percent: totals.memoryPercent,
+      disk_usage_percent: diskPercent(totals),
+      search_queries_per_sec: Math.round(totals.searchPerSec),
+      indexing_rate_per_sec: Math.round(totals.indexingPerSec),
+      disk_total_bytes: totals.diskTotalBytes,
+      disk_used_bytes: totals.diskUsedBytes,
+    };
+  }
+
+  async nodeStats(includeShards: boolean, fence: FenceRecord): Promise<DataNodeStats> {
+    const { reporter, registry, clock } = this.#deps;
+    const totals = await this.#totals();
+    return {
+      node_id: reporter.nodeId,
+      process_uuid: reporter.processUuid,
+      total_shards: registry.size,
+      total_docs: totals.docsCount,
+      total_size_bytes: totals.sizeBytes,
+      cpu_usage_percent: totals.cpuPercent,
+      memory_usage_percent: totals.memoryPercent,
+      disk_usage_percent: diskPercent(totals),
+      disk_total_bytes: totals.diskTotalBytes,
+      disk_used_bytes: totals.diskUsedBytes,
+      search_queries_per_sec: totals.searchPerSec,
+      indexing_rate_per_sec: totals.indexingPerSec,
+      uptime_seconds: Math.floor((clock.monotonicMs() - this.#startedMs) / 1000),
+      shards: includeShards ? this.#visibleCopies().map((copy) => this.shardStats(copy)) : [],
+      cluster_uuid: fence.clusterUuid,
+      epoch: fence.epoch,
+      connection_problems: this.#deps.problems.all.map((problem) => ({
+        address: problem.address,
+        reason: problem.reason,
+        remedy: problem.remedy,
+        lasts_ms: Math.round(problem.lastsMs),
+        is_master: problem.role === "master",
+      })),
+    };
+  }
+
+  shardInfo(copy: Copy): ShardInfo {
+    const { record } = this.#requireVisible(copy);
+    return {
+      index_name: record.indexName,
+      shard_id: record.shard,
+      is_primary: record.role === "primary",
+      state: stateOf(copy),
+      docs_count: copy.documentsCount,
+      size_bytes: this.#deps.bytesOf(copy),
+      created_at: {
+        seconds: Math.floor(record.createdAtMs / 1000),
+        nanos: (record.createdAtMs % 1000) * 1_000_000,
+      },
+    };
+  }
+
+  shardStats(copy: Copy): ShardStats {
+    const { record } = this.#requireVisible(copy);
+    const times = this.#times.get(copy);
+    return {
+      index_name: record.indexName,
+      shard_id: record.shard,
+      is_primary: record.role === "primary",
+      docs_count: copy.documentsCount,
+      size_bytes: this.#deps.bytesOf(copy),
+      search_queries_total: copy.searchesCount,
+      search_queries_time_millis: Math.round(times?.searches.totalMs ?? 0),
+      indexing_total: copy.writesCount,
+      indexing_time_millis: Math.round(times?.writes.totalMs ?? 0),
+      index_uuid: record.indexUuid,
+      allocation_id: record.allocationId,
+      primary_term: copy.filledTerm ?? record.primaryTerm,
+      state: stateOf(copy),
+      shard_version: copy.obeyedVersion,
+      failure: copy.failure,
+      write_block: copy.writeBlocked,
+    };
+  }
+
+  async #totals(): Promise<Totals> {
+    const { registry, bytesOf, clock, hostLoad, overrides } = this.#deps;
+    const load = await hostLoad();
+    const nowMs = clock.monotonicMs();
+    const readable = registry.all().filter((copy) => copy.readable);
+    return {
+      docsCount: readable.reduce((sum, copy) => sum + copy.documentsCount, 0),
+      sizeBytes: readable.reduce((sum, copy) => sum + bytesOf(copy), 0),
+      ...load,
+      searchPerSec: this.#searches.perSecond(nowMs),
+      indexingPerSec: this.#writes.perSecond(nowMs),
+      ...overrides?.(),
+    };
+  }
+
+  #timesOf(copy: Copy): CopyTimes {
+    let times = this.#times.get(copy);
+    if (times === undefined) {
+      times = { searches: new TimeMeter(), writes: new TimeMeter() };
+      this.#times.set(copy, times);
+    }
+    return times;
+  }
+
+  #visibleCopies(): Copy[] {
+    const { registry, isHidden } = this.#deps;
+    return registry.all().filter((copy) => isHidden?.(copy) !== true);
+  }
+
+  #requireVisible(copy: Copy): Copy {
+    if (this.#deps.isHidden?.(copy) !== true) return copy;
+    throw new CallError(status.NOT_FOUND, `shard ${copy.key} not found`);
+  }
+}
+
+function diskPercent(totals: Totals): number {
+  const { diskTotalBytes, diskUsedBytes } = totals;
+  return diskTotalBytes === 0 ? 0 : (diskUsedBytes / diskTotalBytes) * 100;
+}
+
+function stateOf(
+  copy: OrderedCopy,
+): "SHARD_STATE_INITIALIZING" | "SHARD_STATE_STARTED" | "SHARD_STATE_CLOSED" {
+  if (!copy.readable) return "SHARD_STATE_CLOSED";
+  return copy.isFilled ? "SHARD_STATE_STARTED" : "SHARD_STATE_INITIALIZING";
+}
+
+interface CopyTimes {
+  readonly searches: TimeMeter;
+  readonly writes: TimeMeter;
+}
+
+const idleMsPerSec = 0.01;

@@ -1,0 +1,165 @@
+/**
+ * The part of a shard copy that the masters control with orders: the calls CreateShard, UpdateShard
+ * and DeleteShard, which shard-orders.ts handles. Each kind of data node adds its documents.
+ */
+
+export interface RecoverySource {
+  /** Address of the primary, as `host:port`. */
+  readonly address: string;
+  readonly term: number;
+  /** True if the copy has all documents, and only waits for the masters to accept its start. */
+  readonly isFilled: boolean;
+}
+
+/** The part of a copy that survives a restart. */
+export interface ShardRecord {
+  readonly indexName: string;
+  readonly indexUuid: string;
+  readonly shard: number;
+  readonly allocationId: string;
+  /** Highest known primary term. Writes with a lower term are rejected. */
+  readonly primaryTerm: number;
+  readonly role: "primary" | "replica";
+  readonly state: "INITIALIZING" | "STARTED";
+  /** Shard version in the last UpdateShard order. Older orders are ignored. */
+  readonly shardVersion: number;
+  /** True if the copy was ever started. Then it may contain acknowledged documents. */
+  readonly everStarted: boolean;
+  readonly createdAtMs: number;
+  /** Null if the copy was created empty, or has started. */
+  readonly source: RecoverySource | null;
+}
+
+export interface Peer {
+  readonly nodeId: string;
+  readonly address: string;
+  readonly allocationId: string;
+  readonly inSync: boolean;
+}
+
+/**
+ * Permission to act as primary. Only an order of a leader grants it, and it ends with the process.
+ * It is revoked by an order that demotes or replaces the copy, by a higher term, or if a master
+ * rejects a request of this primary.
+ */
+export interface Authority {
+  readonly term: number;
+  peers: readonly Peer[];
+  /** Allocation IDs of copies that have started a recovery from this primary. */
+  readonly recovering: Set<string>;
+  /** Running requests to remove a copy from the in-sync set, by allocation ID. */
+  readonly removals: Map<string, Promise<void>>;
+}
+
+export abstract class OrderedCopy {
+  /**
+   * Authority from an order that arrived before the copy has started. It becomes effective at the
+   * start.
+   */
+  authorityWhenStarted: Authority | undefined;
+  recovery: AbortController | undefined;
+  /** True if the last order blocks writes of clients. */
+  writeBlocked = false;
+  /** Epoch of the last order that this process has carried out without a write block, or 0. */
+  confirmedEpoch = 0;
+  /** Numbers of reads and of writes that this process has served on this copy. */
+  searchesCount = 0;
+  writesCount = 0;
+  /**
+   * Shard version in the last UpdateShard order that this process has carried out. 0 makes the
+   * masters repeat the order.
+   */
+  obeyedVersion = 0;
+  /** Reason why the copy cannot be used, or empty. */
+  failure = "";
+  /** True after the files were deleted. Then no write may be acknowledged. */
+  removed = false;
+
+  abstract get record(): ShardRecord;
+  abstract get authority(): Authority | undefined;
+  abstract set authority(authority: Authority | undefined);
+  /** False if the files are damaged. Then `failure` has the reason. */
+  abstract get readable(): boolean;
+  /** True if an earlier process has had this copy. */
+  abstract get isReloaded(): boolean;
+  /** 0 if the copy is not readable. */
+  abstract get documentsCount(): number;
+
+  /** The change is visible immediately, and durable when the promise resolves. */
+  abstract change(patch: Partial<ShardRecord>): Promise<void>;
+  /**
+   * Changes the record in memory. The change is durable before the next document is acknowledged.
+   * Until then, a crash loses nothing, because the master repeats its order.
+   */
+  abstract changeWithNextDocument(patch: Partial<ShardRecord>): void;
+  /** Deletes all documents, but keeps the record. */
+  abstract clear(): Promise<void>;
+  /** Sets damaged files aside, so that they can be examined, and starts without documents. */
+  abstract replaceDamaged(): Promise<void>;
+
+  get key(): string {
+    return `${this.record.indexName}:${this.record.shard}`;
+  }
+
+  /**
+   * True if the copy has all documents that its primary has acknowledged. It stays true, because
+   * the primary sends all later writes to the copy until the masters remove the copy. The node's
+   * statistics show such a copy as started, in case the masters have missed the report about the
+   * recovery.
+   */
+  get isFilled(): boolean {
+    return this.record.state === "STARTED" || this.record.source?.isFilled === true;
+  }
+
+  /**
+   * Primary term in which this copy was recovered, even if later writes had a higher term.
+   * Undefined unless the recovery is complete and the masters have not accepted it yet.
+   */
+  get filledTerm(): number | undefined {
+    return this.record.source?.isFilled === true ? this.record.source.term : undefined;
+  }
+
+  becomeStarted(): void {
+    this.authority = this.authorityWhenStarted;
+    this.authorityWhenStarted = undefined;
+    // This change can wait: if a crash loses it, the copy reports again that it has all documents.
+    this.changeWithNextDocument({ state: "STARTED", everStarted: true, source: null });
+  }
+
+  /** Stops acting as primary until a leader sends another order. */
+  standDown(): void {
+    this.authority = undefined;
+    this.authorityWhenStarted = undefined;
+    this.obeyedVersion = 0;
+  }
+
+  /** Cancels a running recovery, but keeps the documents that it has received. */
+  stopRecovery(): void {
+    this.recovery?.abort();
+    this.recovery = undefined;
+  }
+}
+
+/** Returns undefined if the value is not a valid record. Keeps unknown fields. */
+export function parseRecord(value: unknown): ShardRecord | undefined {
+  if (typeof value !== "object" || value === null) return undefined;
+  const record = value as Readonly<Record<keyof ShardRecord, unknown>>;
+  const texts = [record.indexName, record.indexUuid, record.allocationId];
+  const numbers = [record.shard, record.primaryTerm, record.shardVersion, record.createdAtMs];
+  const valid =
+    texts.every((text) => typeof text === "string") &&
+    numbers.every((number) => Number.isSafeInteger(number)) &&
+    typeof record.everStarted === "boolean" &&
+    (record.role === "primary" || record.role === "replica") &&
+    (record.state === "INITIALIZING" || record.state === "STARTED");
+  return valid ? { ...(value as ShardRecord), source: parseSource(value) } : undefined;
+}
+
+function parseSource(record: object): RecoverySource | null {
+  const value: unknown = "source" in record ? record.source : null;
+  if (typeof value !== "object" || value === null) return null;
+  const { address, term, isFilled } = value as Readonly<Record<keyof RecoverySource, unknown>>;
+  const isValid =
+    typeof address === "string" && typeof term === "number" && typeof isFilled === "boolean";
+  return isValid ? { address, term, isFilled } : null;
+}

@@ -1,0 +1,40 @@
+/** Measures the use of the processors, the memory and the disk of a data node. */
+import { statfs } from "node:fs/promises";
+import { availableParallelism, freemem, totalmem } from "node:os";
+
+import { countedBlockBytes } from "../base/files.js";
+
+export interface HostLoad {
+  /** Processor time of this process, as a share of all processors. */
+  readonly cpuPercent: number;
+  readonly memoryPercent: number;
+  readonly diskTotalBytes: number;
+  readonly diskUsedBytes: number;
+}
+
+export function hostLoadOf(directory: string): () => Promise<HostLoad> {
+  let beforeMs = performance.now();
+  let before = process.cpuUsage();
+  let cpuPercent = 0;
+  return async () => {
+    const nowMs = performance.now();
+    // A shorter interval gives only values near 0 and 100.
+    if (nowMs - beforeMs >= 500) {
+      const { user, system } = process.cpuUsage(before);
+      const availableMs = (nowMs - beforeMs) * availableParallelism();
+      cpuPercent = Math.min(100, ((user + system) / 1000 / availableMs) * 100);
+      beforeMs = nowMs;
+      before = process.cpuUsage();
+    }
+    const disk = await statfs(directory);
+    const blockBytes = countedBlockBytes(disk);
+    const usedBlocks = disk.blocks - disk.bfree;
+    return {
+      cpuPercent,
+      memoryPercent: (1 - freemem() / totalmem()) * 100,
+      // Space that is reserved for root is not available for shards.
+      diskTotalBytes: (usedBlocks + disk.bavail) * blockBytes,
+      diskUsedBytes: usedBlocks * blockBytes,
+    };
+  };
+}
