@@ -15,6 +15,7 @@ import type { Capacity, ServerDeps } from "./deps.js";
 import { memoryPurgesCountMax, memoryWarningPercent, routineMemoryPercent } from "./limits.js";
 
 type Deps = Pick<ServerDeps, "controlPlane" | "capacities">;
+type NewIndex = Extract<Command, { readonly kind: "index.create" | "index.adopt" }>;
 
 const remedy = "delete indices or templates, or give all masters more memory";
 
@@ -22,6 +23,8 @@ export class MemoryGuard {
   readonly #deps: Deps;
   /** Growth of the admitted commands that are not applied yet. */
   #pendingBytes = 0;
+  /** Their new indices. The estimate for one is low if a deleted index has the same mapping. */
+  readonly #pendingIndices = new Set<NewIndex>();
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -38,6 +41,8 @@ export class MemoryGuard {
     const addedBytes = capacities === undefined ? 0 : growthBytes(state, command);
     if (capacities === undefined || addedBytes === 0) return propose(command);
     this.#pendingBytes += addedBytes;
+    const addsIndex = command.kind === "index.create" || command.kind === "index.adopt";
+    if (addsIndex) this.#pendingIndices.add(command);
     try {
       const known = await capacities(stateBytes(state) + this.#pendingBytes);
       const percent = isRoutine(command, addedBytes) ? routineMemoryPercent : 100;
@@ -51,6 +56,7 @@ export class MemoryGuard {
       return await propose(command);
     } finally {
       this.#pendingBytes -= addedBytes;
+      if (addsIndex) this.#pendingIndices.delete(command);
     }
   }
 
@@ -90,7 +96,7 @@ export class MemoryGuard {
         "full; try again in a minute, or give all masters more memory";
       throw new MasterError("limit_exceeded", text);
     }
-    const uuids = oldestDeleted(state, missingBytes);
+    const uuids = oldestDeleted(state, missingBytes, this.#pendingIndices);
     if (uuids === undefined) {
       const text =
         `the cluster state cannot grow: it has about ${mebibytes(stateBytes(state))}, and master ` +
@@ -104,13 +110,17 @@ export class MemoryGuard {
 }
 
 /** Returns undefined if all deleted indices together do not free enough. */
-function oldestDeleted(state: ClusterState, missingBytes: number): string[] | undefined {
+function oldestDeleted(
+  state: ClusterState,
+  missingBytes: number,
+  upcoming: Iterable<NewIndex>,
+): string[] | undefined {
   const restorable = [...state.tombstones.values()]
     .filter(({ kept }) => kept !== undefined)
     .sort((a, b) => a.deletedAtMs - b.deletedAtMs);
   let freedBytes = 0;
   let count = 0;
-  for (const bytes of purgedBytes(state, restorable)) {
+  for (const bytes of purgedBytes(state, restorable, upcoming)) {
     freedBytes += bytes;
     count = Math.min(count + 1, memoryPurgesCountMax);
     if (freedBytes >= missingBytes) return restorable.slice(0, count).map((one) => one.indexUuid);

@@ -96,12 +96,17 @@ function withIndex(
   return { bytes: size.bytes + bytesOfMetadata(after) - bytesOfMetadata(before), pool };
 }
 
-/** Yields the bytes that each purge frees, if the tombstones are purged in this order. */
+/**
+ * Yields the bytes that each purge frees, if the tombstones are purged in this order. A mapping that
+ * an upcoming index needs stays in memory.
+ */
 export function* purgedBytes(
   state: ClusterState,
   tombstones: readonly Tombstone[],
+  upcoming: Iterable<{ readonly mappings: Mappings }>,
 ): Generator<number, undefined> {
   let pool = mappingPoolOf(state);
+  for (const { mappings } of upcoming) pool = pool.with(mappings, "");
   for (const { kept } of tombstones) {
     const { bytes } = pool;
     if (kept !== undefined) pool = pool.without(kept.mappings);

@@ -40,6 +40,18 @@ function create(name: string): ReturnType<HttpWrites["ask"]> {
   return http.ask(`PUT /${name}?wait_for_active_shards=0`, body);
 }
 
+/** Only an index with a copy can be restored. */
+async function deleteRestorably(name: string): Promise<void> {
+  const { controlPlane } = http;
+  const index = controlPlane.state.indices.get(name);
+  const ref = { indexName: name, indexUuid: index?.uuid ?? "", shard: 0, slot: 0 };
+  const place = { nodeId: "n1", allocationId: name, expectedShardVersion: index?.version ?? 0 };
+  const cause = { epoch: 0, reason: "test", plan: "", origin: "test" };
+  const assignments = [{ action: "assign", source: "empty", ...ref, ...place } as const];
+  controlPlane.accept({ kind: "shard.assign", ...cause, assignments });
+  await http.ask(`DELETE /${name}`);
+}
+
 async function fill(): Promise<void> {
   const names = Array.from({ length: 24 }, (_, at) => `logs-${String(at)}`);
   for (const name of names.slice(0, 16)) await create(name);
@@ -68,6 +80,28 @@ it("rejects each kind of growth, but accepts deletions and changes of shards", a
   expect((await http.ask("DELETE /logs-1,logs-2")).status).toBe(200);
   expect((await create("books")).status).toBe(200);
 });
+
+it.each([1, 100, 400])(
+  "counts the mapping that a new index of %i shards shares with a deleted one",
+  async (shardsCount) => {
+    const put = (name: string, count: number): ReturnType<HttpWrites["ask"]> =>
+      http.ask(`PUT /${name}?wait_for_active_shards=0`, {
+        settings: { number_of_shards: count, number_of_replicas: 0 },
+        mappings: { _meta: { pad } },
+      });
+    expect((await put("old", 1)).status).toBe(200);
+    expect((await create("other")).status).toBe(200);
+    await deleteRestorably("old");
+    const bytes = stateBytes(http.controlPlane.state) - 1;
+    capacities = [{ nodeId: "m2", bytes }];
+    // A purge would free nothing that the new index does not need again.
+    expect(JSON.stringify((await put("new", shardsCount)).json)).toContain("cannot grow");
+    expect([...http.controlPlane.state.tombstones.values()]).toMatchObject([{ kept: {} }]);
+    await http.ask("DELETE /other");
+    expect((await put("new", shardsCount)).status).toBe(200);
+    expect(stateBytes(http.controlPlane.state)).toBeLessThanOrEqual(bytes);
+  },
+);
 
 it("accepts more replicas and short settings only a little beyond the capacity", async () => {
   await fill();
@@ -144,13 +178,7 @@ it("purges the oldest deleted index if a new one needs its memory, but not for a
   const { controlPlane } = http;
   for (const name of ["old", "new"]) {
     await create(name);
-    const index = controlPlane.state.indices.get(name);
-    const ref = { indexName: name, indexUuid: index?.uuid ?? "", shard: 0, slot: 0 };
-    const place = { nodeId: "n1", allocationId: name, expectedShardVersion: index?.version ?? 0 };
-    const cause = { epoch: 0, reason: "test", plan: "", origin: "test" };
-    const assignments = [{ action: "assign", source: "empty", ...ref, ...place } as const];
-    controlPlane.accept({ kind: "shard.assign", ...cause, assignments });
-    await http.ask(`DELETE /${name}`);
+    await deleteRestorably(name);
   }
   capacities.push({ nodeId: "m3", bytes: 2 * mebibyte, lastingBytes: capacityBytes });
   expect(JSON.stringify((await create("last")).json)).toContain("try again in a minute");
