@@ -1,0 +1,122 @@
+/**
+ * The interface of a storage engine. The library decides what is stored and in which order. An
+ * engine only stores it durably, and searches it.
+ */
+
+/** The newest version of a document. */
+export interface StoredDocument {
+  /** Well-formed Unicode, not empty. */
+  readonly id: string;
+  /** Number of the operation that wrote this version. The first operation of a shard has 0. */
+  readonly sequence: number;
+  /** Primary term of that operation. */
+  readonly term: number;
+  /** Starts at 1, and increases with each operation on this ID. */
+  readonly version: number;
+  /** The result of {@link Prepare}, never empty. Undefined in the marker of a deleted document. */
+  readonly body: Uint8Array | undefined;
+}
+
+/** The effects of one request. An engine does not interpret the bytes. */
+export interface LogRecord {
+  /** Positions in a log are consecutive. */
+  readonly position: number;
+  /** Unique within a log. Later requests usually have higher IDs. */
+  readonly requestId: string;
+  readonly bytes: Uint8Array;
+}
+
+/** The parts of a batch apply in the order of these fields. */
+export interface StoreBatch {
+  /** Removes the log records with a higher position. */
+  readonly dropLogAfter?: number;
+  /** Removes the log records up to and including this position. */
+  readonly dropLogThrough?: number;
+  /** Removes the markers of deleted documents up to and including this sequence number. */
+  readonly dropMarkersThrough?: number;
+  readonly log: readonly LogRecord[];
+  /** Removes these documents without leaving a marker. They need not exist. */
+  readonly removedIds: readonly string[];
+  /** Each replaces the document with its ID, even a newer one. An ID can occur several times. */
+  readonly documents: readonly StoredDocument[];
+  /** Replaces the result of {@link ShardStore.progress}. */
+  readonly progress: string;
+}
+
+export interface StoreSizes {
+  /** Without the markers of deleted documents. */
+  readonly documentsCount: number;
+  readonly diskBytes: number;
+}
+
+/**
+ * The files of one shard copy. Calls of `apply` never overlap with each other, but other calls can
+ * overlap with them. A read sees each batch completely or not at all. It sees all batches whose
+ * `apply` resolved before the read began, and no batch that a power failure could still remove.
+ *
+ * Each method throws a {@link DamagedStoreError} instead of returning damaged data.
+ */
+export interface ShardStore {
+  /** The values after the last batch. */
+  readonly sizes: StoreSizes;
+  /** The text of the last batch, or an empty text in a new store. */
+  progress(): Promise<string>;
+  /** Atomic, and durable when it resolves. After a rejection, the library only calls `close`. */
+  apply(batch: StoreBatch): Promise<void>;
+  /** Returns a document, a marker or undefined for each ID. */
+  read(ids: readonly string[]): Promise<readonly (StoredDocument | undefined)[]>;
+  /**
+   * Returns the documents and markers after `afterId`, ordered by the UTF-8 bytes of their IDs. It
+   * stops when their IDs and bodies have reached `bytesTarget`, so only the end gives an empty list.
+   */
+  scan(afterId: string, bytesTarget: number): Promise<readonly StoredDocument[]>;
+  /** Returns the records after a position in order, and stops like {@link scan}. */
+  readLog(afterPosition: number, bytesTarget: number): Promise<readonly LogRecord[]>;
+  /** Returns the log records that have one of these request IDs, in any order. */
+  findRequests(requestIds: readonly string[]): Promise<readonly LogRecord[]>;
+  /** The engine defines the format of queries and results. */
+  search(query: Uint8Array): Promise<Uint8Array>;
+  /** Lets running calls finish. */
+  close(): Promise<void>;
+}
+
+export interface IndexIdentity {
+  readonly name: string;
+  readonly uuid: string;
+}
+
+export interface Proposal {
+  readonly id: string;
+  readonly source: Uint8Array;
+  /** For a partial update: the present body, into which the source must be merged. */
+  readonly mergeInto: Uint8Array | undefined;
+}
+
+export type Prepared =
+  | { readonly kind: "body"; readonly body: Uint8Array }
+  /** A partial update would change nothing. */
+  | { readonly kind: "unchanged" }
+  | { readonly kind: "invalid"; readonly type: string; readonly reason: string };
+
+/**
+ * Validates a document on the primary, and returns the body that all copies store. Replicas must be
+ * able to index the body without further information.
+ */
+export type Prepare = (proposal: Proposal) => Prepared;
+
+export interface Engine {
+  /** Name and format version, such as `sqlite-1`. Only nodes of the same kind share shards. */
+  readonly kind: string;
+  /**
+   * Opens the store in an existing folder, or creates it durably if the folder is empty. The
+   * library deletes a store by removing its folder.
+   */
+  open(folder: string): Promise<ShardStore>;
+  /** Called for each batch of writes. If omitted, a body is the source, and updates replace it. */
+  preparerOf?(index: IndexIdentity): Promise<Prepare>;
+}
+
+/** Makes the library report the copy as failed, so that the masters rebuild it from another copy. */
+export class DamagedStoreError extends Error {
+  override readonly name = "DamagedStoreError";
+}
