@@ -1,0 +1,44 @@
+/**
+ * The stored form of a document: a header, a line feed, and the source as the client sent it. The
+ * header is a JSON object with the treatment of each mapped field that the document has. So all
+ * copies index a document identically, whichever version of the mapping they know.
+ */
+import type { JsonObject } from "../../base/canonical-json.js";
+import { parseJson } from "../../base/exact-number.js";
+import { ownValue } from "../../base/own-value.js";
+import { fieldValuesOf, type FieldValue, type Treatment } from "./fields.js";
+import type { FieldType } from "./values.js";
+
+/** A rule without parameters is shortened to its type. */
+type Header = Readonly<Record<string, Treatment | FieldType>>;
+
+const lineFeed = 0x0a;
+
+export function bodyOf(treatments: ReadonlyMap<string, Treatment>, source: Uint8Array): Uint8Array {
+  const members = [...treatments].map(([name, treatment]) => {
+    const isPlain = treatment !== "stored" && Object.keys(treatment).length === 1;
+    return [name, isPlain ? treatment.type : treatment] as const;
+  });
+  return Buffer.concat([Buffer.from(`${JSON.stringify(Object.fromEntries(members))}\n`), source]);
+}
+
+/** Returns the bytes that the client sent, as a view of the body. */
+export function sourceOf(body: Uint8Array): Uint8Array {
+  return body.subarray(body.indexOf(lineFeed) + 1);
+}
+
+export function textOf(bytes: Uint8Array): string {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString();
+}
+
+export function fieldValuesOfBody(body: Uint8Array): FieldValue[] {
+  const text = textOf(body);
+  const headerEnd = text.indexOf("\n");
+  const header = parseJson(text.slice(0, headerEnd)) as Header;
+  return fieldValuesOf(parseJson(text.slice(headerEnd + 1)) as JsonObject, (name) => {
+    const treatment = ownValue(header, name);
+    return typeof treatment === "string" && treatment !== "stored"
+      ? { type: treatment }
+      : treatment;
+  });
+}

@@ -1,0 +1,198 @@
+/** Parses the supported part of OpenSearch's query language, and rejects everything else. */
+import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
+import { ownValue } from "../../base/own-value.js";
+import { isSupportedDateFormat } from "../documents/dates.js";
+import type { Mapping } from "../documents/mapping.js";
+import { numberOf, type Scalar } from "../documents/values.js";
+import { queryLevelsMax } from "../limits.js";
+import { preview } from "../request-error.js";
+import { atLeast, bestOf, type Clause, type Comparison } from "./clause.js";
+import { matchClause, prefixClause, rangeClause, targetsOf, termsClause } from "./field-clauses.js";
+import type { MatchOptions, Target } from "./field-clauses.js";
+import { choiceOf, listOf, onlyMemberOf, optionsOf, scalarOf } from "./syntax.js";
+import { shouldCountOf, syntaxError } from "./syntax.js";
+
+interface Context {
+  readonly mapping: Mapping;
+  /** Number of `bool` queries around this one. */
+  readonly level: number;
+}
+
+const parsers: Readonly<Record<string, (body: unknown, context: Context) => Clause>> = {
+  match_all: (body) => boosted({ is: "all" }, optionsOf("match_all", body, ["boost"])),
+  match: parseMatch,
+  match_phrase: parseMatchPhrase,
+  multi_match: parseMultiMatch,
+  term: parseTerm,
+  terms: parseTerms,
+  ids: parseIds,
+  range: parseRange,
+  prefix: parsePrefix,
+  exists: parseExists,
+  bool: parseBool,
+};
+
+/** @throws RequestError */
+export function parseQuery(query: unknown, mapping: Mapping, level = 0): Clause {
+  const [name, body] = onlyMemberOf("query", query);
+  const parse = ownValue(parsers, name);
+  if (parse !== undefined) return parse(body, { mapping, level });
+  const supported = Object.keys(parsers).join(", ");
+  throw syntaxError(`query [${preview(name)}] is not supported; use one of [${supported}]`);
+}
+
+function boosted(clause: Clause, { boost: given }: JsonObject): Clause {
+  if (given === undefined) return clause;
+  const boost = Number(numberOf(scalarOf("boost", given)));
+  if (boost >= 0 && boost <= 1e9) return { is: "boosted", clause, boost };
+  throw syntaxError("[boost] must be a number from 0 to 1000000000");
+}
+
+/** Reads `{ FIELD: VALUE }` or `{ FIELD: { KEY: VALUE, ... } }`. KEY is the first of `keys`. */
+function fieldQueryOf(
+  owner: string,
+  body: unknown,
+  keys: [string, ...string[]],
+): { name: string; value: Scalar; options: JsonObject } {
+  const [name, given] = onlyMemberOf(owner, body);
+  const long = isJsonObject(given) ? given : { [keys[0]]: given };
+  const options = optionsOf(owner, long, [...keys, "boost"]);
+  return { name, value: scalarOf(`${owner}.${keys[0]}`, options[keys[0]]), options };
+}
+
+function onField(name: string, mapping: Mapping, build: (target: Target) => Clause): Clause {
+  return bestOf(targetsOf(name, mapping).map(build));
+}
+
+function match(name: string, mapping: Mapping, text: Scalar, options: MatchOptions): Clause {
+  if (name === "_id") return { is: "ids", ids: [String(text)] };
+  return onField(name, mapping, (target) => matchClause(target, text, options));
+}
+
+function terms(name: string, mapping: Mapping, values: readonly Scalar[]): Clause {
+  if (name === "_id") return { is: "ids", ids: values.map(String) };
+  return onField(name, mapping, (target) => termsClause(target, values));
+}
+
+function matchOptionsOf(options: JsonObject): MatchOptions {
+  const mode = choiceOf("operator", options["operator"], ["or", "and"]) === "or" ? "any" : "all";
+  return { mode, minimumShouldMatch: options["minimum_should_match"] };
+}
+
+function parseMatch(body: unknown, { mapping }: Context): Clause {
+  const query = fieldQueryOf("match", body, ["query", "operator", "minimum_should_match"]);
+  const { name, value, options } = query;
+  return boosted(match(name, mapping, value, matchOptionsOf(options)), options);
+}
+
+function parseMatchPhrase(body: unknown, { mapping }: Context): Clause {
+  const { name, value, options } = fieldQueryOf("match_phrase", body, ["query"]);
+  return boosted(match(name, mapping, value, { mode: "phrase" }), options);
+}
+
+function parseMultiMatch(body: unknown, { mapping }: Context): Clause {
+  const keys = ["query", "fields", "type", "operator", "minimum_should_match", "boost"];
+  const options = optionsOf("multi_match", body, keys);
+  const text = scalarOf("multi_match.query", options["query"]);
+  const type = choiceOf("type", options["type"], ["best_fields", "most_fields", "phrase"]);
+  const how = type === "phrase" ? ({ mode: "phrase" } as const) : matchOptionsOf(options);
+  const fields = listOf(options["fields"]).map((field) => String(scalarOf("fields", field)));
+  if (fields.length === 0 || fields.some((field) => field.includes("*"))) {
+    throw syntaxError("[multi_match] needs a list of [fields], and does not support patterns");
+  }
+  const clauses = fields.map((field) => {
+    const [name = "", boost] = field.split("^");
+    return boosted(match(name, mapping, text, how), { boost });
+  });
+  return boosted(type === "most_fields" ? atLeast(1, clauses) : bestOf(clauses), options);
+}
+
+function parseTerm(body: unknown, { mapping }: Context): Clause {
+  const { name, value, options } = fieldQueryOf("term", body, ["value"]);
+  return boosted(terms(name, mapping, [value]), options);
+}
+
+function parseTerms(body: unknown, { mapping }: Context): Clause {
+  const { boost, ...rest } = isJsonObject(body) ? body : {};
+  const [name, list] = onlyMemberOf("terms", rest);
+  if (!Array.isArray(list)) throw syntaxError("[terms] supports only an array of values");
+  const values = list.map((value) => scalarOf("terms", value));
+  return boosted({ is: "constant", clause: terms(name, mapping, values) }, { boost });
+}
+
+function parseIds(body: unknown): Clause {
+  const options = optionsOf("ids", body, ["values", "boost"]);
+  const ids = listOf(options["values"]).map((id) => String(scalarOf("ids.values", id)));
+  return boosted({ is: "ids", ids }, options);
+}
+
+const comparisons: Readonly<Record<string, Comparison>> = {
+  gt: ">",
+  gte: ">=",
+  lt: "<",
+  lte: "<=",
+};
+
+function parseRange(body: unknown, { mapping }: Context): Clause {
+  const [name, given] = onlyMemberOf("range", body);
+  const options = optionsOf("range", given, [...Object.keys(comparisons), "format", "boost"]);
+  const { format } = options;
+  if (format !== undefined && !(typeof format === "string" && isSupportedDateFormat(format))) {
+    throw syntaxError(`[range] does not support the date format [${preview(format)}]`);
+  }
+  // Of two bounds on the same side, the last one counts.
+  const sides = new Map<string, [Comparison, unknown]>();
+  for (const [key, value] of Object.entries(options)) {
+    const comparison = comparisons[key];
+    if (comparison !== undefined) sides.set(comparison.charAt(0), [comparison, value]);
+  }
+  const bounds = [...sides.values()]
+    .filter(([, value]) => value !== null)
+    .map(([comparison, value]): [Comparison, Scalar] => [comparison, scalarOf("range", value)]);
+  if (bounds.length === 0) return boosted(exists(name, mapping), options);
+  const clause = onField(name, mapping, (target) => {
+    const rule = format === undefined ? target.rule : { ...target.rule, format };
+    return rangeClause({ ...target, rule }, bounds);
+  });
+  return boosted(clause, options);
+}
+
+function parsePrefix(body: unknown, { mapping }: Context): Clause {
+  const { name, value, options } = fieldQueryOf("prefix", body, ["value"]);
+  const clause = onField(name, mapping, (target) => prefixClause(target, String(value)));
+  return boosted(clause, options);
+}
+
+function parseExists(body: unknown, { mapping }: Context): Clause {
+  const options = optionsOf("exists", body, ["field", "boost"]);
+  const name = String(scalarOf("exists.field", options["field"]));
+  if (name.includes("*")) throw syntaxError("[exists] does not support patterns");
+  return boosted(exists(name, mapping), options);
+}
+
+function exists(name: string, mapping: Mapping): Clause {
+  if (name === "_id") return { is: "all" };
+  const [target] = targetsOf(name, mapping);
+  if (target?.isMapped === true) return { is: "range", field: target.field, bounds: [] };
+  return { is: "exists", name };
+}
+
+function parseBool(body: unknown, { mapping, level }: Context): Clause {
+  if (level >= queryLevelsMax) {
+    throw syntaxError(`[bool] queries are nested more than ${queryLevelsMax} levels deep`);
+  }
+  const keys = ["must", "filter", "should", "must_not", "minimum_should_match", "boost"];
+  const options = optionsOf("bool", body, keys);
+  const clausesOf = (key: string): Clause[] =>
+    listOf(options[key]).map((query) => parseQuery(query, mapping, level + 1));
+  const [must, filter] = [clausesOf("must"), clausesOf("filter")];
+  const [should, mustNot] = [clausesOf("should"), clausesOf("must_not")];
+  const given = options["minimum_should_match"];
+  let shouldCountMin = given === undefined ? 0 : shouldCountOf(given, should.length);
+  if (must.length + filter.length === 0) {
+    if (should.length > 0) shouldCountMin = Math.max(1, shouldCountMin);
+    else if (mustNot.length > 0) filter.push({ is: "all" });
+    else return boosted({ is: "all" }, options);
+  }
+  return boosted({ is: "bool", must, filter, should, mustNot, shouldCountMin }, options);
+}

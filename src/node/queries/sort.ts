@@ -1,0 +1,117 @@
+/** Parses `sort` and `search_after`, and converts sort values to OpenSearch's format. */
+import { isJsonObject } from "../../base/canonical-json.js";
+import { exactNumberOf } from "../../base/exact-number.js";
+import { textOf } from "../documents/body.js";
+import type { Mapping } from "../documents/mapping.js";
+import { integerBounds, isScalar, numberOf, valueOf } from "../documents/values.js";
+import type { FieldRule, FieldType, Value } from "../documents/values.js";
+import { sortKeysMax } from "../limits.js";
+import { preview, RequestError } from "../request-error.js";
+import type { IndexedField } from "./clause.js";
+import { fieldError, targetsOf } from "./field-clauses.js";
+import type { SortValue } from "./messages.js";
+import type { FieldNumberOf, SqlValue } from "./sql.js";
+import { choiceOf, listOf, onlyMemberOf, optionsOf, syntaxError } from "./syntax.js";
+
+export interface SortKey {
+  /** `_doc` is the sequence number, which is the same on all copies. */
+  readonly by: "_score" | "_id" | "_doc" | IndexedField;
+  readonly rule: FieldRule;
+  readonly isDescending: boolean;
+  /** Selects one of several values of a document. */
+  readonly mode: "min" | "max";
+  readonly isMissingFirst: boolean;
+}
+
+const specialTypes = { _score: "double", _id: "keyword", _doc: "long" } as const;
+
+/** @throws RequestError */
+export function parseSort(sort: unknown, mapping: Mapping, numberOf: FieldNumberOf): SortKey[] {
+  const list = listOf(sort);
+  if (list.length > sortKeysMax) throw syntaxError(`[sort] has more than ${sortKeysMax} keys`);
+  return list.map((element) => {
+    const [name, given] =
+      typeof element === "string" ? [element, {}] : onlyMemberOf("sort", element);
+    const long = isJsonObject(given) ? given : { order: given };
+    const options = optionsOf("sort", long, ["order", "mode", "missing", "unmapped_type"]);
+    const order = options["order"] ?? (name === "_score" ? "desc" : "asc");
+    const isDescending = choiceOf("order", order, ["asc", "desc"]) === "desc";
+    return {
+      ...(name === "_score" || name === "_id" || name === "_doc"
+        ? { by: name, rule: { type: specialTypes[name] } }
+        : sortFieldOf(name, mapping, numberOf, "unmapped_type" in options)),
+      isDescending,
+      mode: choiceOf("mode", options["mode"], isDescending ? ["max", "min"] : ["min", "max"]),
+      isMissingFirst: choiceOf("missing", options["missing"], ["_last", "_first"]) === "_first",
+    };
+  });
+}
+
+function sortFieldOf(
+  name: string,
+  mapping: Mapping,
+  numberOf: FieldNumberOf,
+  allowsUnknown: boolean,
+): Pick<SortKey, "by" | "rule"> {
+  const targets = targetsOf(name, mapping);
+  if (targets.length === 0 && !allowsUnknown) {
+    throw fieldError(`No mapping found for [${preview(name)}] in order to sort on`);
+  }
+  // An unmapped field sorts by the first of these kinds that the shard has.
+  const target = ["keyword", "number", "boolean", "text"]
+    .flatMap((kind) => targets.filter(({ field }) => field.kind === kind))
+    .find(({ field, isMapped }) => isMapped || numberOf(field) !== undefined);
+  if (target === undefined) {
+    const type = name.endsWith(".keyword") ? "keyword" : "number";
+    return { by: { name, kind: type }, rule: { type } };
+  }
+  if (target.field.kind !== "text") return { by: target.field, rule: target.rule };
+  const reason = `cannot sort by the text field [${name}]; use a keyword field instead`;
+  throw new RequestError("illegal_argument_exception", reason);
+}
+
+/** Returns the sort value of a document that lacks the field. */
+export function missingValueOf({ rule, isDescending, isMissingFirst }: SortKey): Value | null {
+  const isHighest = isDescending === isMissingFirst;
+  if (rule.type === "keyword") return null;
+  if (rule.type === "double" || rule.type === "float") return isHighest ? Infinity : -Infinity;
+  const isLong = rule.type === "long" || rule.type === "date" || rule.type === "number";
+  const bound = isLong ? 2n ** 63n : 2n ** 31n;
+  return isHighest ? bound - 1n : -bound;
+}
+
+/** @throws RequestError */
+export function parseSearchAfter(given: unknown, keys: readonly SortKey[]): (Value | null)[] {
+  if (!Array.isArray(given) || given.length !== keys.length || keys.length === 0) {
+    const reason = "[search_after] must be an array with one value for each key of [sort]";
+    throw new RequestError("illegal_argument_exception", reason);
+  }
+  return keys.map(({ rule }, position) => {
+    const value = afterValueOf(given[position], rule);
+    if (value !== undefined) return value;
+    const reason = `[search_after] has the invalid value [${preview(given[position])}]`;
+    throw new RequestError("illegal_argument_exception", reason);
+  });
+}
+
+function afterValueOf(given: unknown, rule: FieldRule): Value | null | undefined {
+  if (!isScalar(given)) return given === null && rule.type === "keyword" ? null : undefined;
+  if (rule.type === "keyword") return String(given);
+  if (given === "Infinity" || given === "-Infinity") return Number(given);
+  if (rule.type in integerBounds) return numberOf(given);
+  const isCoded = (rule.type === "date" || rule.type === "boolean") && typeof given !== "string";
+  return (isCoded ? numberOf(given) : undefined) ?? valueOf(given, { ...rule, coerce: true });
+}
+
+export function sortValueOf(value: SqlValue, type: FieldType): SortValue {
+  if (value === null || typeof value === "string") return value;
+  if (typeof value === "bigint") return exactNumberOf(String(value));
+  if (typeof value !== "number") return textOf(value);
+  if (!Number.isFinite(value)) return String(value);
+  if (type !== "float") return value;
+  // The shortest decimal number that identifies the float: 0.1 instead of 0.10000000149011612.
+  for (let digitsCount = 1; ; digitsCount++) {
+    const short: number = Number(value.toPrecision(digitsCount));
+    if (Math.fround(short) === value || short === value) return short;
+  }
+}

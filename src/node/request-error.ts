@@ -1,0 +1,18 @@
+/** A document or a search that is rejected. The store is not affected. */
+
+export class RequestError extends Error {
+  override readonly name = "RequestError";
+  /** OpenSearch's name for the error, such as `mapper_parsing_exception`. */
+  readonly type: string;
+
+  constructor(type: string, reason: string) {
+    super(reason);
+    this.type = type;
+  }
+}
+
+/** Returns the start of a value from a request, for an error message. */
+export function preview(value: unknown): string {
+  const text = typeof value === "string" ? value : JSON.stringify(value ?? null);
+  return text.length > 100 ? `${text.slice(0, 100)}...` : text;
+}

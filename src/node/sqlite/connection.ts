@@ -1,0 +1,95 @@
+/** A connection to the database of one copy, with a cache of prepared statements. */
+import { existsSync } from "node:fs";
+import { DatabaseSync, type StatementSync } from "node:sqlite";
+import { crc32 } from "node:zlib";
+import { DamagedStoreError } from "../../node-library/engine.js";
+import type { SqlValue } from "../queries/sql.js";
+import { sqliteCodeOf, sqliteCodes } from "./failures.js";
+import type { Row } from "./rows.js";
+
+const statementsCountMax = 100;
+/** Longer statements come from large queries, which rarely repeat. */
+const cachedLengthMax = 4000;
+
+const settings = `
+  PRAGMA synchronous = FULL;
+  PRAGMA cache_size = -4000;
+  PRAGMA cell_size_check = ON;
+  PRAGMA wal_autocheckpoint = 2000;
+  PRAGMA journal_size_limit = ${16 * 2 ** 20};`;
+
+/** Returns the checksum of the table definitions, which is stored as `user_version`. */
+export function schemaChecksum(database: DatabaseSync): number {
+  const rows = database.prepare("SELECT * FROM sqlite_schema ORDER BY name").all();
+  return crc32(JSON.stringify(rows.map((row) => Object.values(row)))) | 0;
+}
+
+export class Connection {
+  readonly database: DatabaseSync;
+  readonly #statements = new Map<string, StatementSync>();
+
+  constructor(path: string) {
+    if (!existsSync(path)) throw new DamagedStoreError("the database file is missing");
+    // A connection waits for a lock only while another one opens or closes the file.
+    this.database = new DatabaseSync(path, { timeout: 60_000 });
+    try {
+      this.database.exec(settings);
+      this.#verify();
+    } catch (error) {
+      this.database.close();
+      // These statements are valid, so a general error means that the definitions have changed.
+      if (sqliteCodeOf(error) !== sqliteCodes.error) throw error;
+      throw new DamagedStoreError(`the table definitions are invalid: ${String(error)}`);
+    }
+  }
+
+  #verify(): void {
+    const isIntact =
+      this.value("PRAGMA user_version") === schemaChecksum(this.database) &&
+      this.value("PRAGMA journal_mode") === "wal";
+    if (!isIntact) throw new DamagedStoreError("the header or the table definitions are damaged");
+    // Makes FTS5 read its configuration.
+    this.statement("SELECT rowid FROM words WHERE words MATCH '0' AND rowid = 0").get();
+  }
+
+  statement(text: string): StatementSync {
+    let statement = this.#statements.get(text);
+    if (statement === undefined) {
+      statement = this.database.prepare(text);
+      statement.setReturnArrays(true);
+      if (this.#statements.size >= statementsCountMax) this.#statements.clear();
+      if (text.length <= cachedLengthMax) this.#statements.set(text, statement);
+    }
+    return statement;
+  }
+
+  /** Returns the row ID of the last insertion. */
+  run(text: string, ...parameters: SqlValue[]): number {
+    return Number(this.statement(text).run(...parameters).lastInsertRowid);
+  }
+
+  row(text: string, ...parameters: SqlValue[]): Row | undefined {
+    return this.statement(text).get(...parameters) as Row | undefined;
+  }
+
+  /** Returns the first column of the first row. */
+  value(text: string, ...parameters: SqlValue[]): unknown {
+    return this.row(text, ...parameters)?.[0];
+  }
+
+  /** Reads the rows one at a time, so that a caller can stop early. */
+  rows(text: string, ...parameters: SqlValue[]): Iterable<Row> {
+    return this.statement(text).iterate(...parameters) as Iterable<unknown> as Iterable<Row>;
+  }
+
+  transaction<T>(mode: "DEFERRED" | "IMMEDIATE", work: () => T): T {
+    this.run(`BEGIN ${mode}`);
+    try {
+      const result = work();
+      this.run("COMMIT");
+      return result;
+    } finally {
+      if (this.database.isTransaction) this.run("ROLLBACK");
+    }
+  }
+}

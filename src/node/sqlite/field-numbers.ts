@@ -1,0 +1,44 @@
+/** Translates fields to their numbers in one copy. An instance is valid for one transaction. */
+import type { FieldValue } from "../documents/fields.js";
+import { tokensOf, wordsOf } from "../documents/words.js";
+import type { IndexedField } from "../queries/clause.js";
+import { DamagedStoreError } from "../../node-library/engine.js";
+import type { Connection } from "./connection.js";
+
+/** This token separates the values of a document, so that no phrase spans two of them. */
+const gap = " 0 ";
+
+export class FieldNumbers {
+  readonly #connection: Connection;
+  readonly #known = new Map<string, number>();
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  find({ name, kind }: IndexedField): number | undefined {
+    const key = `${kind} ${name}`;
+    const known = this.#known.get(key);
+    if (known !== undefined) return known;
+    const select = "SELECT number FROM fields WHERE name = ? AND kind = ?";
+    const number = this.#connection.value(select, Buffer.from(name), kind) as number | undefined;
+    if (number !== undefined) this.#known.set(key, number);
+    return number;
+  }
+
+  findOrAdd(field: IndexedField): number {
+    const insert = "INSERT INTO fields (name, kind) VALUES (?, ?)";
+    return this.find(field) ?? this.#connection.run(insert, Buffer.from(field.name), field.kind);
+  }
+
+  /** Returns the row of the table `words` for a document whose fields all have numbers. */
+  tokensOf(values: readonly FieldValue[]): string {
+    const texts = values.filter(({ kind }) => kind === "text");
+    const parts = texts.map((text) => {
+      const number = this.find(text);
+      if (number === undefined) throw new DamagedStoreError("a field of a document is missing");
+      return tokensOf(number, wordsOf(String(text.value)));
+    });
+    return parts.join(gap);
+  }
+}

@@ -1,0 +1,65 @@
+/** The operations that a worker thread runs on the database at a path. */
+import type { StoreBatch, StoreSizes } from "../../node-library/engine.js";
+import { checkStep } from "./checking.js";
+import { Connection } from "./connection.js";
+import { createIfMissing, diskBytesOf } from "./files.js";
+import { findRequests, read, readLog, readState, scan } from "./reading.js";
+import { search } from "./searching.js";
+import { applyBatch } from "./writing.js";
+
+type Operation<Run> = Run extends (connection: Connection, ...rest: infer Rest) => infer Result
+  ? (path: string, ...rest: Rest) => Result
+  : never;
+
+export interface Operations {
+  readonly open: (path: string) => StoreSizes;
+  readonly apply: (path: string, batch: StoreBatch) => StoreSizes;
+  readonly readState: Operation<typeof readState>;
+  readonly read: Operation<typeof read>;
+  readonly scan: Operation<typeof scan>;
+  readonly readLog: Operation<typeof readLog>;
+  readonly findRequests: Operation<typeof findRequests>;
+  readonly search: Operation<typeof search>;
+  readonly checkStep: Operation<typeof checkStep>;
+  /** Closes the files. The next operation opens them again. */
+  readonly release: (path: string) => void;
+}
+
+const connections = new Map<string, Connection>();
+
+function connectionTo(path: string): Connection {
+  const connection = connections.get(path) ?? new Connection(path);
+  connections.set(path, connection);
+  return connection;
+}
+
+function connected<Rest extends unknown[], Result>(
+  run: (connection: Connection, ...rest: Rest) => Result,
+): (path: string, ...rest: Rest) => Result {
+  return (path, ...rest) => run(connectionTo(path), ...rest);
+}
+
+export const operations: Operations = {
+  open(path) {
+    createIfMissing(path);
+    const connection = connectionTo(path);
+    // A killed process can leave a batch that is written but not synced. A checkpoint syncs it.
+    connection.row("PRAGMA wal_checkpoint(PASSIVE)");
+    return { documentsCount: readState(connection).documentsCount, diskBytes: diskBytesOf(path) };
+  },
+  apply(path, batch) {
+    return { documentsCount: applyBatch(connectionTo(path), batch), diskBytes: diskBytesOf(path) };
+  },
+  readState: connected(readState),
+  read: connected(read),
+  scan: connected(scan),
+  readLog: connected(readLog),
+  findRequests: connected(findRequests),
+  search: connected(search),
+  checkStep: connected(checkStep),
+  release(path) {
+    const connection = connections.get(path);
+    connections.delete(path);
+    connection?.database.close();
+  },
+};

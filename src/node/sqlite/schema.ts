@@ -1,0 +1,41 @@
+/**
+ * The disk format of a shard copy. A change to the tables, the checksums (rows.ts), the bodies or
+ * the words (documents/) needs a new format version. Text from clients is stored as UTF-8 in BLOBs.
+ */
+
+export const formatVersion = 1;
+
+/** The version is in the name, so that damage to the file cannot look like a newer format. */
+export const databaseName: string = `shard-v${formatVersion}.db`;
+
+export const schema = `
+  -- One row. The count is stored, so that opening a copy reads no documents.
+  CREATE TABLE state (
+    progress BLOB NOT NULL, documents_count INTEGER NOT NULL, checksum INTEGER NOT NULL);
+
+  -- A row without a body is the marker of a deleted document. The number is local to the copy.
+  CREATE TABLE documents (
+    number INTEGER PRIMARY KEY, id BLOB NOT NULL, sequence INTEGER NOT NULL, term INTEGER NOT NULL,
+    version INTEGER NOT NULL, checksum INTEGER NOT NULL, body BLOB);
+  CREATE UNIQUE INDEX documents_by_id ON documents (id);
+  CREATE INDEX markers ON documents (sequence) WHERE body IS NULL;
+
+  CREATE TABLE log (
+    position INTEGER PRIMARY KEY, request_id BLOB NOT NULL, checksum INTEGER NOT NULL,
+    bytes BLOB NOT NULL);
+  CREATE INDEX log_by_request ON log (request_id);
+
+  -- The fields that at least one document has. Field names never become names in SQL.
+  CREATE TABLE fields (number INTEGER PRIMARY KEY, name BLOB NOT NULL, kind TEXT NOT NULL);
+  CREATE UNIQUE INDEX fields_by_name ON fields (name, kind);
+
+  -- The table serves sorting and the index serves queries. A text field has the single value 0.
+  CREATE TABLE field_values (
+    document INTEGER NOT NULL, field INTEGER NOT NULL, value NOT NULL,
+    PRIMARY KEY (document, field, value)) WITHOUT ROWID;
+  CREATE INDEX values_by_field ON field_values (field, value);
+
+  -- One row for each document with text. The tokenizer only splits at spaces and folds the case.
+  CREATE VIRTUAL TABLE words USING fts5 (
+    tokens, content = '', tokenize = "unicode61 remove_diacritics 0 categories 'L* M* N* P* S* C*'");
+`;

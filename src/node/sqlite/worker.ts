@@ -1,0 +1,18 @@
+/** A thread that runs SQLite. It answers each call before it reads the next one. */
+import { parentPort } from "node:worker_threads";
+import { failureOf } from "./failures.js";
+import { operations } from "./operations.js";
+import type { Call, Reply } from "./thread.js";
+
+function replyTo({ name, path, rest }: Call): Reply {
+  try {
+    const operation = operations[name] as (path: string, ...rest: readonly unknown[]) => unknown;
+    return { result: operation(path, ...rest) };
+  } catch (error) {
+    return { failure: failureOf(error, path) };
+  }
+}
+
+parentPort?.on("message", (call: Call) => {
+  parentPort?.postMessage(replyTo(call));
+});
