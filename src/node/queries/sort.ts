@@ -58,7 +58,7 @@ function sortFieldOf(
     throw fieldError(`No mapping found for [${preview(name)}] in order to sort on`);
   }
   // An unmapped field sorts by the first of these kinds that the shard has.
-  const target = ["keyword", "number", "boolean", "text"]
+  const target = ["keyword", "number", "date", "boolean", "text"]
     .flatMap((kind) => targets.filter(({ field }) => field.kind === kind))
     .find(({ field, isMapped }) => isMapped || numberOf(field) !== undefined);
   if (target === undefined) {

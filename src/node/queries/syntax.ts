@@ -12,7 +12,8 @@ export function optionsOf(owner: string, value: unknown, allowed: readonly strin
   if (!isJsonObject(value)) throw syntaxError(`[${owner}] must be an object`);
   const unknown = Object.keys(value).find((key) => !allowed.includes(key));
   if (unknown === undefined) return value;
-  throw syntaxError(
+  throw new RequestError(
+    owner === "bool" ? "x_content_parse_exception" : "parsing_exception",
     `[${owner}] does not support [${preview(unknown)}]; it supports [${allowed.join(", ")}]`,
   );
 }
@@ -20,7 +21,11 @@ export function optionsOf(owner: string, value: unknown, allowed: readonly strin
 export function onlyMemberOf(owner: string, value: unknown): [string, unknown] {
   const [member, ...others] = isJsonObject(value) ? Object.entries(value) : [];
   if (member !== undefined && others.length === 0) return member;
-  throw syntaxError(`[${owner}] must be an object with exactly one key`);
+  const isEmpty = isJsonObject(value) && member === undefined;
+  throw new RequestError(
+    isEmpty ? "illegal_argument_exception" : "parsing_exception",
+    `[${owner}] must be an object with exactly one key`,
+  );
 }
 
 export function scalarOf(owner: string, value: unknown): Scalar {

@@ -8,6 +8,7 @@ export interface Failure {
 
 export const sqliteCodes = {
   error: 1,
+  inputOutput: 10,
   corrupt: 11,
   full: 13,
   notADatabase: 26,
@@ -32,7 +33,9 @@ export function failureOf(error: unknown, path: string): Failure {
   if (code === sqliteCodes.full || nodeCode === "ENOSPC") {
     return { isDamage, message: `cannot write ${path}: the disk is full; free some space` };
   }
-  return { isDamage, message: `cannot use ${path}: ${text}` };
+  // SQLite reports some failures on a full disk only as I/O errors.
+  const hint = code === sqliteCodes.inputOutput ? "; check the disk and its free space" : "";
+  return { isDamage, message: `cannot use ${path}: ${text}${hint}` };
 }
 
 export function errorOf({ isDamage, message }: Failure): Error {

@@ -9,7 +9,8 @@ export const selectById: string = `SELECT ${documentColumns} FROM documents WHER
 
 /**
  * A damaged key in the index can hide an ID. The lookup then ends beside that key, so this
- * statement compares the keys on both sides with their rows.
+ * statement compares the keys on both sides with their rows. Only the background check notices
+ * that a page of the index has lost whole entries.
  */
 const selectNeighborsIntact = `SELECT ${["< ?1 ORDER BY id DESC", "> ?1 ORDER BY id"]
   .map(
