@@ -1,0 +1,18 @@
+/** Replaces all documents in the folder of the first argument, and prints each finished round. */
+import { createSqliteEngine } from "../../../src/node/sqlite/engine.js";
+
+const engine = createSqliteEngine({ mappingOf: async () => ({}) });
+const prepare = await engine.preparerOf({ name: "books", uuid: "books" });
+const store = await engine.open(process.argv[2]);
+for (let round = Number(await store.progress()) + 1; ; round++) {
+  const source = Buffer.from(JSON.stringify({ text: `round${round} ${"word ".repeat(100)}` }));
+  const { body } = prepare({ id: "any", source, mergeInto: undefined });
+  const fields = { sequence: round, term: 1, version: round, body };
+  await store.apply({
+    log: [{ position: round, requestId: String(round), bytes: source }],
+    removedIds: [],
+    documents: Array.from({ length: 50 }, (_, id) => ({ id: String(id), ...fields })),
+    progress: String(round),
+  });
+  process.stdout.write(`${round}\n`);
+}

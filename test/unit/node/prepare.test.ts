@@ -1,0 +1,88 @@
+import { describe, expect, it } from "vitest";
+import type { JsonObject } from "../../../src/base/canonical-json.js";
+import type { Prepared } from "../../../src/node-library/engine.js";
+import { fieldValuesOfBody, sourceOf, textOf } from "../../../src/node/documents/body.js";
+import { Mapping } from "../../../src/node/documents/mapping.js";
+import { preparerFor } from "../../../src/node/documents/prepare.js";
+import { sourceBytesMax } from "../../../src/node/limits.js";
+
+function prepare(
+  source: string | Buffer,
+  mapping: JsonObject = {},
+  mergeInto?: Uint8Array,
+): Prepared {
+  return preparerFor(new Mapping(mapping))({ id: "a", source: Buffer.from(source), mergeInto });
+}
+
+function bodyIn(prepared: Prepared): Uint8Array {
+  if (prepared.kind !== "body") throw new Error(JSON.stringify(prepared));
+  return prepared.body;
+}
+
+describe("preparing a document", () => {
+  it("keeps the bytes of the source", () => {
+    const source = '\n{ "b\\n": 1.0,\r\n "1": "\\u00e9é", "__proto__": 12345678901234567890 }\n';
+    const mapping = { properties: { "b\n": { type: "long" } } };
+    expect(textOf(sourceOf(bodyIn(prepare(source, mapping))))).toBe(source);
+  });
+
+  it("writes the stored format, which has only the mapped fields of the document", () => {
+    const properties = {
+      a: { type: "long" },
+      b: { type: "text", fields: { raw: { type: "keyword", ignore_above: 5 } } },
+      c: { type: "geo_point" },
+      absent: { type: "date" },
+    };
+    const source = '{"a":"7","b":1,"c":{"lat":1},"d":{"e":true}}';
+    const body = bodyIn(prepare(source, { properties }));
+    expect(textOf(body)).toBe(
+      `{"a":"long","b":${JSON.stringify(properties.b)},"c":"stored"}\n${source}`,
+    );
+    expect(fieldValuesOfBody(body)).toEqual([
+      { name: "a", kind: "number", value: 7 },
+      { name: "b", kind: "text", value: "1" },
+      { name: "b.raw", kind: "keyword", value: "1" },
+      { name: "d.e", kind: "boolean", value: 1 },
+    ]);
+  });
+
+  it("merges objects, replaces arrays, and keeps all digits", () => {
+    const present = bodyIn(prepare('{"a":{"b":1,"c":[1,2]},"n":9007199254740993}'));
+    const merged = bodyIn(prepare('{"a":{"c":[3]},"__proto__":{"x":null}}', {}, present));
+    expect(textOf(sourceOf(merged))).toBe(
+      '{"a":{"b":1,"c":[3]},"n":9007199254740993,"__proto__":{"x":null}}',
+    );
+    expect(prepare('{"n":9007199254740993,"a":{}}', {}, present).kind).toBe("unchanged");
+    expect(prepare('{"n":9007199254740992}', {}, present).kind).toBe("body");
+  });
+
+  it("applies the size limit to the result of a merge", () => {
+    const half = JSON.stringify("x".repeat(sourceBytesMax / 2));
+    const present = bodyIn(prepare(`{"a":${half}}`));
+    expect(prepare(`{"b":${half}}`, {}, present)).toMatchObject({
+      type: "illegal_argument_exception",
+    });
+  });
+
+  const manyFields = Object.fromEntries(Array.from({ length: 10_001 }, (_, at) => [at, 1]));
+  it.each([
+    ["the maximum is 10485760", " ".repeat(sourceBytesMax + 1)],
+    ["not valid UTF-8", Buffer.of(0x7b, 0xff, 0x7d)],
+    ["line 1, column", `{"a":${"[".repeat(5000)}${"]".repeat(5000)}}`],
+    ["longer than 1000 characters", `{"${"a".repeat(600)}":{"${"b".repeat(600)}":1}}`],
+    ["more than 10000 fields", JSON.stringify(manyFields)],
+    ["invalid value [1e999]", '{"a":1e999}'],
+  ])("rejects a source with the reason: %s", (reason, source) => {
+    expect(JSON.stringify(prepare(source))).toContain(reason);
+  });
+
+  it("obeys a strict mapping, also in the objects that inherit it", () => {
+    const mapping = { dynamic: "strict", properties: { a: {}, b: { dynamic: true } } };
+    expect(prepare('{"b":{"x":1}}', mapping).kind).toBe("body");
+    expect(prepare('{"a":{"x":1}}', mapping)).toEqual({
+      kind: "invalid",
+      type: "strict_dynamic_mapping_exception",
+      reason: "mapping set to strict, dynamic introduction of [x] within [a] is not allowed",
+    });
+  });
+});

@@ -1,0 +1,155 @@
+import { afterAll, describe, expect, it, onTestFinished } from "vitest";
+import { testEngine, TestShard } from "../../support/node/test-shard.js";
+
+const engine = testEngine();
+afterAll(() => engine.stop());
+
+describe("a search", () => {
+  it("ranks by BM25 and boosts, and returns the sources", async () => {
+    const shard = await TestShard.open(engine);
+    const others = Object.fromEntries(["x", "y", "z"].map((id) => [id, { text: "other" }]));
+    await shard.put({ long: { text: "a fox in a long text" }, short: { text: "fox" }, ...others });
+    const query = { match: { text: "FOX" } };
+    expect(await shard.search({ query, size: 1, includesSources: true })).toMatchObject({
+      total: 2,
+      hits: [{ id: "short", sequence: 1, term: 1, version: 1, sort: [], source: '{"text":"fox"}' }],
+    });
+    expect(await shard.search({ query, size: 0 })).toEqual({ kind: "hits", total: 2, hits: [] });
+    expect(await shard.find(query, { _score: "asc" })).toEqual(["long", "short"]);
+    expect(await shard.find(query, { _doc: "desc" })).toEqual(["short", "long"]);
+    const should = [query, { ids: { values: ["long"], boost: 9 } }];
+    expect(await shard.find({ bool: { should } })).toEqual(["long", "short"]);
+  });
+
+  it("gives the same scores after documents were replaced", async () => {
+    const shard = await TestShard.open(engine);
+    const scores = new Set<unknown>();
+    for (let round = 0; round < 3; round++) {
+      await shard.put({ a: { text: "fox" }, b: { text: "red hen" }, c: { text: "owl" } });
+      const result = await shard.search({ query: { match: { text: "fox" } } });
+      scores.add(result.kind === "hits" && result.hits[0]?.score);
+    }
+    expect([...scores]).toEqual([expect.any(Number)]);
+  });
+
+  it("finds each type in an unmapped field, and applies a new mapping to later writes", async () => {
+    const shard = await TestShard.open(engine);
+    await shard.put({
+      number: { a: 5 },
+      text: { a: "5" },
+      flag: { a: true },
+      inner: { a: { b: 5 } },
+    });
+    expect(await shard.find({ term: { a: 5 } }, "_id")).toEqual(["number", "text"]);
+    expect(await shard.find({ term: { a: true } })).toEqual(["flag"]);
+    expect(await shard.find({ range: { a: { gte: 5 } } })).toEqual(["number"]);
+    expect(await shard.find({ exists: { field: "a" } })).toHaveLength(4);
+    shard.mapping = { properties: { a: { type: "long" } } };
+    await shard.put({ later: { a: "5" } });
+    expect(await shard.find({ term: { a: 5 } }, "_id")).toEqual(["later", "number"]);
+  });
+
+  it("treats syntax of SQL and FTS5 in names and values as text", async () => {
+    const shard = await TestShard.open(engine);
+    const texts = [
+      ...[
+        "'; DROP TABLE documents; --",
+        'a" OR "secret',
+        "NEAR(b secret, 9)",
+        "tokens:c*",
+        "^d + e",
+      ],
+      ...["f\0g", "?1 :h $i", "{j} NOT k", "l%_\\", "__proto__", "constructor", "m\u00a01xsecret"],
+    ];
+    await shard.put({ other: { first: "secret" } });
+    await shard.put(
+      Object.fromEntries(texts.map((text) => [text, { [text]: text, shared: text }])),
+    );
+    for (const text of texts) {
+      const queries = [
+        ...[{ match: { [text]: text } }, { match_phrase: { shared: text } }],
+        ...[{ term: { [`${text}.keyword`]: text } }, { prefix: { "shared.keyword": text } }],
+        ...[
+          { exists: { field: text.includes("*") ? "absent" : text } },
+          { ids: { values: [text] } },
+        ],
+      ];
+      for (const query of queries) {
+        const expected = JSON.stringify(query).includes("absent") ? [] : [text];
+        expect(await shard.find(query, `${text}.keyword`), JSON.stringify(query)).toEqual(expected);
+      }
+      expect(await shard.find({ prefix: { first: text } })).toEqual([]);
+      expect(await shard.find({ term: { first: text } })).toEqual([]);
+    }
+    await shard.store.check();
+  });
+
+  it("keeps each character within the word and the field that contain it", async () => {
+    const shard = await TestShard.open(engine);
+    const points = Array.from({ length: 0x10000 }, (_, point) => point).concat(0x1f600, 0xe0001);
+    await shard.put({ a: { first: "x" } });
+    await shard.put({
+      b: { second: points.map((at) => `a${String.fromCodePoint(at)}1xleak`).join(" ") },
+    });
+    expect(await shard.find({ prefix: { first: "leak" } })).toEqual([]);
+  });
+
+  const nested = (levels: number): object =>
+    levels === 0 ? { term: { tag: "a" } } : { bool: { must: nested(levels - 1), boost: 2 } };
+  const wide = (count: number): object[] => Array.from({ length: count }, () => nested(0));
+  const properties = {
+    tag: { type: "keyword" },
+    place: { type: "geo_point" },
+    french: { type: "text", analyzer: "french" },
+    part: { type: "text", copy_to: "all" },
+    day: { type: "date" },
+  };
+
+  it("runs the largest queries that the limits allow", async () => {
+    const shard = await TestShard.open(engine);
+    shard.mapping = { properties };
+    await shard.put({ a: { tag: "a" } });
+    const values = Array.from({ length: 29_000 }, (_, at) => String(at)).concat("a");
+    for (const query of [
+      nested(20),
+      { bool: { should: wide(500) } },
+      { bool: { filter: wide(500) } },
+      { terms: { tag: values } },
+    ]) {
+      expect(await shard.find(query, "tag")).toEqual(["a"]);
+    }
+  });
+
+  it("names the reason for each request that it does not support", async () => {
+    const shard = await TestShard.open(engine);
+    shard.mapping = { properties };
+    const cases: [unknown, string][] = [
+      [{ wildcard: { tag: "a*" } }, "query [wildcard] is not supported"],
+      [{ match: { tag: { query: "a", fuzziness: 1 } } }, "does not support [fuzziness]"],
+      [{ multi_match: { query: "a" } }, "needs a list of [fields]"],
+      [{ term: { place: "a" } }, "the type [geo_point]"],
+      [{ match: { french: "a" } }, "a custom [analyzer]"],
+      [{ match: { all: "a" } }, "[copy_to]"],
+      [{ range: { day: { gt: "now-1d" } } }, "date math is not supported"],
+      [nested(21), "more than 20 levels"],
+      [{ bool: { should: wide(501) } }, "too_many_clauses"],
+      [{ match: { other: "a ".repeat(1025) } }, "too_many_clauses"],
+      [{ ids: { values: Array.from({ length: 200_000 }, () => "a") } }, "more than 30000 values"],
+    ];
+    for (const [query, reason] of cases) expect(await shard.find(query)).toContain(reason);
+    expect(await shard.search({ size: 10_001 })).toMatchObject({ kind: "rejected" });
+  });
+
+  it("ends at its time limit, and does not delay writes", async () => {
+    const limited = testEngine({ searchMsMax: 300, searchThreadsCount: 1 });
+    onTestFinished(() => limited.stop());
+    const shard = await TestShard.open(limited);
+    await shard.put(Object.fromEntries(Array.from({ length: 10_000 }, (_, at) => [at, {}])));
+    await shard.search({ size: 0 });
+    const should = Array.from({ length: 400 }, () => ({ bool: { must: { match_all: {} } } }));
+    const slow = shard.find({ bool: { should } });
+    expect(await Promise.race([slow, shard.put({ a: {} })])).toBeUndefined();
+    expect(await slow).toContain("timeout_exception");
+    expect(await shard.find({ ids: { values: ["a"] } })).toEqual(["a"]);
+  });
+});

@@ -1,0 +1,213 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { DatabaseSync } from "node:sqlite";
+import { setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+import { afterAll, describe, expect, it, onTestFinished } from "vitest";
+import { createRandom } from "../../../src/base/random.js";
+import { DamagedStoreError, type ShardStore } from "../../../src/node-library/engine.js";
+import { encodeRequest } from "../../../src/node/queries/messages.js";
+import { Connection } from "../../../src/node/sqlite/connection.js";
+import { failureOf } from "../../../src/node/sqlite/failures.js";
+import { readState } from "../../../src/node/sqlite/reading.js";
+import { databaseName } from "../../../src/node/sqlite/schema.js";
+import { applyBatch } from "../../../src/node/sqlite/writing.js";
+import { testEngine, testFolder, TestShard } from "../../support/node/test-shard.js";
+
+const engine = testEngine();
+afterAll(() => engine.stop());
+
+const ids = Array.from({ length: 40 }, (_, at) => `id${at}`);
+const each = (sourceOf: (id: string) => object | undefined): Record<string, object | undefined> =>
+  Object.fromEntries(ids.map((id) => [id, sourceOf(id)]));
+
+/** Creates a closed store with documents, a marker and a log record. */
+async function filledStore(): Promise<{ folder: string; path: string }> {
+  const folder = testFolder();
+  const shard = await TestShard.open(engine, folder);
+  await shard.put({ ...each((id) => ({ text: `Zebra ${id}`, size: id.length })), gone: undefined });
+  const log = [{ position: 0, requestId: "request", bytes: Buffer.from("effects") }];
+  await shard.store.apply({ log, removedIds: [], documents: [], progress: "progress" });
+  await shard.store.close();
+  return { folder, path: join(folder, databaseName) };
+}
+
+describe("a damaged store", () => {
+  const search = (store: ShardStore, query: unknown): Promise<unknown> =>
+    store.search(
+      encodeRequest({ mapping: {}, query, sort: "size", size: 50, includesSources: true }),
+    );
+
+  it("returns right data or reports the damage after a random bit is flipped", async () => {
+    const { folder, path } = await filledStore();
+    const intact = readFileSync(path);
+    const contents = async (results: string[]): Promise<void> => {
+      const store = await engine.open(folder);
+      const add = (value: unknown): number => results.push(JSON.stringify(value));
+      try {
+        add([store.sizes.documentsCount, await store.progress()]);
+        add(await store.read([...ids, "gone", "absent"]));
+        add(await store.readLog(-1, 1e9));
+        add([await store.scan("", 1e9), await store.scan("z", 1e9)]);
+        // Only the check verifies the indexes of these calls.
+        await store.check();
+        add(await store.findRequests(["request"]));
+        add(await search(store, { match: { text: "zebra" } }));
+        add(await search(store, { range: { size: { gt: 3 } } }));
+      } finally {
+        await store.close();
+      }
+    };
+    const expected: string[] = [];
+    await contents(expected);
+    const random = createRandom(1);
+    const used = [...intact.keys()].filter((offset) => intact[offset] !== 0);
+    let reportsCount = 0;
+    for (let round = 0; round < 150; round++) {
+      const offset = used[random.below(used.length)] ?? 0;
+      const damaged = Buffer.from(intact);
+      damaged.writeUInt8(intact.readUInt8(offset) ^ (1 << random.below(8)), offset);
+      for (const name of readdirSync(folder)) rmSync(join(folder, name));
+      writeFileSync(path, damaged);
+      const results: string[] = [];
+      await contents(results).catch((error: unknown) => {
+        expect
+          .soft(error instanceof DamagedStoreError, `offset ${offset}: ${String(error)}`)
+          .toBe(true);
+        reportsCount++;
+      });
+      expect
+        .soft(
+          results.findIndex((text, at) => text !== expected[at]),
+          `offset ${offset}`,
+        )
+        .toBe(-1);
+    }
+    expect(reportsCount).toBeGreaterThan(100);
+  });
+
+  it("fails all calls after the background check has found a changed word", async () => {
+    const { folder, path } = await filledStore();
+    const bytes = readFileSync(path);
+    bytes.write("c", bytes.indexOf("zebra") + 2);
+    writeFileSync(path, bytes);
+    const checking = testEngine({ checkIntervalMs: 1 });
+    onTestFinished(() => checking.stop());
+    const { store } = await TestShard.open(checking, folder);
+    const outcome = (): Promise<unknown> => store.progress().catch((error: unknown) => error);
+    await expect.poll(outcome, { timeout: 20_000 }).toBeInstanceOf(DamagedStoreError);
+    await expect(store.read(ids)).rejects.toThrow("the full-text index lacks a word");
+  });
+
+  it("is not mistaken for a new store if its file is empty", async () => {
+    const { folder, path } = await filledStore();
+    writeFileSync(path, "");
+    await expect(engine.open(folder)).rejects.toThrow(DamagedStoreError);
+  });
+});
+
+describe("the files of a store", () => {
+  it("keep each acknowledged batch completely after kill -9", async () => {
+    const folder = testFolder();
+    const support = (name: string): string =>
+      fileURLToPath(new URL(`../../support/${name}`, import.meta.url));
+    const args = [
+      "--import",
+      support("ts-imports.mjs"),
+      support("node/endless-writer.mjs"),
+      folder,
+    ];
+    for (const delayMs of [0, 13, 47]) {
+      const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
+      onTestFinished(() => {
+        child.kill("SIGKILL");
+      });
+      let acknowledged = 0;
+      const lines = createInterface(child.stdout).on(
+        "line",
+        (line) => (acknowledged = Number(line)),
+      );
+      await once(lines, "line");
+      await sleep(delayMs);
+      child.kill("SIGKILL");
+      await once(child, "close");
+      const shard = await TestShard.open(engine, folder);
+      const round = Number(await shard.store.progress());
+      expect(round).toBeGreaterThanOrEqual(acknowledged);
+      expect(await shard.store.readLog(0, 1e9)).toHaveLength(round);
+      expect(await shard.find({ match: { text: `round${round}` } })).toHaveLength(50);
+      await shard.store.check();
+      await shard.store.close();
+    }
+  });
+
+  it("stay small under replacements with new words and fields, and shrink after deletions", async () => {
+    const folder = testFolder();
+    const sizeAfter = async (
+      rounds: number,
+      sourceOf: () => object | undefined,
+    ): Promise<number> => {
+      const shard = await TestShard.open(engine, folder);
+      for (let round = 0; round < rounds; round++) await shard.put(each(sourceOf));
+      await shard.store.close();
+      return statSync(join(folder, databaseName)).size;
+    };
+    const random = createRandom(1);
+    const changing = (): object => ({
+      [`${random.uint32()}`.repeat(9)]: `${random.uint32()}`.repeat(9),
+    });
+    const early = await sizeAfter(30, changing);
+    expect(await sizeAfter(150, changing)).toBeLessThan(3 * early);
+    const large = await sizeAfter(1, () => ({ text: " ".repeat(200_000) }));
+    expect(await sizeAfter(10, () => undefined)).toBeLessThan(large / 4);
+  });
+
+  it("are closed while the store is idle", async () => {
+    const idling = testEngine({ idleMs: 20 });
+    onTestFinished(() => idling.stop());
+    const folder = testFolder();
+    const shard = await TestShard.open(idling, folder);
+    for (const id of ["a", "b"]) {
+      await shard.put({ [id]: {} });
+      expect(await shard.find({ match_all: {} })).toContain(id);
+      await expect.poll(() => readdirSync(folder), { timeout: 20_000 }).toEqual([databaseName]);
+    }
+  });
+
+  it("are unchanged by a batch that does not fit, and the error names the full disk", async () => {
+    const { path } = await filledStore();
+    const connection = new Connection(path);
+    onTestFinished(() => {
+      connection.database.close();
+    });
+    // With this limit, SQLite returns the same error as for ENOSPC.
+    connection.row("PRAGMA max_page_count = 1");
+    const log = [{ position: 1, requestId: "large", bytes: new Uint8Array(1e6) }];
+    let failure: unknown;
+    try {
+      applyBatch(connection, { log, removedIds: [], documents: [], progress: "later" });
+    } catch (error) {
+      failure = failureOf(error, path);
+    }
+    const message = `cannot write ${path}: the disk is full; free some space`;
+    expect(failure).toEqual({ isDamage: false, message });
+    expect(readState(connection).progress).toBe("progress");
+  });
+
+  it("are created again after an interrupted creation", async () => {
+    const folder = testFolder();
+    writeFileSync(join(folder, "draft.db"), "incomplete");
+    expect(await (await TestShard.open(engine, folder)).store.progress()).toBe("");
+  });
+
+  it("of another format version are refused, and not reported as damaged", async () => {
+    const folder = testFolder();
+    new DatabaseSync(join(folder, "shard-v2.db")).close();
+    const error = await engine.open(folder).catch((thrown: unknown) => thrown);
+    expect(String(error)).toMatch(/^Error: .*cannot read the format of shard-v2.db/);
+    expect(existsSync(join(folder, databaseName))).toBe(false);
+  });
+});
