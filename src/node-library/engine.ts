@@ -63,8 +63,14 @@ export interface ShardStore {
   progress(): Promise<string>;
   /** Atomic, and durable when it resolves. After a rejection, the library only calls `close`. */
   apply(batch: StoreBatch): Promise<void>;
-  /** Returns a document, a marker or undefined for each ID. */
-  read(ids: readonly string[]): Promise<readonly (StoredDocument | undefined)[]>;
+  /**
+   * Returns a document, a marker or undefined for each of the first IDs. It stops when the bodies
+   * have reached `bytesTarget`.
+   */
+  read(
+    ids: readonly string[],
+    bytesTarget: number,
+  ): Promise<readonly (StoredDocument | undefined)[]>;
   /**
    * Returns the documents and markers after `afterId`, ordered by the UTF-8 bytes of their IDs. It
    * stops when their IDs and bodies have reached `bytesTarget`, so only the end gives an empty list.

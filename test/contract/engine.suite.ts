@@ -124,8 +124,8 @@ export function engineSuite(name: string, createEngine: () => Engine | Promise<E
       const { store } = await setUp();
       expect(store.sizes.documentsCount).toBe(0);
       expect(await store.progress()).toBe("");
-      expect(await store.read(["a"])).toEqual([undefined]);
-      expect(await store.read([])).toEqual([]);
+      expect(await store.read(["a"], everything)).toEqual([undefined]);
+      expect(await store.read([], everything)).toEqual([]);
       expect(await store.scan("", everything)).toEqual([]);
       expect(await store.readLog(-1, everything)).toEqual([]);
       expect(await store.findRequests(["a"])).toEqual([]);
@@ -139,7 +139,7 @@ export function engineSuite(name: string, createEngine: () => Engine | Promise<E
       const reopened = await reopen();
       expect(reopened.sizes.documentsCount).toBe(1);
       expect(await reopened.progress()).toBe("é\0😀");
-      expect(plain(await reopened.read(["a", "b", "c", "a"]))).toEqual(
+      expect(plain(await reopened.read(["a", "b", "c", "a"], everything))).toEqual(
         plain([...documents, undefined, documents[0]]),
       );
       expect(plain(await reopened.readLog(-1, everything))).toEqual(plain(log));
@@ -184,6 +184,8 @@ export function engineSuite(name: string, createEngine: () => Engine | Promise<E
       const documents = positions.map((at) => documentOf(`${at}`, at, { text: "x".repeat(1000) }));
       const log = positions.map((at) => ({ ...recordOf(at), bytes: new Uint8Array(1000) }));
       await store.apply(batchOf({ documents, log }));
+      expect(await store.read(["none", "0", "1"], 1)).toHaveLength(2);
+      expect(await store.read(["0", "1", "2", "3"], 2500)).toHaveLength(3);
       expect(await store.scan("", 1)).toHaveLength(1);
       expect(await store.scan("", 2500)).toHaveLength(3);
       expect(await store.readLog(0, 1)).toHaveLength(1);
@@ -194,20 +196,23 @@ export function engineSuite(name: string, createEngine: () => Engine | Promise<E
       const { store, documentOf } = await setUp();
       for (let sequence = 0; sequence < 10; sequence++) {
         const documents = ids.map((id) => documentOf(id, sequence));
-        const before = store.read(ids);
+        const before = store.read(ids, everything);
         const applied = store.apply(batchOf({ documents }));
-        const reads = [before, store.read(ids), store.read(ids)];
+        const reads = [before, store.read(ids, everything), store.read(ids, everything)];
         await applied;
         for (const found of await Promise.all(reads)) {
           expect(new Set(found.map((document) => document?.sequence)).size).toBe(1);
         }
-        expect(plain(await store.read(ids))).toEqual(plain(documents));
+        expect(plain(await store.read(ids, everything))).toEqual(plain(documents));
       }
     });
 
     it("lets running calls finish when it is closed", async () => {
       const { store, reopen, documentOf } = await setUp();
-      const running = [store.apply(batchOf({ documents: [documentOf("a", 0)] })), store.read(ids)];
+      const running = [
+        store.apply(batchOf({ documents: [documentOf("a", 0)] })),
+        store.read(ids, everything),
+      ];
       const [reopened] = await Promise.all([reopen(), ...running]);
       expect(reopened.sizes.documentsCount).toBe(1);
     });
@@ -227,7 +232,7 @@ export function engineSuite(name: string, createEngine: () => Engine | Promise<E
         const live = model.after("").filter(({ body }) => body !== undefined);
         expect(store.sizes.documentsCount).toBe(live.length);
         expect(await store.progress()).toBe(batch.progress);
-        expect(plain(await store.read(ids))).toEqual(
+        expect(plain(await store.read(ids, everything))).toEqual(
           plain(ids.map((id) => model.documents.get(id))),
         );
         const afterId = ids[random.below(2 * ids.length)] ?? "";

@@ -26,18 +26,29 @@ export function readState(connection: Connection): State {
 export function read(
   connection: Connection,
   ids: readonly string[],
+  bytesTarget: number,
 ): (StoredDocument | undefined)[] {
-  return connection.transaction("DEFERRED", () =>
-    ids.map((id) => {
-      const key = Buffer.from(id);
-      const row = connection.row(selectById, key);
-      const document = row === undefined ? undefined : documentOf(row);
-      if (document ? document.id === id : connection.value(selectNeighborsIntact, key) === 1) {
-        return document;
-      }
-      throw new DamagedStoreError("the index of the IDs differs from the documents");
-    }),
-  );
+  return connection.transaction("DEFERRED", () => {
+    const documents: (StoredDocument | undefined)[] = [];
+    let bytesCount = 0;
+    for (const id of ids) {
+      const document = readOne(connection, id);
+      documents.push(document);
+      bytesCount += document?.body?.length ?? 0;
+      if (bytesCount >= bytesTarget) break;
+    }
+    return documents;
+  });
+}
+
+function readOne(connection: Connection, id: string): StoredDocument | undefined {
+  const key = Buffer.from(id);
+  const row = connection.row(selectById, key);
+  const document = row === undefined ? undefined : documentOf(row);
+  if (document ? document.id === id : connection.value(selectNeighborsIntact, key) === 1) {
+    return document;
+  }
+  throw new DamagedStoreError("the index of the IDs differs from the documents");
 }
 
 export function scan(

@@ -76,8 +76,11 @@ export class SqliteStore implements ShardStore {
     this.sizes = await this.#call(this.#threads.writer, "apply", batch);
   }
 
-  read(ids: readonly string[]): Promise<readonly (StoredDocument | undefined)[]> {
-    return this.#call(this.#threads.writer, "read", ids);
+  read(
+    ids: readonly string[],
+    bytesTarget: number,
+  ): Promise<readonly (StoredDocument | undefined)[]> {
+    return this.#call(this.#threads.writer, "read", ids, bytesTarget);
   }
 
   scan(afterId: string, bytesTarget: number): Promise<readonly StoredDocument[]> {

@@ -13,7 +13,8 @@ it("answers random writes and searches like a recorded OpenSearch", async () => 
   const exchanges = await transcriptOf({
     async write(write) {
       const { id, action } = write;
-      const mergeInto = action === "update" ? (await shard.store.read([id]))[0]?.body : undefined;
+      const mergeInto =
+        action === "update" ? (await shard.store.read([id], Infinity))[0]?.body : undefined;
       const prepared =
         action === "delete"
           ? undefined

@@ -49,7 +49,7 @@ describe("a damaged store", () => {
       const add = (value: unknown): number => results.push(JSON.stringify(value));
       try {
         add([store.sizes.documentsCount, await store.progress()]);
-        add(await store.read([...ids, "gone", "absent"]));
+        add(await store.read([...ids, "gone", "absent"], Infinity));
         add(await store.readLog(-1, 1e9));
         add([await store.scan("", 1e9), await store.scan("z", 1e9)]);
         // Only the check verifies the indexes of these calls.
@@ -99,7 +99,7 @@ describe("a damaged store", () => {
     const { store } = await TestShard.open(checking, folder);
     const outcome = (): Promise<unknown> => store.progress().catch((error: unknown) => error);
     await expect.poll(outcome, { timeout: 20_000 }).toBeInstanceOf(DamagedStoreError);
-    await expect(store.read(ids)).rejects.toThrow("the full-text index lacks a word");
+    await expect(store.read(ids, Infinity)).rejects.toThrow("the full-text index lacks a word");
   });
 
   it("is not mistaken for a new store if its file is empty", async () => {
