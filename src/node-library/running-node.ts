@@ -35,23 +35,8 @@ import {
 } from "./network/membership.js";
 import type { NodeSecurity } from "./network/node-tls.js";
 import { createNodeServer, type NodePort, openPort } from "./network/server.js";
+import type { NodeHandle } from "./node-handle.js";
 import type { NodeOptions } from "./node-options.js";
-
-export interface NodeHandle {
-  readonly nodeId: string;
-  /** Address for other nodes and masters, as `host:port`. */
-  readonly address: string;
-  readonly port: number;
-  /**
-   * Resolves with true after the first acknowledged registration, or with false if the node stops
-   * or gives up before that.
-   */
-  registered(): Promise<boolean>;
-  /** Unregisters the node, lets running calls finish for a short time, and closes its files. */
-  stop(): Promise<void>;
-  /** Ends the node immediately, like a crash. The masters receive no call. */
-  kill(): Promise<void>;
-}
 
 export interface NodeDeps {
   readonly logger: Logger;
@@ -93,7 +78,7 @@ export async function startNode<Peers extends { close(): void }, Behaviour exten
   options: NodeOptions,
   deps: NodeDeps,
   kind: NodeKind<Peers, Behaviour>,
-): Promise<{ readonly handle: NodeHandle; readonly behaviour: Behaviour }> {
+): Promise<{ readonly handle: NodeHandle; readonly surroundings: Surroundings<Peers> }> {
   const { logger, security } = deps;
   const server = createNodeServer(logger);
   const nodePort = await openPort(server, options, {
@@ -103,13 +88,14 @@ export async function startNode<Peers extends { close(): void }, Behaviour exten
   const host = options.advertiseAddr ?? options.bindAddr;
   const address = hostPortText({ host, port: nodePort.port });
   const links = createLinks(options, security, logger, kind.peerLinks);
+  const hostLoad = hostLoadOf(options.dataDir);
+  const surroundings = { ...links, address, hostLoad, processUuid: randomUUID() };
   let lock: ProcessLock | undefined;
   let behaviour: Behaviour;
   try {
     await kind.checkDirectory?.();
     lock = await createAndLockDirectory(options.dataDir);
-    const hostLoad = hostLoadOf(options.dataDir);
-    behaviour = await kind.open({ ...links, address, hostLoad, processUuid: randomUUID() });
+    behaviour = await kind.open(surroundings);
   } catch (error) {
     nodePort.close(0);
     server.forceShutdown();
@@ -119,7 +105,7 @@ export async function startNode<Peers extends { close(): void }, Behaviour exten
   }
   kind.addServices(server, behaviour);
   const parts = { options, deps, links, behaviour, lock, server, address, nodePort };
-  return { handle: new RunningNode({ ...parts, register: kind.register }), behaviour };
+  return { handle: new RunningNode({ ...parts, register: kind.register }), surroundings };
 }
 
 interface Parts {

@@ -32,16 +32,19 @@ const protoFiles = [
   "raft.proto",
 ];
 
-const definition = loadSync(protoFiles, {
-  includeDirs: [protoDirectory],
-  keepCase: true,
-  longs: Number,
-  enums: String,
-  defaults: true,
-  oneofs: true,
-});
+export function loadProtos(files: string[]): unknown {
+  const definition = loadSync(files, {
+    includeDirs: [protoDirectory],
+    keepCase: true,
+    longs: Number,
+    enums: String,
+    defaults: true,
+    oneofs: true,
+  });
+  return loadPackageDefinition(definition);
+}
 
-const types = loadPackageDefinition(definition) as unknown as MasterTypes &
+const types = loadProtos(protoFiles) as MasterTypes &
   AdminTypes &
   AllocationTypes &
   DataTypes &

@@ -8,13 +8,20 @@ import {
 } from "@grpc/grpc-js";
 
 import type { Logger } from "../../base/log.js";
+import type { ClusterStateEvent__Output } from "../../net/protocol/gen/quidditch/master/ClusterStateEvent.js";
 import type { MasterServiceClient } from "../../net/protocol/gen/quidditch/master/MasterService.js";
+import type { WatchClusterStateRequest } from "../../net/protocol/gen/quidditch/master/WatchClusterStateRequest.js";
 import { FreshConnection, unaryCall } from "../../net/protocol/grpc-client.js";
 import { wire } from "../../net/protocol/load.js";
 import { credentialsOf, type OutgoingSecurity } from "../../net/protocol/security.js";
 import { nodeClock } from "../async.js";
 import { statusOf, textOf } from "../call-error.js";
-import { reconnectBackoffMaxMs, reconnectBackoffMinMs } from "../limits.js";
+import {
+  heartbeatDeadlineMs,
+  reconnectBackoffMaxMs,
+  reconnectBackoffMinMs,
+  requestBytesMax,
+} from "../limits.js";
 import type { NodeOptions } from "../node-options.js";
 import type { CallLimits, MasterCalls, MasterLink } from "./calls.js";
 import {
@@ -88,6 +95,33 @@ export class GrpcMasterLink implements MasterLink {
     return withProblemTracking(this.#target, this.#problems, () =>
       this.#connection.call(deadlineMs, send),
     );
+  }
+
+  /** Ends with an error when the signal is aborted, or soon after `isWanted` returns false. */
+  async *watch(
+    request: WatchClusterStateRequest,
+    signal: AbortSignal,
+    isWanted: () => boolean,
+  ): AsyncIterable<ClusterStateEvent__Output> {
+    const client = await this.#connection.ready(heartbeatDeadlineMs);
+    signal.throwIfAborted();
+    const stream = client.WatchClusterState(request);
+    // Cancelling emits an error, even if the stream is no longer read.
+    stream.on("error", () => undefined);
+    const cancel = (): void => {
+      stream.cancel();
+    };
+    const timer = setInterval(() => {
+      if (!isWanted()) cancel();
+    }, reconnectBackoffMinMs).unref();
+    signal.addEventListener("abort", cancel);
+    try {
+      yield* stream as AsyncIterable<ClusterStateEvent__Output>;
+    } finally {
+      clearInterval(timer);
+      signal.removeEventListener("abort", cancel);
+      cancel();
+    }
   }
 
   async reachable(deadlineMs: number, signal: AbortSignal): Promise<boolean> {
@@ -186,6 +220,7 @@ export const clientOptions: ChannelOptions = {
   "grpc.min_reconnect_backoff_ms": reconnectBackoffMinMs,
   "grpc.max_reconnect_backoff_ms": reconnectBackoffMaxMs,
   "grpc.use_local_subchannel_pool": 1,
+  "grpc.max_receive_message_length": requestBytesMax,
   "grpc.enable_retries": 0,
   "grpc.enable_http_proxy": 0,
   "grpc.enable_channelz": 0,

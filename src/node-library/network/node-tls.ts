@@ -7,7 +7,7 @@ import type { Logger } from "../../base/log.js";
 import type { IncomingSecurity, OutgoingSecurity } from "../../net/protocol/security.js";
 import { CertificateFiles } from "../../security/tls/certificate-files.js";
 import { Dialer, dialerOfClient, type DialerOptions } from "../../security/tls/dialer.js";
-import { roles } from "../../security/tls/identity.js";
+import { type Role, roles } from "../../security/tls/identity.js";
 import type { TlsPaths } from "../../security/tls/material.js";
 import { type GateOptions, TlsGate } from "../../security/tls/tls-gate.js";
 import { nodeClock } from "../async.js";
@@ -68,6 +68,7 @@ export async function openNodeSecurity(
   paths: TlsPaths,
   nodeId: string | undefined,
   log: Logger,
+  callerRoles: readonly Role[] = roles,
 ): Promise<NodeSecurity> {
   const clock = nodeClock;
   const namedBy = { ca: "--ca", cert: "--cert", key: "--key" };
@@ -97,7 +98,7 @@ export async function openNodeSecurity(
       return !plainText.isAllowed;
     },
     uncertified: undefined,
-    expected: { cluster, roles },
+    expected: { cluster, roles: callerRoles },
     protocol: "h2",
   };
   const server: IncomingSecurity = {

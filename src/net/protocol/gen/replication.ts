@@ -1,0 +1,59 @@
+import type * as grpc from '@grpc/grpc-js';
+import type { MessageTypeDefinition } from '@grpc/proto-loader';
+
+import type { AppendRequest as _quidditch_replication_AppendRequest, AppendRequest__Output as _quidditch_replication_AppendRequest__Output } from './quidditch/replication/AppendRequest.js';
+import type { AppendResponse as _quidditch_replication_AppendResponse, AppendResponse__Output as _quidditch_replication_AppendResponse__Output } from './quidditch/replication/AppendResponse.js';
+import type { Document as _quidditch_replication_Document, Document__Output as _quidditch_replication_Document__Output } from './quidditch/replication/Document.js';
+import type { FetchRequest as _quidditch_replication_FetchRequest, FetchRequest__Output as _quidditch_replication_FetchRequest__Output } from './quidditch/replication/FetchRequest.js';
+import type { FetchResponse as _quidditch_replication_FetchResponse, FetchResponse__Output as _quidditch_replication_FetchResponse__Output } from './quidditch/replication/FetchResponse.js';
+import type { History as _quidditch_replication_History, History__Output as _quidditch_replication_History__Output } from './quidditch/replication/History.js';
+import type { JoinRequest as _quidditch_replication_JoinRequest, JoinRequest__Output as _quidditch_replication_JoinRequest__Output } from './quidditch/replication/JoinRequest.js';
+import type { JoinResponse as _quidditch_replication_JoinResponse, JoinResponse__Output as _quidditch_replication_JoinResponse__Output } from './quidditch/replication/JoinResponse.js';
+import type { LogEntry as _quidditch_replication_LogEntry, LogEntry__Output as _quidditch_replication_LogEntry__Output } from './quidditch/replication/LogEntry.js';
+import type { LogPoint as _quidditch_replication_LogPoint, LogPoint__Output as _quidditch_replication_LogPoint__Output } from './quidditch/replication/LogPoint.js';
+import type { Operation as _quidditch_replication_Operation, Operation__Output as _quidditch_replication_Operation__Output } from './quidditch/replication/Operation.js';
+import type { Outcome as _quidditch_replication_Outcome, Outcome__Output as _quidditch_replication_Outcome__Output } from './quidditch/replication/Outcome.js';
+import type { ReadRequest as _quidditch_replication_ReadRequest, ReadRequest__Output as _quidditch_replication_ReadRequest__Output } from './quidditch/replication/ReadRequest.js';
+import type { ReadResponse as _quidditch_replication_ReadResponse, ReadResponse__Output as _quidditch_replication_ReadResponse__Output } from './quidditch/replication/ReadResponse.js';
+import type { Repair as _quidditch_replication_Repair, Repair__Output as _quidditch_replication_Repair__Output } from './quidditch/replication/Repair.js';
+import type { ReplicationServiceClient as _quidditch_replication_ReplicationServiceClient, ReplicationServiceDefinition as _quidditch_replication_ReplicationServiceDefinition } from './quidditch/replication/ReplicationService.js';
+import type { Run as _quidditch_replication_Run, Run__Output as _quidditch_replication_Run__Output } from './quidditch/replication/Run.js';
+import type { SearchRequest as _quidditch_replication_SearchRequest, SearchRequest__Output as _quidditch_replication_SearchRequest__Output } from './quidditch/replication/SearchRequest.js';
+import type { SearchResponse as _quidditch_replication_SearchResponse, SearchResponse__Output as _quidditch_replication_SearchResponse__Output } from './quidditch/replication/SearchResponse.js';
+import type { Target as _quidditch_replication_Target, Target__Output as _quidditch_replication_Target__Output } from './quidditch/replication/Target.js';
+import type { WriteRequest as _quidditch_replication_WriteRequest, WriteRequest__Output as _quidditch_replication_WriteRequest__Output } from './quidditch/replication/WriteRequest.js';
+import type { WriteResponse as _quidditch_replication_WriteResponse, WriteResponse__Output as _quidditch_replication_WriteResponse__Output } from './quidditch/replication/WriteResponse.js';
+
+type SubtypeConstructor<Constructor extends new (...args: any) => any, Subtype> = {
+  new(...args: ConstructorParameters<Constructor>): Subtype;
+};
+
+export interface ProtoGrpcType {
+  quidditch: {
+    replication: {
+      AppendRequest: MessageTypeDefinition<_quidditch_replication_AppendRequest, _quidditch_replication_AppendRequest__Output>
+      AppendResponse: MessageTypeDefinition<_quidditch_replication_AppendResponse, _quidditch_replication_AppendResponse__Output>
+      Document: MessageTypeDefinition<_quidditch_replication_Document, _quidditch_replication_Document__Output>
+      FetchRequest: MessageTypeDefinition<_quidditch_replication_FetchRequest, _quidditch_replication_FetchRequest__Output>
+      FetchResponse: MessageTypeDefinition<_quidditch_replication_FetchResponse, _quidditch_replication_FetchResponse__Output>
+      History: MessageTypeDefinition<_quidditch_replication_History, _quidditch_replication_History__Output>
+      JoinRequest: MessageTypeDefinition<_quidditch_replication_JoinRequest, _quidditch_replication_JoinRequest__Output>
+      JoinResponse: MessageTypeDefinition<_quidditch_replication_JoinResponse, _quidditch_replication_JoinResponse__Output>
+      LogEntry: MessageTypeDefinition<_quidditch_replication_LogEntry, _quidditch_replication_LogEntry__Output>
+      LogPoint: MessageTypeDefinition<_quidditch_replication_LogPoint, _quidditch_replication_LogPoint__Output>
+      Operation: MessageTypeDefinition<_quidditch_replication_Operation, _quidditch_replication_Operation__Output>
+      Outcome: MessageTypeDefinition<_quidditch_replication_Outcome, _quidditch_replication_Outcome__Output>
+      ReadRequest: MessageTypeDefinition<_quidditch_replication_ReadRequest, _quidditch_replication_ReadRequest__Output>
+      ReadResponse: MessageTypeDefinition<_quidditch_replication_ReadResponse, _quidditch_replication_ReadResponse__Output>
+      Repair: MessageTypeDefinition<_quidditch_replication_Repair, _quidditch_replication_Repair__Output>
+      ReplicationService: SubtypeConstructor<typeof grpc.Client, _quidditch_replication_ReplicationServiceClient> & { service: _quidditch_replication_ReplicationServiceDefinition }
+      Run: MessageTypeDefinition<_quidditch_replication_Run, _quidditch_replication_Run__Output>
+      SearchRequest: MessageTypeDefinition<_quidditch_replication_SearchRequest, _quidditch_replication_SearchRequest__Output>
+      SearchResponse: MessageTypeDefinition<_quidditch_replication_SearchResponse, _quidditch_replication_SearchResponse__Output>
+      Target: MessageTypeDefinition<_quidditch_replication_Target, _quidditch_replication_Target__Output>
+      WriteRequest: MessageTypeDefinition<_quidditch_replication_WriteRequest, _quidditch_replication_WriteRequest__Output>
+      WriteResponse: MessageTypeDefinition<_quidditch_replication_WriteResponse, _quidditch_replication_WriteResponse__Output>
+    }
+  }
+}
+

@@ -1,0 +1,178 @@
+/**
+ * Sends the log of a primary to one other copy, with one call at a time. If that copy does not
+ * respond, it asks the masters to remove the copy from the in-sync set.
+ */
+import { status } from "@grpc/grpc-js";
+
+import { pause } from "../../host/pause.js";
+import { CallError, isRejection, statusOf, textOf } from "../call-error.js";
+import type { Peer } from "../copies/ordered-copy.js";
+import { replicateBudgetMs, replicateRetryMs } from "../limits.js";
+import { appendBytesPerSecMin } from "./limits.js";
+import { bufferOf, type Request, type Response, wireHistory } from "./messages.js";
+import { type ReplicationDeps, targetOf } from "./replication-deps.js";
+import type { ShardLog } from "./shard-log.js";
+import type { StoredCopy } from "./stored-copy.js";
+
+/** The primary, as one of its followers needs it. */
+export interface Sender {
+  readonly deps: ReplicationDeps;
+  readonly copy: StoredCopy;
+  readonly log: ShardLog;
+  readonly term: number;
+  /** Number of the last confirmation of the term that a read has requested. */
+  round(): number;
+  /** Called after each response. */
+  onProgress(): void;
+  /** The copy is not in-sync, and acknowledgements no longer wait for it. */
+  onLeft(follower: Follower, how: "removed" | "recovering"): void;
+  onReplaced(why: string): void;
+}
+
+type Payload = Pick<Request<"Append">, "history" | "entries" | "repair">;
+
+export class Follower {
+  /** The copy has the primary's log up to this position. -1 until it has responded. */
+  position = -1;
+  /** The last round for which the copy has confirmed that it knows no newer primary. */
+  confirmedRound = -1;
+  peer: Peer;
+  readonly #sender: Sender;
+  readonly #ended = new AbortController();
+  #floorPosition = -1;
+  #diverged: Response<"Append"> | undefined;
+  #isSending = false;
+
+  constructor(sender: Sender, peer: Peer) {
+    this.#sender = sender;
+    this.peer = peer;
+  }
+
+  /** Must be called after each change of the log or the round. */
+  wake(): void {
+    if (this.#isSending) return;
+    this.#isSending = true;
+    this.#sendAll().catch((error: unknown) => {
+      this.#sender.onReplaced(textOf(error));
+    });
+  }
+
+  end(): void {
+    this.#ended.abort();
+  }
+
+  get #hasWork(): boolean {
+    const { end, floor } = this.#sender.log.progress;
+    const isBehind = this.position < end.position || this.#floorPosition < floor.position;
+    return !this.#isEnded() && (isBehind || this.confirmedRound < this.#sender.round());
+  }
+
+  #isEnded(): boolean {
+    return this.#ended.signal.aborted;
+  }
+
+  async #sendAll(): Promise<void> {
+    const { clock } = this.#sender.deps;
+    let failingSinceMs: number | undefined;
+    while (this.#hasWork) {
+      const startMs = clock.monotonicMs();
+      try {
+        await this.#send();
+        failingSinceMs = undefined;
+      } catch (error) {
+        if (this.#isEnded()) return;
+        failingSinceMs ??= startMs;
+        await this.#handleFailure(error, clock.monotonicMs() - failingSinceMs);
+        await pause(clock, replicateRetryMs, this.#ended.signal);
+      }
+    }
+    this.#isSending = false;
+  }
+
+  async #send(): Promise<void> {
+    const { deps, copy, term } = this.#sender;
+    // Only a call that starts after a read confirms the term for that read.
+    const round = this.#sender.round();
+    const payload = await (this.#diverged === undefined
+      ? this.#nextEntries()
+      : this.#repair(this.#diverged));
+    const { nodeId, address, allocationId } = this.peer;
+    const target = targetOf(deps, copy.record, nodeId);
+    const request = { ...payload, target, allocation_id: allocationId, term };
+    const limits = { deadlineMs: deadlineFor(payload), signal: this.#ended.signal };
+    const response = await deps.links.call(address, "Append", request, limits);
+    if (this.#isEnded()) return;
+    this.#diverged = response.state === "STATE_DIVERGED" ? response : undefined;
+    if (response.state === "STATE_FOLLOWS") {
+      this.position = response.position;
+      this.confirmedRound = round;
+      const floorPosition = payload.history?.floor?.position ?? 0;
+      if (floorPosition <= response.position) this.#floorPosition = floorPosition;
+      this.#sender.onProgress();
+    } else if (response.state === "STATE_AHEAD") {
+      copy.fail(new Error(`${nodeId} has writes of this primary that its own files have lost`));
+    } else if (response.state !== "STATE_DIVERGED") {
+      if (this.peer.inSync) throw new CallError(status.ABORTED, "it has restarted its recovery");
+      this.#sender.onLeft(this, "recovering");
+    }
+  }
+
+  async #nextEntries(): Promise<Payload> {
+    const { log, deps } = this.#sender;
+    const { progress } = log;
+    const payload = { history: wireHistory(progress), entries: [], repair: null };
+    if (this.position < 0 || this.position === progress.end.position) return payload;
+    if (this.position < progress.floor.position) {
+      throw new CallError(status.ABORTED, "it lacks entries that the primary no longer has");
+    }
+    const entries = await log.entriesAfter(this.position, deps.tuning.batchBytesTarget);
+    const count = progress.end.position - this.position;
+    return { ...payload, entries: entries.slice(0, count).map(bufferOf) };
+  }
+
+  /** A repair is one batch, because the copy can be promoted at any time. */
+  #repair({ position, diverged_ids: ids }: Response<"Append">): Promise<Payload> {
+    const { log, deps } = this.#sender;
+    const { repairBytesMax } = deps.tuning;
+    return log.exclusively(async () => {
+      const repair = await log.repairOf(ids, repairBytesMax);
+      const isKept = position >= log.progress.floor.position;
+      const entries = isKept ? await log.tail(position, repairBytesMax) : undefined;
+      if (repair === undefined || entries === undefined) {
+        throw new CallError(status.ABORTED, "it differs too much from the primary");
+      }
+      return { history: wireHistory(log.progress), entries: entries.map(bufferOf), repair };
+    });
+  }
+
+  async #handleFailure(error: unknown, failingMs: number): Promise<void> {
+    const code = statusOf(error);
+    const isTransient = code === status.UNAVAILABLE || code === status.CANCELLED;
+    if (code === status.FAILED_PRECONDITION) this.#sender.onReplaced(textOf(error));
+    else if (!isTransient || failingMs >= replicateBudgetMs) await this.#remove(textOf(error));
+  }
+
+  async #remove(why: string): Promise<void> {
+    const { deps, copy, term } = this.#sender;
+    const { peer } = this;
+    deps.logger.warn(
+      { event: "replica-unreachable", shard: copy.key, node: peer.nodeId, why },
+      "A replica does not accept writes; asking the masters to remove it",
+    );
+    const detail = `${peer.nodeId} does not accept writes: ${why}`;
+    try {
+      await deps.reports.replicaFailed(copy, term, peer, detail);
+    } catch (error) {
+      // Without a response, the copy may still be in-sync, so the primary continues to wait for it.
+      if (isRejection(error) && !this.#isEnded()) this.#sender.onReplaced(textOf(error));
+      return;
+    }
+    if (!this.#isEnded()) this.#sender.onLeft(this, "removed");
+  }
+}
+
+function deadlineFor({ entries, repair }: Payload): number {
+  const parts = [...entries, ...(repair?.documents.map(({ body }) => body) ?? [])];
+  const bytes = parts.reduce((sum, { length }) => sum + length, 0);
+  return replicateBudgetMs + Math.ceil((1000 * bytes) / appendBytesPerSecMin);
+}

@@ -1,0 +1,58 @@
+/** Limits of the replication protocol. */
+
+const mebibyte = 1024 * 1024;
+
+/** Limits that the user of the library can change. */
+export interface Tuning {
+  /** Size of the documents in one batch of writes, one log entry, or one message of a recovery. */
+  readonly batchBytesTarget: number;
+  /** Maximum size of the documents and entries that repair a diverged copy. */
+  readonly repairBytesMax: number;
+  /** The log keeps entries up to this size and age, so that a returning copy needs only them. */
+  readonly logBytesMax: number;
+  readonly logAgeMsMax: number;
+  /** Speed of all recoveries that this node receives. 0 means no limit. */
+  readonly recoveryBytesPerSecMax: number;
+}
+
+export const defaultTuning: Tuning = {
+  batchBytesTarget: mebibyte,
+  repairBytesMax: 4 * mebibyte,
+  logBytesMax: 128 * mebibyte,
+  logAgeMsMax: 12 * 3_600_000,
+  recoveryBytesPerSecMax: 40 * mebibyte,
+};
+
+export const sourceBytesMax: number = 4 * mebibyte;
+/** An engine can add to the source, and an update can enlarge it. */
+export const bodyBytesMax: number = 5 * mebibyte;
+export const idBytesMax = 512;
+export const readIdsCountMax = 1000;
+/** Estimate for the numbers of a document or an operation. */
+export const overheadBytes = 64;
+/** Per primary: size of the writes that wait for their batch. */
+export const queuedBytesMax: number = 64 * mebibyte;
+
+/** Time for which a request is repeated. */
+export const requestMsMax = 30_000;
+/** Time for which a node uses a committed position of a shard in its writes. */
+export const positionAgeMsMax = 30_000;
+/** The log keeps younger entries regardless of its size, so that it recognizes each repetition. */
+export const logAgeMsMin: number = 2 * (requestMsMax + positionAgeMsMax);
+export const trimIntervalMs = 10_000;
+
+/** Time for which one call waits for the replicas of a primary. */
+export const commitWaitMsMax = 15_000;
+/** Slowest speed at which a replica may store entries, before it counts as unreachable. */
+export const appendBytesPerSecMin: number = mebibyte / 2;
+export const fetchDeadlineMs = 10_000;
+/** Bounds of the exponential backoff between the attempts of a request. */
+export const attemptPauseMsMin = 2;
+export const attemptPauseMsMax = 50;
+/** Time for which a request waits for an index, which the masters may just have created. */
+export const unknownIndexWaitMs = 1000;
+
+/** Pause before a copy is opened again after an error such as a full disk. */
+export const reopenPauseMs = 10_000;
+export const openingCopiesCountMax = 8;
+export const watchRetryMs = 200;

@@ -1,0 +1,227 @@
+/**
+ * A data node with a storage engine, without its network. Read these files in this order:
+ *
+ * 1. history.ts and shard-log.ts: the log of a copy.
+ * 2. write-queue.ts and write-batch.ts: a primary turns requests into entries.
+ * 3. replica-group.ts, follower.ts and replica.ts: it sends them to the other copies.
+ * 4. recovery.ts: a new or returning copy catches up.
+ *
+ * This file connects them with the calls of the masters and of other nodes.
+ */
+import { status } from "@grpc/grpc-js";
+
+import type { Clock } from "../../base/clock.js";
+import type { Logger } from "../../base/log.js";
+import { pause } from "../../host/pause.js";
+import type { NodeStats } from "../../net/protocol/gen/quidditch/master/NodeStats.js";
+import { CallError, textOf } from "../call-error.js";
+import { Fence } from "../copies/fence.js";
+import { capabilities, dataCallsOf } from "../copies/master-calls.js";
+import { StatsCollector } from "../copies/node-stats.js";
+import { Recoveries } from "../copies/recoveries.js";
+import { Reports } from "../copies/reports.js";
+import { ShardOrders } from "../copies/shard-orders.js";
+import type { Engine } from "../engine.js";
+import type { NodeFiles } from "../files.js";
+import type { HostLoad } from "../host-load.js";
+import type { DataCalls, NodeBehaviour } from "../network/calls.js";
+import type { ConnectionProblems } from "../network/connection-problems.js";
+import type { Masters } from "../network/masters.js";
+import type { NodeOptions } from "../node-options.js";
+import { reopenPauseMs, type Tuning } from "./limits.js";
+import {
+  protocolVersion,
+  type ReplicationCalls,
+  type ReplicationLinks,
+  required,
+  type Target,
+} from "./messages.js";
+import { Primary } from "./primary.js";
+import { Recovery } from "./recovery.js";
+import { notPrimary } from "./replica-group.js";
+import { append } from "./replica.js";
+import type { ReplicationDeps } from "./replication-deps.js";
+import { SpeedLimit } from "./speed-limit.js";
+import { StoredCopies } from "./stored-copies.js";
+import type { StoredCopy } from "./stored-copy.js";
+import { refusalOf } from "./write-queue.js";
+
+export interface ReplicatingNodeDeps {
+  readonly options: Pick<NodeOptions, "nodeId" | "dataDir" | "maxShards">;
+  /** Unique among all processes of all nodes. */
+  readonly processUuid: string;
+  readonly engine: Engine;
+  readonly tuning: Tuning;
+  readonly files: NodeFiles;
+  readonly masters: Masters;
+  /** The node closes these links when it stops. */
+  readonly peers: ReplicationLinks;
+  readonly problems: Pick<ConnectionProblems, "all">;
+  readonly hostLoad: () => Promise<HostLoad>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+export class ReplicatingNode implements NodeBehaviour {
+  readonly capabilities: readonly string[] = capabilities;
+  readonly processUuid: string;
+  readonly data: DataCalls;
+  readonly copies: StoredCopies;
+  readonly #nodeId: string;
+  readonly #deps: ReplicationDeps;
+  readonly #stats: StatsCollector<StoredCopy>;
+  readonly #orders: ShardOrders<StoredCopy>;
+  readonly #recoveries: Recoveries<StoredCopy>;
+  readonly #primaries = new Map<StoredCopy, Primary>();
+  readonly #stopping = new AbortController();
+  #runsCount = 0;
+  #wasRegistered = false;
+
+  /** Loads the data directory and resumes recoveries. The node neither listens nor registers yet. */
+  static async open(deps: ReplicatingNodeDeps): Promise<ReplicatingNode> {
+    const node = new ReplicatingNode(deps, await Fence.open(deps.files, deps.options.dataDir));
+    await node.copies.load(deps.logger);
+    node.#recoveries.resume(node.copies.all());
+    return node;
+  }
+
+  private constructor(parts: ReplicatingNodeDeps, fence: Fence) {
+    const { options, processUuid, engine, tuning, files, clock, logger } = parts;
+    this.processUuid = processUuid;
+    this.#nodeId = options.nodeId;
+    const onAuthority = this.#onAuthority.bind(this);
+    const onFailed = this.#onFailed.bind(this);
+    const registry = new StoredCopies({ files, engine, onAuthority, onFailed }, options.dataDir);
+    this.copies = registry;
+    const reporter = { nodeId: options.nodeId, processUuid };
+    const reports = new Reports(reporter, parts.masters, this.#stopping.signal);
+    const stats = new StatsCollector<StoredCopy>({
+      ...parts,
+      reporter,
+      registry,
+      bytesOf: (copy) => copy.diskBytes,
+    });
+    this.#stats = stats;
+    this.#deps = { engine, links: parts.peers, reports, stats, tuning, clock, logger };
+    const limit = new SpeedLimit(clock, tuning.recoveryBytesPerSecMax);
+    const recoveries = new Recoveries<StoredCopy>({
+      ...this.#deps,
+      fetch: (copy, attempt) => new Recovery(this.#deps, limit, copy, attempt).run(),
+    });
+    this.#recoveries = recoveries;
+    const onUpdated = (copy: StoredCopy): void => this.#primaries.get(copy)?.update();
+    const orderDeps = { processUuid, registry, fence, recoveries, clock, onUpdated };
+    this.#orders = new ShardOrders(orderDeps, options.maxShards);
+    this.data = dataCallsOf({ registry, orders: this.#orders, stats, fence });
+  }
+
+  readonly replication: ReplicationCalls = {
+    Write: async (request) => {
+      const copy = this.#copyFor(request.target);
+      const primary = copy === undefined ? undefined : this.#primaries.get(copy);
+      return primary?.write(request) ?? refusalOf("REFUSAL_NOT_PRIMARY", -1);
+    },
+    Read: async (request) => this.#primaryFor(request.target).read(request),
+    Search: async (request) => this.#primaryFor(request.target).search(request),
+    Fetch: async (request) => this.#primaryFor(request.target).fetch(request),
+    Join: async (request) => this.#primaryFor(request.target).join(request),
+    Append: async (request) => append(this.#deps, this.#copyFor(request.target), request),
+  };
+
+  heartbeatStats(): Promise<NodeStats> {
+    return this.#stats.heartbeat();
+  }
+
+  onRegistered(): void {
+    if (this.#wasRegistered) return;
+    this.#wasRegistered = true;
+    for (const copy of this.copies.all()) if (!copy.readable) this.#onFailed(copy);
+  }
+
+  halt(): void {
+    this.#stopping.abort();
+    for (const copy of this.copies.all()) {
+      copy.standDown();
+      copy.stopRecovery();
+    }
+  }
+
+  prepareStop(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  async close(): Promise<void> {
+    this.halt();
+    await this.#orders.idle();
+    await this.copies.close();
+    await this.#recoveries.idle();
+    this.#deps.links.close();
+  }
+
+  #onAuthority(copy: StoredCopy): void {
+    this.#primaries.get(copy)?.end();
+    this.#primaries.delete(copy);
+    const { authority } = copy;
+    if (authority === undefined) return;
+    if (!copy.readable || this.#stopping.signal.aborted) {
+      copy.standDown();
+      return;
+    }
+    this.#runsCount += 1;
+    const runId = `${this.processUuid}/${this.#runsCount}`;
+    this.#primaries.set(copy, new Primary(this.#deps, copy, authority, runId));
+  }
+
+  #onFailed(copy: StoredCopy): void {
+    const { logger } = this.#deps;
+    logger.error(
+      { event: "shard-failed", shard: copy.key, why: copy.failure },
+      "A copy has failed",
+    );
+    Promise.all([this.#recoveries.reportFailed(copy), this.#reopen(copy)]).catch(
+      (error: unknown) => {
+        const fields = { event: "reopen-failed", shard: copy.key, why: textOf(error) };
+        logger.error(fields, "A failed copy cannot be opened again");
+      },
+    );
+  }
+
+  /** After an error such as a full disk, the files are intact, and may be the only ones. */
+  async #reopen(copy: StoredCopy): Promise<void> {
+    const { signal } = this.#stopping;
+    const isWaiting = (): boolean =>
+      !signal.aborted && !copy.removed && !copy.readable && !copy.isDamaged && copy.isFilled;
+    while (isWaiting()) {
+      await pause(this.#deps.clock, reopenPauseMs, signal);
+      await this.#orders.inTurn(copy, async () => {
+        if (isWaiting()) await copy.open({ mayCreate: false });
+      });
+    }
+  }
+
+  #primaryFor(target: Target | null): Primary {
+    const copy = this.#copyFor(target);
+    const primary = copy === undefined ? undefined : this.#primaries.get(copy);
+    if (primary !== undefined) return primary;
+    throw notPrimary(copy?.key ?? "that shard");
+  }
+
+  #copyFor(message: Target | null): StoredCopy | undefined {
+    const target = required(message, "target");
+    const { kind } = this.#deps.engine;
+    if (target.protocol !== protocolVersion || target.engine !== kind) {
+      const text =
+        `${this.#nodeId} has the engine ${kind} and protocol ${protocolVersion}, but its caller ` +
+        `has ${target.engine} and ${target.protocol}; keep each index on one kind of data node`;
+      throw new CallError(status.UNIMPLEMENTED, text);
+    }
+    // From "not found", a primary would wrongly conclude that the other node lacks the copy.
+    if (target.node_id !== "" && target.node_id !== this.#nodeId) {
+      throw new CallError(
+        status.UNAVAILABLE,
+        `this is node ${this.#nodeId}, not ${target.node_id}`,
+      );
+    }
+    return this.copies.find(target.index_uuid, target.shard_id);
+  }
+}

@@ -1,0 +1,30 @@
+/** The parts of a node that primaries, replicas and recoveries use. */
+import type { Clock } from "../../base/clock.js";
+import type { Logger } from "../../base/log.js";
+import type { StatsCollector } from "../copies/node-stats.js";
+import type { ShardRecord } from "../copies/ordered-copy.js";
+import type { Reports } from "../copies/reports.js";
+import type { Engine } from "../engine.js";
+import type { Tuning } from "./limits.js";
+import { protocolVersion, type ReplicationLinks, type Target } from "./messages.js";
+import type { StoredCopy } from "./stored-copy.js";
+
+export interface ReplicationDeps {
+  readonly engine: Engine;
+  readonly links: ReplicationLinks;
+  readonly reports: Reports;
+  readonly stats: Pick<StatsCollector<StoredCopy>, "timeWrite" | "timeSearch">;
+  readonly tuning: Tuning;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** With an empty `nodeId`, any node that has the shard accepts the call. */
+export function targetOf(
+  { engine }: { readonly engine: Pick<Engine, "kind"> },
+  { indexUuid, shard }: Pick<ShardRecord, "indexUuid" | "shard">,
+  nodeId: string,
+): Target {
+  const names = { node_id: nodeId, index_uuid: indexUuid, shard_id: shard };
+  return { protocol: protocolVersion, engine: engine.kind, ...names };
+}

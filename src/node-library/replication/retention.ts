@@ -1,0 +1,64 @@
+/**
+ * Trims the log of a primary. Replicas trim theirs to the same floor. An entry stays while a copy
+ * of the group lacks it, a running recovery needs it, or its request can still be repeated.
+ */
+import { assertDefined } from "../../base/assert.js";
+import type { LogPoint } from "./history.js";
+import { logAgeMsMin } from "./limits.js";
+import { decodeEntry, endOf, type LogEntry } from "./messages.js";
+import type { ReplicaGroup } from "./replica-group.js";
+
+export class Retention {
+  readonly #group: ReplicaGroup;
+  /** By allocation ID: the position after which a recovering copy needs the log. */
+  readonly #needed = new Map<string, number>();
+  /** The first entry, kept so that an idle copy need not open its files. */
+  #oldest: Pick<LogEntry, "start" | "time_ms"> | undefined;
+
+  constructor(group: ReplicaGroup) {
+    this.#group = group;
+  }
+
+  keepAfter(allocationId: string, position: number): void {
+    this.#needed.set(allocationId, position);
+  }
+
+  /** Must be called within `exclusively` of the log. Returns true if it has removed entries. */
+  async trimSome(): Promise<boolean> {
+    const { log, deps } = this.#group;
+    const { position } = log.progress.floor;
+    const limit = this.#limit();
+    if (position >= limit) return false;
+    if (this.#oldest?.start.position !== position) {
+      const [first] = await log.entriesAfter(position, 1);
+      const { start, time_ms } = decodeEntry(assertDefined(first, "a log has a first entry")).entry;
+      this.#oldest = { start, time_ms };
+    }
+    if (!this.#isExpired(this.#oldest)) return false;
+    let floor: LogPoint | undefined;
+    for (const bytes of await log.entriesAfter(position, deps.tuning.batchBytesTarget)) {
+      const { entry } = decodeEntry(bytes);
+      if (entry.start.position >= limit || !this.#isExpired(entry)) break;
+      floor = endOf(entry);
+    }
+    if (floor !== undefined) await log.change({ floor });
+    return floor !== undefined;
+  }
+
+  #limit(): number {
+    const { copy, globalCheckpoint } = this.#group;
+    for (const id of this.#needed.keys()) {
+      const peer = copy.authority?.peers.find(({ allocationId }) => allocationId === id);
+      if (peer?.inSync !== false) this.#needed.delete(id);
+    }
+    return Math.min(globalCheckpoint, ...this.#needed.values());
+  }
+
+  #isExpired({ start, time_ms: timeMs }: Pick<LogEntry, "start" | "time_ms">): boolean {
+    const { log, deps } = this.#group;
+    // An entry from a clock that was far ahead must not stay until that time.
+    const ageMs = Math.abs(deps.clock.wallMs() - timeMs);
+    const isOversized = log.progress.end.bytes - start.bytes > deps.tuning.logBytesMax;
+    return ageMs > logAgeMsMin && (isOversized || ageMs > deps.tuning.logAgeMsMax);
+  }
+}

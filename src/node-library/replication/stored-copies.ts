@@ -1,0 +1,113 @@
+/** Finds, creates, loads and deletes the copies in the folder `shards` of a data directory. */
+import { join } from "node:path";
+
+import { status } from "@grpc/grpc-js";
+
+import type { Logger } from "../../base/log.js";
+import { CallError } from "../call-error.js";
+import {
+  type CopyRegistry,
+  folderName,
+  type FoundDocuments,
+  nothingToOpen,
+} from "../copies/copy-registry.js";
+import type { ShardRecord } from "../copies/ordered-copy.js";
+import { openingCopiesCountMax } from "./limits.js";
+import { type CopyDeps, StoredCopy } from "./stored-copy.js";
+
+const trashPrefix = "trash-";
+
+export class StoredCopies implements CopyRegistry<StoredCopy> {
+  readonly #deps: CopyDeps;
+  readonly #directory: string;
+  readonly #copies = new Map<string, StoredCopy>();
+
+  constructor(deps: CopyDeps, dataDir: string) {
+    this.#deps = deps;
+    this.#directory = join(dataDir, "shards");
+  }
+
+  /** Opens all copies, and completes deletions that a crash interrupted. */
+  async load(logger: Logger): Promise<void> {
+    const { files } = this.#deps;
+    await files.makeDirectory(this.#directory);
+    const names = (await files.list(this.#directory)).values();
+    const loadSome = async (): Promise<void> => {
+      for (const name of names) {
+        if (name.startsWith(trashPrefix)) await files.remove(join(this.#directory, name));
+        else if (name.startsWith("i-")) await this.#load(name, logger);
+      }
+    };
+    await Promise.all(Array.from({ length: openingCopiesCountMax }, loadSome));
+  }
+
+  get size(): number {
+    return this.#copies.size;
+  }
+
+  all(): readonly StoredCopy[] {
+    return [...this.#copies.values()];
+  }
+
+  find(indexUuid: string, shard: number): StoredCopy | undefined {
+    return this.#copies.get(folderName(indexUuid, shard));
+  }
+
+  /** The folder can already have documents, if its record was lost. */
+  async create(record: ShardRecord, treatment: FoundDocuments): Promise<StoredCopy> {
+    const name = folderName(record.indexUuid, record.shard);
+    const copy = new StoredCopy(this.#deps, join(this.#directory, name), record, false);
+    try {
+      await copy.open({ mayCreate: treatment !== "stale" });
+      await treat(copy, treatment);
+      await copy.storeRecord();
+    } catch (error) {
+      await copy.close();
+      throw error;
+    }
+    this.#copies.set(name, copy);
+    return copy;
+  }
+
+  async delete(copy: StoredCopy): Promise<void> {
+    const { files } = this.#deps;
+    const name = folderName(copy.record.indexUuid, copy.record.shard);
+    const trash = join(this.#directory, `${trashPrefix}${name}`);
+    copy.removed = true;
+    await copy.close();
+    // If a step fails, the copy stays listed, and the masters repeat their order.
+    copy.failure = "its deletion has not finished";
+    await files.remove(trash);
+    await files.rename(copy.folder, trash);
+    this.#copies.delete(name);
+    await files.syncDirectory(this.#directory);
+    await files.remove(trash);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.all().map((copy) => copy.close()));
+  }
+
+  async #load(name: string, logger: Logger): Promise<void> {
+    const folder = join(this.#directory, name);
+    const record = await StoredCopy.recordIn(this.#deps.files, folder);
+    if (record === undefined) {
+      const text = "ignored a folder whose file shard.json is missing or damaged";
+      logger.error({ event: "shard-not-loaded", folder }, text);
+      return;
+    }
+    const copy = new StoredCopy(this.#deps, folder, record, true);
+    await copy.open({ mayCreate: false });
+    this.#copies.set(folderName(record.indexUuid, record.shard), copy);
+  }
+}
+
+async function treat(copy: StoredCopy, treatment: FoundDocuments): Promise<void> {
+  if (treatment === "peer") return copy.replaceDamaged();
+  if (treatment === "replace") return copy.clear();
+  if (treatment === "stale" && !copy.readable) throw nothingToOpen(copy.record);
+  const { end, snapshotAfterId } = copy.log.progress;
+  if (treatment === "stale" || (end.position === 0 && snapshotAfterId === undefined)) return;
+  const text = `${copy.folder} has documents of another copy, without a valid record`;
+  throw new CallError(status.ALREADY_EXISTS, text);
+}

@@ -1,0 +1,209 @@
+/**
+ * A shard copy in a storage engine. Its folder has the file `shard.json` with its record, and the
+ * folder `store` of the engine.
+ */
+import { join } from "node:path";
+import { crc32 } from "node:zlib";
+
+import { status } from "@grpc/grpc-js";
+
+import { Mutex } from "../async.js";
+import { CallError, textOf } from "../call-error.js";
+import {
+  type Authority,
+  OrderedCopy,
+  parseRecord,
+  type ShardRecord,
+} from "../copies/ordered-copy.js";
+import { DamagedStoreError, type Engine } from "../engine.js";
+import { type NodeFiles, readJsonFile, writeJsonFile } from "../files.js";
+import { ShardLog } from "./shard-log.js";
+
+export interface CopyDeps {
+  readonly files: NodeFiles;
+  readonly engine: Engine;
+  /** Called when the copy gains or loses its authority as primary. */
+  readonly onAuthority: (copy: StoredCopy) => void;
+  /** Called after an error of the engine has closed the copy. */
+  readonly onFailed: (copy: StoredCopy) => void;
+}
+
+const recordFile = "shard.json";
+
+export class StoredCopy extends OrderedCopy {
+  readonly folder: string;
+  readonly isReloaded: boolean;
+  /** True if the files have failed a check, so that opening them again is useless. */
+  isDamaged = false;
+  /** True from the call Join of a recovery until that recovery restarts. */
+  isJoining = false;
+  readonly #deps: CopyDeps;
+  readonly #recordWrites = new Mutex();
+  #record: ShardRecord;
+  #storedRecord: ShardRecord | undefined;
+  #authority: Authority | undefined;
+  #log: ShardLog | undefined;
+  #closing: Promise<void> = Promise.resolve();
+
+  constructor(deps: CopyDeps, folder: string, record: ShardRecord, isReloaded: boolean) {
+    super();
+    this.#deps = deps;
+    this.folder = folder;
+    this.#record = record;
+    this.#storedRecord = isReloaded ? record : undefined;
+    this.isReloaded = isReloaded;
+  }
+
+  /** Returns undefined if the folder has no valid record. */
+  static async recordIn(files: NodeFiles, folder: string): Promise<ShardRecord | undefined> {
+    const stored = await readJsonFile(files, join(folder, recordFile)).catch((error: unknown) => {
+      if (!(error instanceof SyntaxError)) throw error;
+    });
+    const { record = null, checksum } = (stored ?? {}) as Readonly<Record<string, unknown>>;
+    return checksum === crc32(JSON.stringify(record)) ? parseRecord(record) : undefined;
+  }
+
+  get record(): ShardRecord {
+    return this.#record;
+  }
+
+  get authority(): Authority | undefined {
+    return this.#authority;
+  }
+
+  set authority(authority: Authority | undefined) {
+    if (authority === this.#authority) return;
+    this.#authority = authority;
+    this.#deps.onAuthority(this);
+  }
+
+  get readable(): boolean {
+    return this.#log !== undefined;
+  }
+
+  get documentsCount(): number {
+    return this.#log?.sizes.documentsCount ?? 0;
+  }
+
+  get diskBytes(): number {
+    return this.#log?.sizes.diskBytes ?? 0;
+  }
+
+  /** @throws CallError `DATA_LOSS` if the copy has failed. */
+  get log(): ShardLog {
+    if (this.#log !== undefined) return this.#log;
+    throw new CallError(status.DATA_LOSS, `${this.key} cannot be used: ${this.failure}`);
+  }
+
+  get #storeFolder(): string {
+    return join(this.folder, "store");
+  }
+
+  change(patch: Partial<ShardRecord>): Promise<void> {
+    this.changeWithNextDocument(patch);
+    return this.storeRecord();
+  }
+
+  changeWithNextDocument(patch: Partial<ShardRecord>): void {
+    this.#record = { ...this.#record, ...patch };
+  }
+
+  /** Resolves when all changes of the record are durable. */
+  storeRecord(): Promise<void> {
+    return this.#recordWrites.run(async () => {
+      const record = this.#record;
+      if (record === this.#storedRecord || this.removed) return;
+      const checksum = crc32(JSON.stringify(record));
+      await writeJsonFile(this.#deps.files, join(this.folder, recordFile), { record, checksum });
+      this.#storedRecord = record;
+    });
+  }
+
+  /** Never throws. After an error, the copy is not `readable`. */
+  async open({ mayCreate }: { readonly mayCreate: boolean }): Promise<void> {
+    await this.#closing;
+    try {
+      this.#log = await this.#openLog(mayCreate);
+      this.failure = "";
+      this.isDamaged = false;
+    } catch (error) {
+      this.#noteError(error);
+    }
+  }
+
+  /** Closes the copy because of an error. */
+  fail(error: unknown): void {
+    if (this.#log === undefined) return;
+    this.#noteError(error);
+    this.#closeLog();
+    this.#deps.onFailed(this);
+  }
+
+  async clear(): Promise<void> {
+    await this.close();
+    await this.#deps.files.remove(this.#storeFolder);
+    await this.#openOrThrow();
+  }
+
+  async replaceDamaged(): Promise<void> {
+    if (!this.readable && !this.isDamaged) await this.open({ mayCreate: true });
+    if (this.readable) return;
+    if (this.isDamaged) {
+      const { files } = this.#deps;
+      await this.#closing;
+      await files.remove(`${this.#storeFolder}.damaged`);
+      await files.makeDirectory(this.#storeFolder);
+      await files.rename(this.#storeFolder, `${this.#storeFolder}.damaged`);
+    }
+    await this.#openOrThrow();
+  }
+
+  override stopRecovery(): void {
+    super.stopRecovery();
+    this.isJoining = false;
+  }
+
+  async close(): Promise<void> {
+    this.#closeLog();
+    await this.#closing;
+    await this.#recordWrites.idle();
+  }
+
+  async #openOrThrow(): Promise<void> {
+    await this.open({ mayCreate: true });
+    if (!this.readable) throw new CallError(status.INTERNAL, this.failure);
+  }
+
+  async #openLog(mayCreate: boolean): Promise<ShardLog> {
+    await this.#deps.files.makeDirectory(this.#storeFolder);
+    const store = await this.#deps.engine.open(this.#storeFolder);
+    try {
+      const found = await ShardLog.progressOf(store);
+      if (found === undefined && !mayCreate) throw new DamagedStoreError("its files are missing");
+      const log: ShardLog = new ShardLog(store, found ?? (await ShardLog.initialize(store)), {
+        beforeChange: () => this.storeRecord(),
+        onError: (error) => {
+          if (this.#log === log) this.fail(error);
+        },
+      });
+      return log;
+    } catch (error) {
+      await store.close();
+      throw error;
+    }
+  }
+
+  #noteError(error: unknown): void {
+    this.failure = `${this.#storeFolder}: ${textOf(error)}`;
+    this.isDamaged = error instanceof DamagedStoreError;
+  }
+
+  #closeLog(): void {
+    const log = this.#log;
+    this.#log = undefined;
+    this.standDown();
+    this.stopRecovery();
+    // Each batch was durable before, so an error while closing loses nothing.
+    if (log !== undefined) this.#closing = log.close().catch(() => undefined);
+  }
+}

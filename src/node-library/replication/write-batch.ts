@@ -1,0 +1,196 @@
+/**
+ * Decides the outcomes of a batch of write requests on the primary, and turns each request into one
+ * log entry. It changes nothing.
+ */
+import { assertDefined } from "../../base/assert.js";
+import type { Prepare, Prepared, StoredDocument } from "../engine.js";
+import type { LogPoint } from "./history.js";
+import { bodyBytesMax, idBytesMax, overheadBytes, sourceBytesMax } from "./limits.js";
+import {
+  bytesOf,
+  type EncodedEntry,
+  encodeEntry,
+  endOf,
+  type Request,
+  type WireDocument,
+  wireDocument,
+  type WireOperation,
+  type WireOutcome,
+} from "./messages.js";
+import type { ShardLog } from "./shard-log.js";
+
+export const actions = ["index", "create", "update", "upsert", "delete"] as const;
+
+export interface BatchContext {
+  readonly log: ShardLog;
+  readonly prepare: Prepare;
+  readonly runId: string;
+  readonly term: number;
+  readonly timeMs: number;
+  readonly bytesTarget: number;
+}
+
+/** A document or marker. Its body is dropped if the batch has read too many bytes. */
+interface Known extends Omit<StoredDocument, "id"> {
+  readonly exists: boolean;
+}
+
+const absent: Known = { sequence: 0, term: 0, version: 0, body: undefined, exists: false };
+
+export class WriteBatch {
+  readonly entries: EncodedEntry[] = [];
+  readonly #context: BatchContext;
+  readonly #known = new Map<string, Known>();
+  #end: LogPoint;
+
+  constructor(context: BatchContext) {
+    this.#context = context;
+    this.#end = context.log.progress.end;
+  }
+
+  get end(): LogPoint {
+    return this.#end;
+  }
+
+  /** Reads the present versions of the documents. Must precede {@link add}. */
+  async load(requests: readonly Request<"Write">[]): Promise<void> {
+    const { log, bytesTarget } = this.#context;
+    const all = new Set(requests.flatMap(({ operations }) => operations.map(({ id }) => id)));
+    let ids = [...all].filter((id) => idProblem(id) === undefined);
+    for (let isFirst = true; ids.length > 0; isFirst = false) {
+      const wanted = ids;
+      const results = await log.use((store) => store.read(wanted, bytesTarget));
+      for (const document of results) {
+        if (document === undefined) continue;
+        const { body } = document;
+        const known = { ...document, exists: body !== undefined };
+        this.#known.set(document.id, isFirst ? known : { ...known, body: undefined });
+      }
+      ids = ids.slice(results.length);
+    }
+  }
+
+  /**
+   * Returns the outcomes of the first operations, until the entry is full. A request without an
+   * effect gets no entry, unless an earlier attempt can still arrive: that one must not be applied.
+   */
+  async add(request: Request<"Write">): Promise<WireOutcome[]> {
+    const { runId, term, timeMs, bytesTarget } = this.#context;
+    const outcomes: WireOutcome[] = [];
+    const documents: WireDocument[] = [];
+    let bytes = 0;
+    for (const operation of request.operations) {
+      if (bytes >= bytesTarget) break;
+      const known = this.#known.get(operation.id) ?? absent;
+      const isMerged = known.exists && ["update", "upsert"].includes(operation.action);
+      const mergeInto = isMerged ? (known.body ?? (await this.#bodyOf(operation.id))) : undefined;
+      const decision = decide(operation, known, () =>
+        prepared(this.#context.prepare, operation, mergeInto),
+      );
+      if (!("body" in decision)) {
+        outcomes.push({ ...outcomeOf("", known), ...decision });
+        continue;
+      }
+      const { body, result } = decision;
+      const sequence = this.#end.sequence + documents.length;
+      const document = { id: operation.id, sequence, term, version: known.version + 1, body };
+      this.#known.set(operation.id, { ...document, exists: body !== undefined });
+      documents.push(wireDocument(document));
+      outcomes.push(outcomeOf(result, document));
+      bytes += bytesOf([document]);
+    }
+    if (documents.length === 0 && !request.is_retry) return outcomes;
+    const names = { run_id: runId, request_id: request.request_id };
+    const entry = { ...names, start: this.#end, term, time_ms: timeMs, outcomes, documents };
+    this.entries.push(encodeEntry(entry));
+    this.#end = endOf(entry);
+    return outcomes;
+  }
+
+  async #bodyOf(id: string): Promise<Uint8Array> {
+    const [document] = await this.#context.log.use((store) => store.read([id], bodyBytesMax));
+    return assertDefined(document?.body, "only this batch changes the copy");
+  }
+}
+
+export function requestBytes(operations: readonly WireOperation[]): number {
+  return operations.reduce(
+    (sum, { id, source }) => sum + overheadBytes + id.length + source.length,
+    0,
+  );
+}
+
+/** Returns the outcome of an operation that no primary would accept. */
+export function rejectionOf({ id, action, source }: WireOperation): WireOutcome | undefined {
+  const reason =
+    idProblem(id) ??
+    (source.length > sourceBytesMax ? tooLarge(source.length, sourceBytesMax) : undefined) ??
+    (actions.some((one) => one === action) ? undefined : `unknown action: ${action.slice(0, 40)}`);
+  return reason === undefined ? undefined : { ...outcomeOf("", absent), ...invalid(reason) };
+}
+
+type Decision =
+  | { readonly result: string; readonly body: Uint8Array | undefined }
+  | (Partial<WireOutcome> & { readonly result: string });
+
+/** Follows OpenSearch, in which deleting a missing document is an operation, too. */
+function decide(operation: WireOperation, known: Known, prepare: () => Prepared): Decision {
+  const rejection = rejectionOf(operation);
+  if (rejection !== undefined) return rejection;
+  const { action } = operation;
+  if (action === "update" && !known.exists) return { result: "missing" };
+  if (isConflict(operation, known)) return { result: "conflict" };
+  if (action === "delete") {
+    return { result: known.exists ? "deleted" : "not_found", body: undefined };
+  }
+  const found = prepare();
+  if (found.kind === "unchanged") return { result: "unchanged" };
+  if (found.kind === "invalid") return invalid(found.reason, found.type);
+  const { length } = found.body;
+  if (length === 0) return invalid("the document is empty");
+  if (length > bodyBytesMax) return invalid(tooLarge(length, bodyBytesMax));
+  return { result: known.exists ? "updated" : "created", body: found.body };
+}
+
+function isConflict(operation: WireOperation, known: Known): boolean {
+  const { action, if_sequence: sequence, if_term: term } = operation;
+  if (action === "create" && known.exists) return true;
+  if (sequence === undefined && term === undefined) return false;
+  return !known.exists || known.sequence !== sequence || known.term !== term;
+}
+
+/** An error for one document must not fail the other requests of the batch. */
+function prepared(
+  prepare: Prepare,
+  { id, source }: WireOperation,
+  mergeInto: Uint8Array | undefined,
+): Prepared {
+  try {
+    return prepare({ id, source, mergeInto });
+  } catch (error) {
+    return { kind: "invalid", type: "exception", reason: String(error) };
+  }
+}
+
+function outcomeOf(result: string, known: Omit<Known, "exists">): WireOutcome {
+  const { sequence, term, version } = known;
+  return { result, sequence, term, version, error_type: "", reason: "" };
+}
+
+function invalid(reason: string, type = "illegal_argument_exception"): Decision {
+  return { result: "invalid", error_type: type, reason: reason.slice(0, reasonLengthMax) };
+}
+
+const reasonLengthMax = 500;
+
+function tooLarge(bytes: number, bytesMax: number): string {
+  return `the document has ${bytes} bytes, but the limit is ${bytesMax}; split it`;
+}
+
+export function idProblem(id: string): string | undefined {
+  if (id === "") return "the ID of the document is empty";
+  if (/\p{Surrogate}/u.test(id)) return "the ID of the document is not valid Unicode";
+  const bytes = Buffer.byteLength(id);
+  if (bytes <= idBytesMax) return undefined;
+  return `the ID of the document has ${bytes} bytes, but the limit is ${idBytesMax}`;
+}

@@ -1,0 +1,173 @@
+/**
+ * Applies the writes of a primary in batches. A batch is durable on the primary before any replica
+ * receives it, so a primary that restarts has all entries of its term.
+ */
+import { assertDefined } from "../../base/assert.js";
+import type { Prepare } from "../engine.js";
+import { commitWaitMsMax, queuedBytesMax } from "./limits.js";
+import { decodeEntry, type Request, type Response, type WireOutcome } from "./messages.js";
+import { notPrimary, type ReplicaGroup } from "./replica-group.js";
+import { requestBytes, WriteBatch } from "./write-batch.js";
+
+type Refusal = Response<"Write">["refusal"];
+
+interface Decided {
+  readonly outcomes: WireOutcome[];
+  /** The response must wait until this position is committed. */
+  readonly position: number;
+  /** If false, the request has only read documents. */
+  readonly isLogged: boolean;
+}
+
+interface Queued {
+  readonly request: Request<"Write">;
+  readonly bytes: number;
+  readonly resolve: (verdict: Decided | Refusal) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+const keepSource: Prepare = ({ source }) => ({ kind: "body", body: source });
+
+export class WriteQueue {
+  readonly #group: ReplicaGroup;
+  readonly #runId: string;
+  readonly #isActive: () => boolean;
+  readonly #queue: Queued[] = [];
+  #queuedBytes = 0;
+  #isRunning = false;
+  /** The end of the log before the last batch. */
+  #previousPosition: number;
+
+  constructor(group: ReplicaGroup, runId: string, isActive: () => boolean) {
+    this.#group = group;
+    this.#runId = runId;
+    this.#isActive = isActive;
+    this.#previousPosition = group.log.progress.end.position;
+  }
+
+  async write(request: Request<"Write">): Promise<Response<"Write">> {
+    const group = this.#group;
+    const verdict = await this.#enqueue(request);
+    if (typeof verdict === "string") return refusalOf(verdict, group.globalCheckpoint);
+    const { outcomes, position, isLogged } = verdict;
+    await (isLogged
+      ? group.committed(position, commitWaitMsMax)
+      : group.confirmed(position, commitWaitMsMax));
+    const committed = Math.max(position, group.globalCheckpoint);
+    return { refusal: "REFUSAL_NONE", outcomes, committed_position: committed };
+  }
+
+  #enqueue(request: Request<"Write">): Promise<Decided | Refusal> {
+    if (this.#queuedBytes >= queuedBytesMax) return Promise.resolve("REFUSAL_BUSY");
+    return new Promise((resolve, reject) => {
+      const bytes = requestBytes(request.operations);
+      this.#queue.push({ request, bytes, resolve, reject });
+      this.#queuedBytes += bytes;
+      if (this.#isRunning) return;
+      this.#isRunning = true;
+      this.#run().catch(reject);
+    });
+  }
+
+  async #run(): Promise<void> {
+    const group = this.#group;
+    while (this.#queue.length > 0) {
+      try {
+        // Replicas store one batch while the primary stores the next, but they lag no further. The
+        // first batch waits until all replicas have the log of this primary.
+        await group.committed(this.#previousPosition, commitWaitMsMax);
+      } catch {
+        const refusal = this.#isActive() ? "REFUSAL_BUSY" : "REFUSAL_NOT_PRIMARY";
+        for (const { resolve } of this.#take(Infinity)) resolve(refusal);
+        break;
+      }
+      const batch = this.#take(group.deps.tuning.batchBytesTarget);
+      try {
+        await this.#apply(batch);
+      } catch (error) {
+        for (const { reject } of batch) reject(error);
+      }
+    }
+    this.#isRunning = false;
+  }
+
+  #take(bytesTarget: number): Queued[] {
+    let count = 0;
+    let bytes = 0;
+    for (; count < this.#queue.length && bytes < bytesTarget; count += 1) {
+      bytes += this.#queue[count]?.bytes ?? 0;
+    }
+    this.#queuedBytes -= bytes;
+    return this.#queue.splice(0, count);
+  }
+
+  async #apply(queued: readonly Queued[]): Promise<void> {
+    const { deps, copy, log, term } = this.#group;
+    const { indexName: name, indexUuid: uuid } = copy.record;
+    const prepare = (await deps.engine.preparerOf?.({ name, uuid })) ?? keepSource;
+    const verdicts = await log.exclusively(async () => {
+      const timeMs = Math.floor(deps.clock.wallMs());
+      const bytesTarget = deps.tuning.batchBytesTarget;
+      const batch = new WriteBatch({ log, prepare, runId: this.#runId, term, timeMs, bytesTarget });
+      const decided = await this.#decide(
+        batch,
+        queued.map(({ request }) => request),
+      );
+      if (!this.#isActive()) throw notPrimary(copy.key);
+      if (batch.entries.length === 0) return decided;
+      this.#previousPosition = log.progress.end.position;
+      await deps.stats.timeWrite(copy, () => log.change({ entries: batch.entries }));
+      return decided;
+    });
+    this.#group.wake();
+    for (const [at, { resolve }] of queued.entries()) {
+      resolve(assertDefined(verdicts[at], "each request has a verdict"));
+    }
+  }
+
+  async #decide(
+    batch: WriteBatch,
+    requests: readonly Request<"Write">[],
+  ): Promise<(Decided | Refusal)[]> {
+    const { log } = this.#group;
+    const ids = requests.map((request) => request.request_id);
+    const [records] = await Promise.all([
+      log.use((store) => store.findRequests(ids)),
+      batch.load(requests),
+    ]);
+    const logged = new Map<string, Decided>();
+    for (const { requestId, position, bytes } of records) {
+      const { outcomes } = decodeEntry(bytes).entry;
+      logged.set(requestId, { outcomes, position, isLogged: true });
+    }
+    const verdicts: (Decided | Refusal)[] = [];
+    for (const request of requests) {
+      let verdict = logged.get(request.request_id) ?? this.#refusalOf(request, batch);
+      if (verdict === undefined) {
+        const before = batch.end.position;
+        const outcomes = await batch.add(request);
+        verdict = { outcomes, position: batch.end.position, isLogged: batch.end.position > before };
+        if (verdict.isLogged) logged.set(request.request_id, verdict);
+      }
+      verdicts.push(verdict);
+    }
+    return verdicts;
+  }
+
+  #refusalOf(
+    { after_position: position }: Request<"Write">,
+    batch: WriteBatch,
+  ): Refusal | undefined {
+    const { copy, log, deps } = this.#group;
+    const { floor, end } = log.progress;
+    if (copy.writeBlocked) return "REFUSAL_BLOCKED";
+    if (position < floor.position || position > end.position) return "REFUSAL_OLD_POSITION";
+    // Small updates of large documents can make a batch much larger than its requests.
+    const isFull = batch.end.bytes - end.bytes > 2 * deps.tuning.batchBytesTarget;
+    return isFull ? "REFUSAL_BUSY" : undefined;
+  }
+}
+
+export function refusalOf(refusal: Refusal, committedPosition: number): Response<"Write"> {
+  return { refusal, outcomes: [], committed_position: committedPosition };
+}

@@ -1,0 +1,154 @@
+/** Divides the requests of a program among the shards of an index. */
+import { status } from "@grpc/grpc-js";
+
+import { assertDefined } from "../../base/assert.js";
+import { pause } from "../../host/pause.js";
+import { isRejection, statusOf, textOf } from "../call-error.js";
+import type {
+  Documents,
+  Failure,
+  Operation,
+  Outcome,
+  ReadResult,
+  SearchResult,
+} from "../documents.js";
+import { attemptPauseMsMin, readIdsCountMax, unknownIndexWaitMs } from "../replication/limits.js";
+import {
+  bufferOf,
+  noBytes,
+  type Request,
+  type Response,
+  type WireOperation,
+} from "../replication/messages.js";
+import { idProblem, rejectionOf } from "../replication/write-batch.js";
+import { type IndexRoute, shardOf } from "./routing.js";
+import { type RouterDeps, ShardCalls, type ShardName } from "./shard-calls.js";
+import { outcomeOf, ShardWriter } from "./shard-writer.js";
+
+/** The work of one request on the items of a shard. */
+interface Task<Item, Result> {
+  /** Returns the result of an item that needs no call. */
+  readonly resultOf: (item: Item) => Result | undefined;
+  readonly run: (name: ShardName, items: readonly Item[]) => Promise<readonly Result[]>;
+}
+
+export class Router implements Documents {
+  readonly #deps: RouterDeps;
+  readonly #writer: ShardWriter;
+
+  constructor(deps: RouterDeps, processUuid: string, bytesTarget: number) {
+    this.#deps = deps;
+    this.#writer = new ShardWriter(deps, processUuid, bytesTarget);
+  }
+
+  write(index: string, operations: readonly Operation[]): Promise<Outcome[]> {
+    return this.#byShard(index, operations.map(wireOperation), {
+      resultOf: (operation) => {
+        const rejection = rejectionOf(operation);
+        return rejection === undefined ? undefined : outcomeOf(rejection);
+      },
+      run: (name, items) => this.#writer.write(name, items),
+    });
+  }
+
+  read(index: string, ids: readonly string[]): Promise<ReadResult[]> {
+    const items = ids.map((id) => ({ id }));
+    return this.#byShard<{ readonly id: string }, ReadResult>(index, items, {
+      resultOf: ({ id }) => (idProblem(id) === undefined ? undefined : { result: "missing" }),
+      run: (name, some) =>
+        this.#read(
+          name,
+          some.map(({ id }) => id),
+        ),
+    });
+  }
+
+  async search(indexName: string, query: Uint8Array): Promise<SearchResult[]> {
+    const route = await this.#routeOf(indexName);
+    if ("reason" in route) return [route];
+    const searchShard = async (_: unknown, shard: number): Promise<SearchResult> => {
+      const name = { indexName, indexUuid: route.uuid, shard };
+      const response = await this.#ask(name, "Search", { query: bufferOf(query) });
+      return "reason" in response ? response : { result: "found", bytes: response.result };
+    };
+    return Promise.all(Array.from({ length: route.shardsCount }, searchShard));
+  }
+
+  async #read(name: ShardName, ids: readonly string[]): Promise<ReadResult[]> {
+    const results: ReadResult[] = [];
+    while (results.length < ids.length) {
+      const part = ids.slice(results.length, results.length + readIdsCountMax);
+      const response = await this.#ask(name, "Read", { ids: part });
+      if ("reason" in response) return ids.map((_, at) => results[at] ?? response);
+      const found = new Map(response.documents.map(({ id, ...rest }) => [id, rest]));
+      for (const id of part.slice(0, response.ids_count)) {
+        const document = found.get(id);
+        results.push(document ? { result: "found", ...document } : { result: "missing" });
+      }
+    }
+    return results;
+  }
+
+  async #ask<Name extends "Read" | "Search">(
+    name: ShardName,
+    method: Name,
+    fields: Omit<Request<Name>, "target">,
+  ): Promise<Response<Name> | Failure> {
+    const calls = new ShardCalls(this.#deps, name);
+    for (let primary; (primary = await calls.nextPrimary()) !== undefined;) {
+      try {
+        return await calls.call(primary, method, fields);
+      } catch (error) {
+        calls.why = textOf(error);
+        if (isRejection(error) || statusOf(error) === status.RESOURCE_EXHAUSTED) break;
+      }
+    }
+    return { result: "unavailable", reason: calls.failureText };
+  }
+
+  async #byShard<Item extends { readonly id: string }, Result>(
+    indexName: string,
+    items: readonly Item[],
+    task: Task<Item, Result>,
+  ): Promise<(Result | Failure)[]> {
+    const route = await this.#routeOf(indexName);
+    if ("reason" in route) return items.map(() => route);
+    const results = items.map(task.resultOf);
+    const groups = new Map<number, { readonly at: number; readonly item: Item }[]>();
+    for (const [at, item] of items.entries()) {
+      if (results[at] !== undefined) continue;
+      const shard = shardOf(item.id, route.shardsCount);
+      const group = groups.get(shard) ?? [];
+      groups.set(shard, group);
+      group.push({ at, item });
+    }
+    const runs = [...groups].map(async ([shard, group]) => {
+      const some = group.map(({ item }) => item);
+      const found = await task.run({ indexName, indexUuid: route.uuid, shard }, some);
+      for (const [position, { at }] of group.entries()) results[at] = found[position];
+    });
+    await Promise.all(runs);
+    return results.map((result) => assertDefined(result, "each item has a result"));
+  }
+
+  async #routeOf(indexName: string): Promise<IndexRoute | Failure> {
+    const { routing, clock, stopping } = this.#deps;
+    let route = routing.find(indexName);
+    for (let pauseMs = attemptPauseMsMin; !route && pauseMs < unknownIndexWaitMs; pauseMs *= 2) {
+      await pause(clock, pauseMs, stopping);
+      route = routing.find(indexName);
+    }
+    if (route === undefined) {
+      return routing.isKnown
+        ? { result: "no_index", reason: `no such index [${indexName}]` }
+        : { result: "unavailable", reason: "no master has sent the cluster state yet" };
+    }
+    return route.isClosed ? { result: "closed", reason: `index [${indexName}] is closed` } : route;
+  }
+}
+
+function wireOperation({ action, id, source, expected }: Operation): WireOperation {
+  const operation = { action, id, source: source === undefined ? noBytes : bufferOf(source) };
+  if (expected === undefined) return operation;
+  return { ...operation, if_sequence: expected.sequence, if_term: expected.term };
+}

@@ -1,0 +1,29 @@
+/** Says which node has the primary of a document. */
+
+export interface PrimaryPlace {
+  readonly nodeId: string;
+  /** As `host:port`. */
+  readonly address: string;
+}
+
+export interface IndexRoute {
+  readonly uuid: string;
+  readonly shardsCount: number;
+  readonly isClosed: boolean;
+  /** Undefined while the shard has no started primary. */
+  primaryOf(shard: number): PrimaryPlace | undefined;
+}
+
+/** A view of the cluster state, which can be outdated. */
+export interface Routing {
+  /** False until a master has sent the state. */
+  readonly isKnown: boolean;
+  find(indexName: string): IndexRoute | undefined;
+}
+
+/** The 32-bit FNV-1a hash of the ID selects the shard, as in Quidditch's coordination nodes. */
+export function shardOf(id: string, shardsCount: number): number {
+  let hash = 0x811c9dc5;
+  for (const byte of Buffer.from(id)) hash = Math.imul(hash ^ byte, 0x01000193);
+  return (hash >>> 0) % shardsCount;
+}

@@ -1,0 +1,113 @@
+/** Sends writes to the primary of a shard, and repeats them so that each is applied at most once. */
+import { isRejection, textOf } from "../call-error.js";
+import type { Failure, Outcome } from "../documents.js";
+import { positionAgeMsMax } from "../replication/limits.js";
+import type { WireOperation, WireOutcome } from "../replication/messages.js";
+import { requestBytes } from "../replication/write-batch.js";
+import { type RouterDeps, ShardCalls, type ShardName } from "./shard-calls.js";
+
+export class ShardWriter {
+  readonly #deps: RouterDeps;
+  readonly #processUuid: string;
+  readonly #bytesTarget: number;
+  /** A committed position of each shard that was written recently, the oldest first. */
+  readonly #positions = new Map<string, { readonly position: number; readonly atMs: number }>();
+  #requestsCount = 0;
+
+  constructor(deps: RouterDeps, processUuid: string, bytesTarget: number) {
+    this.#deps = deps;
+    this.#processUuid = processUuid;
+    this.#bytesTarget = bytesTarget;
+  }
+
+  /** After a failure, it sends no later operation, so that none overtakes an earlier one. */
+  async write(name: ShardName, operations: readonly WireOperation[]): Promise<Outcome[]> {
+    const outcomes: Outcome[] = [];
+    while (outcomes.length < operations.length) {
+      const part = this.#partOf(operations, outcomes.length);
+      const sent = await this.#send(name, part);
+      if (Array.isArray(sent)) {
+        for (const outcome of sent) outcomes.push(outcomeOf(outcome));
+        continue;
+      }
+      const unsent: Failure = sent.result === "unknown" ? { ...sent, result: "unavailable" } : sent;
+      const sentCount = outcomes.length + part.length;
+      return operations.map((_, at) => outcomes[at] ?? (at < sentCount ? sent : unsent));
+    }
+    return outcomes;
+  }
+
+  #partOf(operations: readonly WireOperation[], from: number): WireOperation[] {
+    let to = from;
+    for (let bytes = 0; to < operations.length && bytes < this.#bytesTarget; to += 1) {
+      bytes += requestBytes(operations.slice(to, to + 1));
+    }
+    return operations.slice(from, to);
+  }
+
+  async #send(name: ShardName, operations: WireOperation[]): Promise<WireOutcome[] | Failure> {
+    const calls = new ShardCalls(this.#deps, name);
+    const request = { request_id: this.#newId(), is_retry: false, operations };
+    let position = this.#positionOf(name);
+    const failure = (result: Failure["result"]): Failure => ({
+      result: request.is_retry ? "unknown" : result,
+      reason: calls.failureText,
+    });
+    for (let primary; (primary = await calls.nextPrimary()) !== undefined;) {
+      try {
+        const fields = { ...request, after_position: position };
+        const response = await calls.call(primary, "Write", fields);
+        const { refusal, committed_position: committed } = response;
+        if (committed >= 0) this.#notePosition(name, committed);
+        if (refusal === "REFUSAL_NONE") return response.outcomes;
+        calls.why = refusalTexts[refusal];
+        if (refusal === "REFUSAL_BLOCKED") return failure("blocked");
+        if (refusal !== "REFUSAL_OLD_POSITION") continue;
+        // With a newer position, the primary would apply the request even if it has done so before.
+        if (request.is_retry) break;
+        position = committed;
+      } catch (error) {
+        calls.why = textOf(error);
+        if (isRejection(error)) break;
+        // Each primary refuses a request without a position.
+        request.is_retry ||= position >= 0;
+      }
+    }
+    return failure("unavailable");
+  }
+
+  /** Starts with the time, so that an engine's index of requests grows at its end. */
+  #newId(): string {
+    this.#requestsCount += 1;
+    const time = Math.floor(this.#deps.clock.wallMs()).toString(36);
+    return `${time}/${this.#processUuid}/${this.#requestsCount.toString(36)}`;
+  }
+
+  #positionOf({ indexUuid, shard }: ShardName): number {
+    const oldestMs = this.#deps.clock.monotonicMs() - positionAgeMsMax;
+    for (const [key, { atMs }] of this.#positions) {
+      if (atMs >= oldestMs) break;
+      this.#positions.delete(key);
+    }
+    return this.#positions.get(`${indexUuid}/${shard}`)?.position ?? -1;
+  }
+
+  #notePosition({ indexUuid, shard }: ShardName, position: number): void {
+    const key = `${indexUuid}/${shard}`;
+    this.#positions.delete(key);
+    this.#positions.set(key, { position, atMs: this.#deps.clock.monotonicMs() });
+  }
+}
+
+const refusalTexts = {
+  REFUSAL_NOT_PRIMARY: "its primary does not accept writes yet",
+  REFUSAL_OLD_POSITION: "its primary no longer knows if it has applied the write",
+  REFUSAL_BLOCKED: "the index is blocked for writes (index.blocks.*)",
+  REFUSAL_BUSY: "its primary has too many writes, or waits for a replica",
+} as const;
+
+export function outcomeOf(outcome: WireOutcome): Outcome {
+  const { result, sequence, term, version, error_type: type, reason } = outcome;
+  if (result === "invalid") return { result, type, reason };
+  return { result, sequence, term, version } as Outcome;
+}
