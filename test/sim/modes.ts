@@ -10,6 +10,7 @@ import { disasterMode } from "./disaster/parts.js";
 import { moveParts } from "./move/parts.js";
 import { modeOf } from "./site/simulation.js";
 import { systemMode } from "./system/simulation.js";
+import { documentsMode } from "./replication/simulation.js";
 import { drawPlan } from "./plan.js";
 import { simulate, simulateLosses } from "./simulation.js";
 
@@ -48,4 +49,5 @@ export const modes: Readonly<Record<ModeName, SimMode>> = {
   move: modeOf("move", moveParts),
   disaster: disasterMode,
   system: systemMode,
+  documents: documentsMode,
 };

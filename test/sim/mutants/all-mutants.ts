@@ -6,6 +6,7 @@ import { lostMastersMutants } from "./lost-masters-mutants.js";
 import { moveMutants } from "./move-mutants.js";
 import type { Mutant } from "./mutant.js";
 import { raftMutants } from "./raft-mutants.js";
+import { replicationMutants } from "./replication-mutants.js";
 import { shellMutants } from "./shell-mutants.js";
 import { systemMutants } from "./system-mutants.js";
 
@@ -19,4 +20,5 @@ export const allMutants: readonly Mutant[] = [
   ...incarnationMutants,
   ...moveMutants,
   ...systemMutants,
+  ...replicationMutants,
 ];

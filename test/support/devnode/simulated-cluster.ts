@@ -37,13 +37,14 @@ import type { NetworkCall, NodeNetwork } from "./node-network.js";
 import { PausableClock } from "./pausable-clock.js";
 import {
   createSimulatedNode,
+  type ReachableNode,
   routeTo,
   type SimulatedMachine,
   type SimulatedNode,
 } from "./simulated-node.js";
 import { VirtualTime } from "./virtual-time.js";
 
-const masterAddress = "10.0.0.1:9301";
+export const masterAddress = "10.0.0.1:9301";
 const writeDeadlineMs = 15_000;
 
 /** A write that was acknowledged. */
@@ -76,6 +77,8 @@ export class SimulatedCluster {
   readonly plane: FakeControlPlane = new FakeControlPlane();
   readonly controller: Controller;
   readonly nodes: Map<string, SimulatedNode> = new Map<string, SimulatedNode>();
+  /** Nodes of another kind, which the network reaches, too. */
+  readonly otherNodes: ReachableNode[] = [];
   readonly files: Map<string, MemoryFiles> = new Map<string, MemoryFiles>();
   /** Newest acknowledged version of each document, by a key of shard and id. */
   readonly acknowledged: Map<string, Acknowledged> = new Map<string, Acknowledged>();
@@ -99,7 +102,7 @@ export class SimulatedCluster {
       this.#ids.count += 1;
       return `id${String(this.#ids.count)}`.padEnd(22, "-");
     };
-    const network = this.#networkOf("master");
+    const network = this.networkOf("master");
     this.controller = createController(
       { electionTimeoutMs: 1_000 },
       {
@@ -166,7 +169,7 @@ export class SimulatedCluster {
       clock: this.clock,
       random: createRandom(number),
       files,
-      network: this.#networkOf(nodeId),
+      network: this.networkOf(nodeId),
       logger: this.#logger.child({ node: nodeId }),
       ...machine,
     });
@@ -229,7 +232,7 @@ export class SimulatedCluster {
     await new Promise<void>((resolve) => clock.after(revivalPatienceMs, resolve));
     const { epoch, state } = plane.cluster;
     const begins = from ?? { epoch: epoch + 1_000, version: state.version + 1_000_000 };
-    const network = this.#networkOf("master");
+    const network = this.networkOf("master");
     const restored = await reconcileRestoredCluster(
       { ...backup, version: begins.version },
       { clusterUuid: backup.clusterUuid, epoch: begins.epoch },
@@ -312,7 +315,7 @@ export class SimulatedCluster {
     try {
       const limits = { deadlineMs: writeDeadlineMs, signal: new AbortController().signal };
       await limitedCall(this.clock, limits, (signal) =>
-        this.#networkOf("client").callNode({
+        this.networkOf("client").callNode({
           to: node.address,
           method: "PutDocument",
           request,
@@ -395,7 +398,7 @@ export class SimulatedCluster {
     );
   }
 
-  #networkOf(from: string): NodeNetwork {
+  networkOf(from: string): NodeNetwork {
     return {
       callMaster: (call) =>
         this.#carry({ from, to: "master" }, () =>
@@ -406,12 +409,16 @@ export class SimulatedCluster {
           }),
         ),
       callNode: (call) =>
-        this.#carry({ from, to: this.#nameOf(call) }, () => routeTo(this.nodes.values(), call)),
+        this.#carry({ from, to: this.#nameOf(call) }, () => routeTo(this.#reachable(), call)),
     };
   }
 
+  #reachable(): ReachableNode[] {
+    return [...this.nodes.values(), ...this.otherNodes];
+  }
+
   #nameOf(call: NetworkCall): string {
-    const node = [...this.nodes.values()].find((one) => one.address === call.to);
+    const node = this.#reachable().find((one) => one.address === call.to);
     return node?.nodeId ?? "nobody";
   }
 

@@ -20,6 +20,7 @@ import type { DataNodeStats } from "../../../src/net/protocol/gen/quidditch/data
 import type { ListDocumentsResponse } from "../../../src/net/protocol/gen/quidditch/devnode/ListDocumentsResponse.js";
 import type { RecoverChunk } from "../../../src/net/protocol/gen/quidditch/devnode/RecoverChunk.js";
 import type { RecoverRequest__Output } from "../../../src/net/protocol/gen/quidditch/devnode/RecoverRequest.js";
+import type { HostLoad } from "../../../src/node-library/host-load.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { CallError } from "../../../src/node-library/call-error.js";
 import type { ShardRecord } from "../../../src/node-library/copies/ordered-copy.js";
@@ -49,7 +50,7 @@ const documentsPerPartMax = 8;
 const goodbyeMs = 700;
 
 /** A machine with nothing to do and a disk that is never full. */
-const idleMachine = {
+export const idleMachine: HostLoad = {
   cpuPercent: 0,
   memoryPercent: 0,
   diskTotalBytes: 2 ** 40,
@@ -392,9 +393,11 @@ function goDocumentIds({ data, documents }: Process): string[] {
   );
 }
 
+export type ReachableNode = Pick<SimulatedNode, "nodeId" | "address" | "handle">;
+
 /** Whom a call of a simulated node reaches, by address. */
 export function routeTo(
-  nodes: Iterable<SimulatedNode>,
+  nodes: Iterable<ReachableNode>,
   call: Pick<NetworkCall, "to" | "method" | "request">,
 ): Promise<object> {
   for (const node of nodes) {

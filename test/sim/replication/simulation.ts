@@ -1,0 +1,167 @@
+/**
+ * The mode `documents`: data nodes of the library with the real controller and placement. Clients
+ * write, delete and read under faults. Their history must be linearizable, and all copies must end
+ * with the same documents.
+ */
+import { createHash } from "node:crypto";
+
+import { featureVersionMax } from "../../../src/state/versions.js";
+import { checkLinearizable } from "../../linearizability/checker.js";
+import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import { contentOf } from "../../support/node-library/memory-engine.js";
+import type { Outcome, SimMode } from "../mode.js";
+import { streamOf } from "../seeded.js";
+import { Client, documentIds, type History } from "./clients.js";
+import { type DocumentsConfig, drawDocuments } from "./config.js";
+import { documentModel } from "./document-model.js";
+import { faultActions, faultKinds, runFault } from "./faults.js";
+import { indexName, Scene } from "./scene.js";
+
+const clientsCount = 4;
+const settleMsMax = 600_000;
+
+export const documentsMode: SimMode = {
+  name: "documents",
+  draw: (seed) => drawDocuments(seed, faultKinds),
+  simulate,
+  required: [
+    ...[...faultKinds.all, "second restart"].map((kind) => `fault: ${kind}`),
+    ...["append: repaired", "append: STATE_RECOVERING", "recovery: repair", "recovery: snapshot"],
+    ...["write: repeated", "write: unknown", "write: conflict", "write: deleted", "search: found"],
+    ...["copy destroyed", "log: shard-failed", "log: replica-unreachable"],
+  ],
+  largeSeedsCount: 200,
+};
+
+async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Outcome> {
+  const { config, plan } = drawDocuments(seed, faultKinds);
+  const scene = await openScene(seed, config);
+  const { findings, timeline, cluster } = scene;
+  const history: History = [];
+  const clients = Array.from(
+    { length: clientsCount },
+    (_, number) => new Client(scene, number, streamOf(seed, `client ${number}`), history),
+  );
+  const startMs = scene.nowMs;
+  let requestsCount = 0;
+  const request = (work: () => Promise<unknown>): void => {
+    requestsCount += 1;
+    scene.run("client", () => work().finally(() => (requestsCount -= 1)));
+  };
+  const burst = (): void => {
+    for (const client of clients) request(() => client.act());
+  };
+  for (const client of clients) request(() => client.runUntil(startMs + config.stormMs));
+  for (const fault of plan.faults.filter(({ no }) => !dropped.has(no))) {
+    const waitMs = Math.max(0, startMs + fault.atMs - scene.nowMs);
+    if (await cluster.clock.passUntil(() => findings.isFailed(), waitMs)) break;
+    runFault(scene, fault.kind, async () => faultActions[fault.kind]?.(scene, fault, burst));
+  }
+  scene.quietUntilMs = Infinity;
+  await until(scene, "the requests end", () => requestsCount + scene.faultsCount === 0);
+  await finish(scene, clients);
+  checkHistory(scene, history);
+  return {
+    violation: findings.first,
+    traceHash: createHash("sha256").update(timeline.join("\n")).digest("hex").slice(0, 16),
+    simulatedMs: scene.nowMs,
+    eventsCount: timeline.length + history.length,
+    counts: scene.coverage.counts,
+    timeline,
+  };
+}
+
+async function openScene(seed: number, config: DocumentsConfig): Promise<Scene> {
+  const cluster = await SimulatedCluster.withNodes(seed, 0);
+  const { clock, plane } = cluster;
+  // Times in the state are whole numbers.
+  clock.wallMs = () => 1_700_000_000_000 + Math.floor(clock.monotonicMs());
+  plane.useClock(clock);
+  plane.cluster.isThorough = false;
+  cluster.weather = { delayMsMax: config.delayMsMax, lostOf1000: 0 };
+  const scene = new Scene(cluster, config);
+  plane.watch(undefined, {
+    onDelta: ({ changes }) => {
+      for (const change of changes) {
+        if (change.kind !== "move") continue;
+        const { shard, event, allocationId, fromNode, toNode, reason } = change.after;
+        const copy = `${shard} ${allocationId.replace(/-+$/, "")}`;
+        scene.note(`  ${copy} ${event} ${fromNode}>${toNode}: ${reason}`);
+      }
+    },
+    onSnapshot: () => undefined,
+    onEnd: () => undefined,
+  });
+  await scene.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+  const changes = { "cluster.routing.allocation.mass_loss_delay": "20s" };
+  await scene.propose({ kind: "cluster.settings", changes });
+  for (const node of scene.nodes) scene.start(node);
+  await clock.pass(2000);
+  await cluster.createIndex(indexName, config.shardsCount, config.replicasCount);
+  await until(scene, "the index starts", () => cluster.isComplete(indexName));
+  return scene;
+}
+
+async function until(scene: Scene, what: string, holds: () => boolean): Promise<void> {
+  const { cluster, findings } = scene;
+  const hasEnded = await cluster.clock.passUntil(() => findings.isFailed() || holds(), settleMsMax);
+  findings.expect(hasEnded, "liveness", () => `waited in vain until ${what}`);
+}
+
+/** The operator only retries copies that have failed too often. */
+async function finish(scene: Scene, [client]: readonly Client[]): Promise<void> {
+  const { cluster, findings } = scene;
+  let difference: string | undefined = "no check has ended";
+  scene.run("the final check", async () => {
+    for (;;) {
+      const { uuid: indexUuid } = scene.index;
+      const shards = scene.index.shards.map(({ number }) => ({
+        indexName,
+        indexUuid,
+        shard: number,
+      }));
+      await scene.propose({ kind: "shard.retry", shards });
+      await scene.wait(5000);
+      // A read also makes each replica notice damaged files.
+      if (!cluster.isComplete(indexName) || (await client?.read(documentIds)) !== true) continue;
+      const { version } = scene.state;
+      const contents = await Promise.all(scene.index.shards.map((_, at) => contentsOf(scene, at)));
+      if (version !== scene.state.version || contents.flat().includes(undefined)) continue;
+      const different = contents.find((copies) => new Set(copies).size > 1);
+      findings.expect(!different, "copies", () => `they differ: ${different?.join("\n")}`);
+      difference = undefined;
+      return;
+    }
+  });
+  await until(scene, "all copies are started and readable", () => difference === undefined);
+}
+
+/** Returns the documents of each copy, or undefined for one that is not ready. */
+function contentsOf(scene: Scene, shard: number): Promise<(string | undefined)[]> {
+  const copies = scene.index.shards[shard]?.copies ?? [];
+  const held = scene.nodes.flatMap((node) => node.copies);
+  const contents = copies.map(async ({ allocationId, state }) => {
+    const copy = held.find(({ record }) => record.allocationId === allocationId);
+    if (state !== "STARTED" || copy?.readable !== true) return undefined;
+    const documents = await copy.log
+      .use((store) => store.scan("", Infinity))
+      .catch(() => undefined);
+    return documents && contentOf(documents).join(", ");
+  });
+  return Promise.all(contents);
+}
+
+function checkHistory({ findings }: Scene, history: History): void {
+  if (findings.isFailed()) return;
+  const { verdict, counterexample } = checkLinearizable(documentModel, history);
+  if (verdict === "linearizable") return;
+  const calls = history
+    .filter(({ input }) => input.id === counterexample?.partition)
+    .map(({ calledAt, returnedAt, input, output }) => {
+      const times = `${calledAt.toFixed(0)}-${returnedAt.toFixed(0)}`;
+      return `${times} ${documentModel.describe(input, output)}`;
+    });
+  const orderedCount = counterexample?.placed.length ?? 0;
+  const near = calls.slice(Math.max(0, orderedCount - 4), orderedCount + 4).join("; ");
+  findings.add("linearizability", `${verdict} for ${counterexample?.partition}: ${near}`);
+}

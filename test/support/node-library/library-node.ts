@@ -1,0 +1,160 @@
+/** A machine in a simulated cluster that runs the library with an engine in memory. */
+import { status } from "@grpc/grpc-js";
+
+import { assertDefined } from "../../../src/base/assert.js";
+import type { Logger } from "../../../src/base/log.js";
+import { createRandom, type Random } from "../../../src/base/random.js";
+import { pause } from "../../../src/host/pause.js";
+import { wire } from "../../../src/net/protocol/load.js";
+import { CallError } from "../../../src/node-library/call-error.js";
+import type { UnaryCall } from "../../../src/node-library/network/calls.js";
+import { Masters } from "../../../src/node-library/network/masters.js";
+import {
+  keepMembership,
+  membershipTimes,
+  registration,
+} from "../../../src/node-library/network/membership.js";
+import type { Tuning } from "../../../src/node-library/replication/limits.js";
+import { replicationService } from "../../../src/node-library/replication/messages.js";
+import { ReplicatingNode } from "../../../src/node-library/replication/replicating-node.js";
+import type { StoredCopy } from "../../../src/node-library/replication/stored-copy.js";
+import { silentLogger } from "../cluster/silent-logger.js";
+import { Life } from "../devnode/life.js";
+import { type CrashKind, MemoryFiles } from "../devnode/memory-files.js";
+import { NetworkMasterLink, type NodeNetwork } from "../devnode/node-network.js";
+import { masterAddress, type SimulatedCluster } from "../devnode/simulated-cluster.js";
+import { dataDirectory, idleMachine } from "../devnode/simulated-node.js";
+import { receivedRequest, receivedResponse } from "../wire-messages.js";
+import { createMemoryEngine, type MemoryStore } from "./memory-engine.js";
+import { linksOver } from "./simulated-links.js";
+
+export interface LibraryNodeOptions {
+  readonly tuning: Tuning;
+  readonly diskMsMax: number;
+  readonly logger?: Logger;
+  /** Receives each call that the node has answered. */
+  readonly onAnswer?: (
+    node: LibraryNode,
+    method: string,
+    request: object,
+    response: object,
+  ) => void;
+}
+
+export class LibraryNode {
+  readonly nodeId: string;
+  readonly address: string;
+  readonly files: MemoryFiles;
+  readonly stores: MemoryStore[] = [];
+  isDiskFull = false;
+  /** Called once, when the next batch is durable, but the library does not know that yet. */
+  onApplied: (() => void) | undefined;
+  readonly #cluster: SimulatedCluster;
+  readonly #options: LibraryNodeOptions;
+  readonly #host: string;
+  readonly #random: Random;
+  #life: Life | undefined;
+  #node: ReplicatingNode | undefined;
+  #startsCount = 0;
+
+  constructor(cluster: SimulatedCluster, options: LibraryNodeOptions) {
+    const number = cluster.otherNodes.push(this);
+    this.#cluster = cluster;
+    this.#options = options;
+    this.nodeId = `n${number}`;
+    this.#host = `10.0.2.${number}`;
+    this.address = `${this.#host}:9303`;
+    this.#random = createRandom(cluster.random.uint32());
+    const syncMs = (): number => this.#diskMs();
+    this.files = new MemoryFiles({ clock: cluster.clock, random: this.#random, syncMs });
+  }
+
+  /** Empty while the node is down. */
+  get copies(): readonly StoredCopy[] {
+    return this.#node?.copies.all() ?? [];
+  }
+
+  get isUp(): boolean {
+    return this.#node !== undefined;
+  }
+
+  /** Does nothing if the process runs. Rejects if the library throws. */
+  async start(): Promise<void> {
+    if (this.#life !== undefined) return;
+    const life = new Life(this.#cluster.clock);
+    this.#life = life;
+    this.#startsCount += 1;
+    const { clock } = life;
+    const { nodeId } = this;
+    const { tuning, logger = silentLogger } = this.#options;
+    const outer = this.#cluster.networkOf(nodeId);
+    const network: NodeNetwork = {
+      callMaster: (call) => life.awaits(outer.callMaster(call)),
+      callNode: (call) => life.awaits(outer.callNode(call)),
+    };
+    const masters = new Masters([new NetworkMasterLink(masterAddress, network, clock)], clock);
+    const files = this.files.mount();
+    await files.makeDirectory(dataDirectory);
+    const wait = (step: string): Promise<void> => this.#wait(life, step);
+    const options = { nodeId, dataDir: dataDirectory, maxShards: 0 };
+    const node = await ReplicatingNode.open({
+      ...{ options, tuning, files, masters, clock, logger: logger.child({ node: nodeId }) },
+      processUuid: `${nodeId}-${this.#startsCount}`,
+      engine: createMemoryEngine({ files, stores: this.stores, wait }),
+      peers: linksOver(network, clock),
+      problems: { all: [] },
+      hostLoad: () => Promise.resolve(idleMachine),
+    });
+    if (life.over) return;
+    this.#node = node;
+    const described = { ...options, bindAddr: this.#host, tier: "", labels: {}, version: "1" };
+    const membership = {
+      ...{ masters, clock, logger: silentLogger, times: membershipTimes },
+      request: () => registration(described, 9303, node),
+      stats: () => node.heartbeatStats(),
+      onRegistered: () => {
+        node.onRegistered();
+      },
+    };
+    await keepMembership(membership, new AbortController().signal);
+  }
+
+  crash(kind: CrashKind): void {
+    this.#life?.end();
+    this.#life = undefined;
+    this.#node = undefined;
+    this.onApplied = undefined;
+    this.files.crash(kind);
+  }
+
+  async handle(method: string, request: object): Promise<object> {
+    const [life, node] = [this.#life, this.#node];
+    if (life === undefined || node === undefined) {
+      throw new CallError(status.UNAVAILABLE, "connection refused");
+    }
+    const isOfMasters = !("target" in request);
+    const { service } = isOfMasters ? wire.DataService : replicationService;
+    const calls: unknown = isOfMasters ? node.data : node.replication;
+    const call = (calls as Record<string, UnaryCall<object, object>>)[method];
+    const received = receivedRequest(service, method, request);
+    const answer = async (): Promise<object> =>
+      assertDefined(call, `a node has ${method}`)(received);
+    const response = receivedResponse(service, method, await life.serves(answer()));
+    this.#options.onAnswer?.(this, method, received, response);
+    return response;
+  }
+
+  async #wait(life: Life, step: string): Promise<void> {
+    if (step === "applied" && this.onApplied !== undefined) {
+      const { onApplied } = this;
+      this.onApplied = undefined;
+      onApplied();
+    }
+    await pause(life.clock, step === "read" ? this.#diskMs() / 8 : this.#diskMs());
+    if (step === "apply" && this.isDiskFull) throw new Error("no space left on device");
+  }
+
+  #diskMs(): number {
+    return (this.#random.below(1000) * this.#options.diskMsMax) / 1000;
+  }
+}

@@ -1,0 +1,144 @@
+/**
+ * A storage engine whose stores are in memory and outlive a simulated process. A file in the folder
+ * of a copy names its store, so the store moves and vanishes with that folder.
+ */
+import { join } from "node:path";
+
+import { assert } from "../../../src/base/assert.js";
+import {
+  DamagedStoreError,
+  type Engine,
+  type LogRecord,
+  type Prepare,
+  type ShardStore,
+  type StoreBatch,
+  type StoredDocument,
+} from "../../../src/node-library/engine.js";
+import { type NodeFiles, readJsonFile, writeJsonFile } from "../../../src/node-library/files.js";
+import { compareIds } from "../../../src/node-library/replication/shard-log.js";
+
+export interface MemoryStore {
+  readonly documents: Map<string, StoredDocument>;
+  log: LogRecord[];
+  progress: string;
+  isDamaged: boolean;
+}
+
+export interface MemoryEngineDeps {
+  readonly files: NodeFiles;
+  /** All stores that the machine has ever had. */
+  readonly stores: MemoryStore[];
+  /** Awaited before and after the effect of each call. It can throw, or never resolve. */
+  readonly wait?: (step: "read" | "apply" | "applied") => Promise<void>;
+}
+
+/** An update appends to the document, so a repeated one is visible. */
+const prepare: Prepare = ({ source, mergeInto = new Uint8Array() }) => ({
+  kind: "body",
+  body: Buffer.concat([mergeInto, source]),
+});
+
+export function createMemoryEngine(deps: MemoryEngineDeps): Engine {
+  const { files, stores } = deps;
+  return {
+    kind: "memory-1",
+    preparerOf: () => Promise.resolve(prepare),
+    open: async (folder) => {
+      const path = join(folder, "store.json");
+      const known = stores[Number(await readJsonFile(files, path))];
+      if (known !== undefined) return storeOf(known, deps);
+      const created = { documents: new Map(), log: [], progress: "", isDamaged: false };
+      await writeJsonFile(files, path, stores.push(created) - 1);
+      return storeOf(created, deps);
+    },
+  };
+}
+
+/** The documents without markers, as text in the order of their IDs. */
+export function contentOf(documents: Iterable<StoredDocument>): string[] {
+  return [...documents]
+    .flatMap(({ id, term, sequence, version, body }) =>
+      body === undefined
+        ? []
+        : `${id} ${term}/${sequence} v${version} ${Buffer.from(body).toString()}`,
+    )
+    .sort();
+}
+
+function storeOf(state: MemoryStore, { wait }: MemoryEngineDeps): ShardStore {
+  let isApplying = false;
+  const read = async <Result>(result: () => Result): Promise<Result> => {
+    await wait?.("read");
+    if (state.isDamaged) throw new DamagedStoreError("a checksum is wrong");
+    const value = result();
+    await wait?.("read");
+    return value;
+  };
+  return {
+    get sizes() {
+      const bodies = [...state.documents.values()].flatMap(({ body }) => body?.length ?? []);
+      return { documentsCount: bodies.length, diskBytes: bodies.reduce((a, b) => a + b, 1) };
+    },
+    progress: () => read(() => state.progress),
+    apply: async (batch) => {
+      assert(!isApplying, "batches do not overlap");
+      isApplying = true;
+      await wait?.("apply");
+      if (state.isDamaged) throw new DamagedStoreError("a checksum is wrong");
+      apply(state, batch);
+      await wait?.("applied");
+      isApplying = false;
+    },
+    read: (ids, bytesTarget) =>
+      read(() => {
+        const found = ids.map((id) => state.documents.get(id));
+        return first(found, bytesTarget, (one) => one?.body?.length ?? 0);
+      }),
+    scan: (afterId, bytesTarget) =>
+      read(() => {
+        const later = [...state.documents.values()].filter(({ id }) => compareIds(id, afterId) > 0);
+        later.sort((a, b) => compareIds(a.id, b.id));
+        return first(
+          later,
+          bytesTarget,
+          (one) => Buffer.byteLength(one.id) + (one.body?.length ?? 0),
+        );
+      }),
+    readLog: (after, bytesTarget) =>
+      read(() => {
+        const later = state.log.filter(({ position }) => position > after);
+        return first(later, bytesTarget, ({ bytes }) => bytes.length);
+      }),
+    findRequests: (ids) => read(() => state.log.filter(({ requestId }) => ids.includes(requestId))),
+    search: () => read(() => Buffer.from(JSON.stringify(contentOf(state.documents.values())))),
+    close: () => Promise.resolve(),
+  };
+}
+
+function apply(state: MemoryStore, batch: StoreBatch): void {
+  const { dropLogAfter = Infinity, dropLogThrough = -1, dropMarkersThrough = -1 } = batch;
+  state.log = state.log.filter(
+    (one) => one.position <= dropLogAfter && one.position > dropLogThrough,
+  );
+  for (const record of batch.log) {
+    const last = state.log.at(-1);
+    assert(last === undefined || record.position === last.position + 1, "the log has no gaps");
+    assert(
+      state.log.every((one) => one.requestId !== record.requestId),
+      "a request is logged once",
+    );
+    state.log.push(record);
+  }
+  for (const { id, body, sequence } of state.documents.values()) {
+    if (body === undefined && sequence <= dropMarkersThrough) state.documents.delete(id);
+  }
+  for (const id of batch.removedIds) state.documents.delete(id);
+  for (const document of batch.documents) state.documents.set(document.id, document);
+  state.progress = batch.progress;
+}
+
+function first<Item>(items: Item[], bytesTarget: number, bytesOf: (item: Item) => number): Item[] {
+  let bytes = 0;
+  const last = items.findIndex((item) => (bytes += bytesOf(item)) >= bytesTarget);
+  return last < 0 ? items : items.slice(0, last + 1);
+}

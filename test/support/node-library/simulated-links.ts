@@ -1,0 +1,46 @@
+/** Connects the library to the network and the state of a simulated cluster. */
+import type { Clock } from "../../../src/base/clock.js";
+import type { ReplicationLinks } from "../../../src/node-library/replication/messages.js";
+import type { Routing } from "../../../src/node-library/routing/routing.js";
+import { type ClusterState, isActive, primaryOf } from "../../../src/state/model.js";
+import { addressOf } from "../../../src/state/node-attributes.js";
+import type { NodeNetwork } from "../devnode/node-network.js";
+import { limitedCall } from "../limited-call.js";
+
+export function linksOver(network: NodeNetwork, clock: Clock): ReplicationLinks {
+  return {
+    call: (to, method, request, limits) =>
+      limitedCall(clock, limits, (signal) =>
+        network.callNode({
+          to,
+          method,
+          request: request as object,
+          deadlineMs: limits.deadlineMs,
+          signal,
+        }),
+      ) as Promise<never>,
+    close: () => undefined,
+  };
+}
+
+export function routingIn(stateOf: () => ClusterState): Routing {
+  return {
+    isKnown: true,
+    find: (name) => {
+      const { indices, nodes } = stateOf();
+      const index = indices.get(name);
+      if (index === undefined) return undefined;
+      return {
+        uuid: index.uuid,
+        shardsCount: index.shards.length,
+        isClosed: index.state === "closed",
+        primaryOf: (number) => {
+          const shard = index.shards[number];
+          const primary = shard && primaryOf(shard);
+          const node = primary && isActive(primary) ? nodes.get(primary.nodeId) : undefined;
+          return node && { nodeId: node.nodeId, address: addressOf(node) };
+        },
+      };
+    },
+  };
+}
