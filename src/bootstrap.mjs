@@ -186,6 +186,8 @@ function build(node) {
   rmSync(made, { recursive: true, force: true });
   runOrExit(node, [...masterFlags, at("src/tooling/launcher/bundle.mjs"), made], "esbuild failed");
   runOrExit(node, [at("src/dashboard/bundle.mjs"), join(made, "dashboard")], "esbuild failed");
+  const library = [at("src/tooling/launcher/library.mjs"), join(made, "library")];
+  runOrExit(node, library, "the build of the library failed");
   mkdirSync(join(made, "proto"));
   // gRPC reflection returns these descriptors. The standard compiler creates them, because it names
   // the entries of map fields as other languages expect.

@@ -76,7 +76,8 @@ const noGate = { pass: (): Promise<void> => Promise.resolve() };
 /**
  * Opens the data directory, listens, and starts the registration without waiting for a master.
  *
- * @throws an error that names the cause, if the port, the directory or a certificate cannot be used.
+ * @throws an error that names the cause, if the port, the directory or a certificate cannot be
+ * used.
  */
 export async function startDataNode(given: DataNodeOptions): Promise<DataNode> {
   const options = { ...defaults, ...given };

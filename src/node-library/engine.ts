@@ -73,7 +73,8 @@ export interface ShardStore {
   ): Promise<readonly (StoredDocument | undefined)[]>;
   /**
    * Returns the documents and markers after `afterId`, ordered by the UTF-8 bytes of their IDs. It
-   * stops when their IDs and bodies have reached `bytesTarget`, so only the end gives an empty list.
+   * stops when their IDs and bodies have reached `bytesTarget`, so only the end gives an empty
+   * list.
    */
   scan(afterId: string, bytesTarget: number): Promise<readonly StoredDocument[]>;
   /** Returns the records after a position in order, and stops like {@link scan}. */
@@ -122,7 +123,9 @@ export interface Engine {
   preparerOf?(index: IndexIdentity): Promise<Prepare>;
 }
 
-/** Makes the library report the copy as failed, so that the masters rebuild it from another copy. */
+/**
+ * Makes the library report the copy as failed, so that the masters rebuild it from another copy.
+ */
 export class DamagedStoreError extends Error {
   override readonly name = "DamagedStoreError";
 }

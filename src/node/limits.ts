@@ -1,6 +1,6 @@
 /** Limits for documents and searches. */
 
-export const sourceBytesMax: number = 10 * 2 ** 20;
+export const sourceBytesMax: number = 4 * 2 ** 20;
 /** Maximum nesting of objects and arrays in a source. */
 export const sourceLevelsMax = 100;
 /** Maximum number of different fields in one document. */
@@ -12,7 +12,7 @@ export const keywordBytesMax = 32_766;
 
 export const hitsMax = 10_000;
 /** Maximum total size of the sources in the result of one shard. */
-export const resultBytesMax: number = 64 * 2 ** 20;
+export const resultBytesMax: number = 15 * 2 ** 20;
 export const queryLevelsMax = 20;
 /** Maximum number of clauses and of words in a query. */
 export const clausesMax = 1024;

@@ -97,8 +97,8 @@ function withIndex(
 }
 
 /**
- * Yields the bytes that each purge frees, if the tombstones are purged in this order. A mapping that
- * an upcoming index needs stays in memory.
+ * Yields the bytes that each purge frees, if the tombstones are purged in this order. A mapping
+ * that an upcoming index needs stays in memory.
  */
 export function* purgedBytes(
   state: ClusterState,

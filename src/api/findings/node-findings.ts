@@ -1,7 +1,7 @@
 /**
- * Findings (problems that `status` shows) about data nodes: lost nodes and their shards, copies that
- * do not open, and full disks. `facts.missing` has the missing copies in groups, one for each lost
- * node or other cause.
+ * Findings (problems that `status` shows) about data nodes: lost nodes and their shards, copies
+ * that do not open, and full disks. `facts.missing` has the missing copies in groups, one for each
+ * lost node or other cause.
  */
 import { durationText } from "../../base/text.js";
 import { timeText } from "./time-text.js";

@@ -149,7 +149,9 @@ function rulesOf(query: Query): Pick<SelectionRules, "kinds" | "skipsMissing" | 
   };
 }
 
-/** Follows OpenSearch, which first replaces patterns by names, and then aliases by their indices. */
+/**
+ * Follows OpenSearch, which first replaces patterns by names, and then aliases by their indices.
+ */
 function* select(
   expression: string,
   rules: SelectionRules,

@@ -19,7 +19,9 @@ interface Watcher {
 }
 
 const changeBytesEstimate = 512;
-/** A replaced value is also in the encoded events, and V8 lets a fuller heap collect more garbage. */
+/**
+ * A replaced value is also in the encoded events, and V8 lets a fuller heap collect more garbage.
+ */
 const valueWeight = 4;
 
 export class WatchHub {

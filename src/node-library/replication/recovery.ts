@@ -4,7 +4,8 @@
  * If both logs have a common position, the copy drops its later entries and reads those of the
  * primary. Otherwise, it reads the primary's log and a snapshot of its documents, in the order of
  * their IDs. Writes continue meanwhile, so a repair or a part of the snapshot can be ahead of the
- * copy's log. Replaying an entry overwrites its documents, so both agree once the log has caught up.
+ * copy's log. Replaying an entry overwrites its documents, so both agree once the log has caught
+ * up.
  */
 import { assertDefined } from "../../base/assert.js";
 import type { RecoveryAttempt } from "../copies/recoveries.js";
@@ -51,13 +52,15 @@ export class Recovery {
 
   async run(): Promise<void> {
     const { source, signal } = this.#attempt;
-    // After the entries that it is storing, the copy accepts no more, so only this class changes it.
+    // After the entries that it is storing, the copy accepts no more, so only this class changes
+    // it.
     signal.throwIfAborted();
     this.#copy.isJoining = false;
     await this.#log.exclusively(() => Promise.resolve());
     while (!(await this.#step())) signal.throwIfAborted();
     signal.throwIfAborted();
-    // A primary that restarts must find the copy following, even if its response is still under way.
+    // A primary that restarts must find the copy following, even if its response is still under
+    // way.
     this.#copy.isJoining = true;
     const limits = { deadlineMs: commitWaitMsMax, signal };
     await this.#deps.links.call(source.address, "Join", this.#names(), limits);

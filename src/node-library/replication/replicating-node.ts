@@ -77,7 +77,9 @@ export class ReplicatingNode implements NodeBehaviour {
   #runsCount = 0;
   #wasRegistered = false;
 
-  /** Loads the data directory and resumes recoveries. The node neither listens nor registers yet. */
+  /**
+   * Loads the data directory and resumes recoveries. The node neither listens nor registers yet.
+   */
   static async open(deps: ReplicatingNodeDeps): Promise<ReplicatingNode> {
     const node = new ReplicatingNode(deps, await Fence.open(deps.files, deps.options.dataDir));
     await node.copies.load(deps.logger);

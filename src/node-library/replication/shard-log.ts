@@ -216,7 +216,7 @@ export class ShardLog {
   }
 }
 
-export class ClosedLogError extends Error {
+class ClosedLogError extends Error {
   override readonly name = "ClosedLogError";
 
   constructor() {

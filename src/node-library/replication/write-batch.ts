@@ -19,7 +19,7 @@ import {
 } from "./messages.js";
 import type { ShardLog } from "./shard-log.js";
 
-export const actions = ["index", "create", "update", "upsert", "delete"] as const;
+const actions = ["index", "create", "update", "upsert", "delete"] as const;
 
 export interface BatchContext {
   readonly log: ShardLog;

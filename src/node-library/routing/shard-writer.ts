@@ -1,4 +1,6 @@
-/** Sends writes to the primary of a shard, and repeats them so that each is applied at most once. */
+/**
+ * Sends writes to the primary of a shard, and repeats them so that each is applied at most once.
+ */
 import { isRejection, textOf } from "../call-error.js";
 import type { Failure, Outcome } from "../documents.js";
 import { positionAgeMsMax } from "../replication/limits.js";

@@ -1,4 +1,6 @@
-/** Classifies the errors of a worker thread, which lose their class on the way to the main thread. */
+/**
+ * Classifies the errors of a worker thread, which lose their class on the way to the main thread.
+ */
 import { DamagedStoreError } from "../../node-library/engine.js";
 
 export interface Failure {

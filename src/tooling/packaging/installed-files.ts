@@ -42,6 +42,8 @@ export function installedFiles(
   return [
     ...projectFiles
       .filter((path) => isListed(path, manifest.files))
+      // The library needs npm packages that the programs have bundled.
+      .filter((path) => !path.startsWith("dist/library/"))
       // A V8 code cache is valid only for one architecture.
       .filter((path) => !path.endsWith(".cache") || path.endsWith(`.${arch}.cache`))
       .map((path) => ({

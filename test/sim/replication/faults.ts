@@ -39,7 +39,9 @@ const failures: Readonly<Record<string, FaultAction>> = {
     await scene.wait(step.amount * 2 * (scene.config.diskMsMax + scene.config.delayMsMax));
     await restart(scene, node, step);
   },
-  /** Only some replicas get the last writes of a primary. The next primary may end in its resync. */
+  /**
+   * Only some replicas get the last writes of a primary. The next primary may end in its resync.
+   */
   diverge: async (scene, step, burst) => {
     const node = primaryNode(scene, step);
     const others = scene.nodes.filter((_, at) => (step.who >> (4 + at)) % 2 === 0);

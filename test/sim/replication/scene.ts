@@ -100,7 +100,7 @@ export class Scene {
     };
     const child = (fields: Readonly<Record<string, unknown>>): Logger =>
       this.#loggerOf(String(fields["node"]));
-    return { debug: () => undefined, info: log, warn: log, error: log, child } as Logger;
+    return { debug: () => undefined, info: log, warn: log, error: log, child };
   }
 }
 

@@ -1,4 +1,6 @@
-/** Commands of quidditch-admin in virtual time, with the real API handlers and the real controller. */
+/**
+ * Commands of quidditch-admin in virtual time, with the real API handlers and the real controller.
+ */
 import { Metadata, type ServiceError, status } from "@grpc/grpc-js";
 
 import type { ServerDeps } from "../../../src/api/deps.js";

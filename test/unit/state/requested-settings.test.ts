@@ -1,4 +1,6 @@
-/** The table of settings: what it accepts has an effect or is said to have none, and is documented. */
+/**
+ * The table of settings: what it accepts has an effect or is said to have none, and is documented.
+ */
 import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";

@@ -1,4 +1,6 @@
-/** Certificates from an intermediate CA, at each TLS server and from each TLS client of the product. */
+/**
+ * Certificates from an intermediate CA, at each TLS server and from each TLS client of the product.
+ */
 import { once } from "node:events";
 import { createServer, type AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";

@@ -1,0 +1,153 @@
+/** The library with real masters, gRPC and disks. */
+import { execFile } from "node:child_process";
+import { rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { promisify } from "node:util";
+
+import { afterEach, expect, it, onTestFinished } from "vitest";
+
+import { type DataNode, type Operation, startDataNode } from "../../src/node-library/data-node.js";
+import { createSqliteEngine } from "../../src/node/sqlite/engine.js";
+import { silentLogger } from "../support/cluster/silent-logger.js";
+import { client, closeMasters, leaderOf, prepare } from "../support/masters.js";
+import { createManualProject } from "../support/node-library/manual.js";
+import { eventually, type TestCluster } from "../support/processes.js";
+
+const run = promisify(execFile);
+const root = join(import.meta.dirname, "../..");
+const running = new Map<string, DataNode>();
+const mapping = {};
+const engine = createSqliteEngine({ mappingOf: () => Promise.resolve(mapping) });
+
+afterEach(async () => {
+  await Promise.all([...running.values()].map((node) => node.kill()));
+  running.clear();
+  await closeMasters();
+});
+
+async function startMasters(count: number): Promise<TestCluster> {
+  const cluster = await prepare(count);
+  cluster.startAll();
+  await leaderOf(cluster);
+  // Whatever else fills the disk of this machine must not affect the placement.
+  const persistent = { "cluster.routing.allocation.disk.threshold_enabled": false };
+  await ask(cluster, "PUT /_cluster/settings", { persistent });
+  return cluster;
+}
+
+async function ask(cluster: TestCluster, request: string, body?: object): Promise<void> {
+  const [method = "", path = ""] = request.split(" ");
+  const response = await fetch(`http://127.0.0.1:${cluster.place(0).httpPort}${path}`, {
+    method,
+    ...(body && { body: JSON.stringify(body), headers: { "content-type": "application/json" } }),
+  });
+  expect(response.status, await response.text()).toBe(200);
+}
+
+async function startNode(cluster: TestCluster, nodeId: string): Promise<DataNode> {
+  const masters = cluster.places.map((_, at) => cluster.grpcAddress(at));
+  const dataDir = join(cluster.directory, nodeId);
+  const options = { nodeId, dataDir, masters, grpcPort: 0, engine, logger: silentLogger };
+  const node = await startDataNode(options);
+  running.set(nodeId, node);
+  await node.registered();
+  return node;
+}
+
+function creations(from: number, count: number, text = "word"): Operation[] {
+  return Array.from({ length: count }, (_, at) => ({
+    action: "create",
+    id: `d${from + at}`,
+    source: Buffer.from(JSON.stringify({ number: from + at, text })),
+  }));
+}
+
+it("loses and repeats no write while a disk is erased and a master is killed", async () => {
+  const cluster = await startMasters(3);
+  const { documents } = await startNode(cluster, "n1");
+  const erased = await startNode(cluster, "n2");
+  const last = await startNode(cluster, "n3");
+  const settings = { number_of_shards: 3, number_of_replicas: 1 };
+  await ask(cluster, "PUT /books?wait_for_active_shards=all", { settings });
+  const results = new Set<string>();
+  let count = 0;
+  const load = async (countMax: number): Promise<void> => {
+    while (count < countMax) {
+      count += 20;
+      const outcomes = await documents.write("books", creations(count - 20, 20));
+      for (const outcome of outcomes)
+        results.add("reason" in outcome ? outcome.reason : outcome.result);
+    }
+  };
+  await load(200);
+  const loads = Promise.all([load(1000), load(1000)]);
+  await erased.kill();
+  rmSync(join(cluster.directory, "n2"), { recursive: true });
+  const reborn = await startNode(cluster, "n2");
+  await cluster.master(0).kill();
+  await loads;
+  const isGreen = async (): Promise<true | undefined> =>
+    (await client(1).state()).status === "CLUSTER_STATUS_GREEN" || undefined;
+  await eventually("the erased copies are rebuilt", isGreen, 90_000);
+  await last.kill();
+  expect([...results]).toEqual(["created"]);
+  const ids = creations(0, count).map(({ id }) => id);
+  const found = await reborn.documents.read("books", ids);
+  expect(found.filter((one) => one.result !== "found" || one.version !== 1)).toEqual([]);
+}, 150_000);
+
+it("follows an index that is closed, deleted and created again, with large documents", async () => {
+  const cluster = await startMasters(1);
+  const { documents } = await startNode(cluster, "n1");
+  await startNode(cluster, "n2");
+  const untilRead = (result: string): Promise<true> =>
+    eventually(result, async () => {
+      const [found] = await documents.read("books", ["d0"]);
+      return found?.result === result || undefined;
+    });
+  const create = (count: number): Promise<void> =>
+    ask(cluster, "PUT /books?wait_for_active_shards=all", {
+      settings: { number_of_shards: count, number_of_replicas: 1 },
+    });
+  await create(1);
+  const large = creations(0, 5, " ".repeat(4 * 1024 * 1024 - 100));
+  const outcomes = await documents.write("books", large);
+  expect(outcomes.map(({ result }) => result)).toEqual(large.map(() => "created"));
+  const found = await documents.read(
+    "books",
+    large.map(({ id }) => id),
+  );
+  expect(found.map(({ result }) => result)).toEqual(large.map(() => "found"));
+  await ask(cluster, "POST /books/_close");
+  await untilRead("closed");
+  await ask(cluster, "DELETE /books");
+  await untilRead("no_index");
+  await create(2);
+  await untilRead("missing");
+  expect(await documents.write("books", creations(0, 1))).toMatchObject([{ version: 1 }]);
+}, 90_000);
+
+it("runs the program of the manual with the built package, and exports its types", async () => {
+  const cluster = await startMasters(1);
+  const cwd = createManualProject();
+  onTestFinished(() => {
+    rmSync(cwd, { recursive: true });
+  });
+  await ask(cluster, "PUT /books?wait_for_active_shards=0", {
+    settings: { number_of_replicas: 0 },
+  });
+  const args = ["node.mjs", cluster.grpcAddress(0), "n1", "data"];
+  expect((await run(process.execPath, args, { cwd })).stdout).toBe("created moby\n");
+  const program = [
+    'import { startDataNode } from "quidditch-master/data-node";',
+    'startDataNode({ nodeId: "n1" });',
+  ];
+  writeFileSync(join(cwd, "typed.mts"), program.join("\n"));
+  const compiler = join(root, "node_modules/typescript-7/bin/tsc");
+  const flags = ["--noEmit", "--strict", "--module", "nodenext", "--types", "node"];
+  const typeRoots = ["--typeRoots", join(root, "node_modules/@types")];
+  const checked = run(process.execPath, [compiler, ...flags, ...typeRoots, "typed.mts"], { cwd });
+  const { stdout } = (await checked.catch((error: unknown) => error)) as { stdout: string };
+  expect(stdout.match(/^\S.*error TS/gm)).toEqual([expect.stringMatching(/^typed\.mts\(2,/)]);
+  expect(stdout).toContain("engine");
+}, 90_000);

@@ -1,0 +1,25 @@
+/** Saves the programs of docs/data-node-library.md in a project that has installed the package. */
+import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+import { assertDefined } from "../../../src/base/assert.js";
+
+const root = join(import.meta.dirname, "../../..");
+
+export function manualPrograms(): { readonly engine: string; readonly node: string } {
+  const page = readFileSync(join(root, "docs/data-node-library.md"), "utf8");
+  const [engine, node] = [...page.matchAll(/^```js\n(.*?)^```$/gms)].map(([, text]) => text);
+  return { engine: assertDefined(engine, "an engine"), node: assertDefined(node, "a node") };
+}
+
+/** Returns a new folder with `engine.mjs` and `node.mjs`. */
+export function createManualProject(): string {
+  const folder = mkdtempSync(join(tmpdir(), "library-"));
+  mkdirSync(join(folder, "node_modules"));
+  symlinkSync(root, join(folder, "node_modules/quidditch-master"));
+  for (const [name, text] of Object.entries(manualPrograms())) {
+    writeFileSync(join(folder, `${name}.mjs`), text);
+  }
+  return folder;
+}

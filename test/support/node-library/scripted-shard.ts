@@ -1,0 +1,111 @@
+/**
+ * One shard on simulated nodes of the library, for tests that cause an exact sequence of events.
+ */
+import { assert, assertDefined } from "../../../src/base/assert.js";
+import type { Documents, Operation, Outcome } from "../../../src/node-library/documents.js";
+import { defaultTuning, type Tuning } from "../../../src/node-library/replication/limits.js";
+import type { Response } from "../../../src/node-library/replication/messages.js";
+import { Router } from "../../../src/node-library/routing/router.js";
+import { primaryOf } from "../../../src/state/model.js";
+import { featureVersionMax } from "../../../src/state/versions.js";
+import { SimulatedCluster } from "../devnode/simulated-cluster.js";
+import { LibraryNode } from "./library-node.js";
+import { contentOf } from "./memory-engine.js";
+import { linksOver, routingIn } from "./simulated-links.js";
+
+export class ScriptedShard {
+  readonly cluster: SimulatedCluster;
+  readonly nodes: readonly LibraryNode[];
+  readonly documents: Documents;
+  /** Totals of all responses to recovering copies. */
+  readonly fetched: { entriesCount: number; documentsCount: number } = {
+    entriesCount: 0,
+    documentsCount: 0,
+  };
+
+  private constructor(cluster: SimulatedCluster, nodesCount: number, tuning: Tuning) {
+    this.cluster = cluster;
+    const onAnswer = (_: LibraryNode, method: string, __: object, response: object): void => {
+      if (method !== "Fetch") return;
+      this.fetched.entriesCount += (response as Response<"Fetch">).entries.length;
+      this.fetched.documentsCount += (response as Response<"Fetch">).documents.length;
+    };
+    const options = { tuning, diskMsMax: 1, onAnswer };
+    this.nodes = Array.from({ length: nodesCount }, () => new LibraryNode(cluster, options));
+    const { clock, plane } = cluster;
+    const deps = {
+      routing: routingIn(() => plane.cluster.state),
+      links: linksOver(cluster.networkOf("client"), clock),
+      clock,
+      stopping: new AbortController().signal,
+      engine: { kind: "memory-1" },
+    };
+    this.documents = new Router(deps, "client", tuning.batchBytesTarget);
+  }
+
+  /** Each node gets a copy of the index `books`. */
+  static async open(nodesCount: number, tuning: Partial<Tuning> = {}): Promise<ScriptedShard> {
+    const cluster = await SimulatedCluster.withNodes(1, 0);
+    const upgrade = { kind: "cluster.upgrade", featureVersion: featureVersionMax } as const;
+    await cluster.plane.propose(upgrade, { deadlineMs: undefined, origin: "test" });
+    const shard = new ScriptedShard(cluster, nodesCount, { ...defaultTuning, ...tuning });
+    for (const node of shard.nodes) shard.start(node);
+    await cluster.clock.pass(1000);
+    await cluster.createIndex("books", 1, nodesCount - 1);
+    await shard.untilComplete();
+    return shard;
+  }
+
+  get primary(): LibraryNode {
+    const nodeId = primaryOf(this.cluster.shard("books"))?.nodeId;
+    return assertDefined(
+      this.nodes.find((node) => node.nodeId === nodeId),
+      "there is a primary",
+    );
+  }
+
+  get replica(): LibraryNode {
+    return assertDefined(
+      this.nodes.find((node) => node !== this.primary),
+      "there is a replica",
+    );
+  }
+
+  start(node: LibraryNode): void {
+    node.start().catch((error: unknown) => {
+      throw error;
+    });
+  }
+
+  async until(holds: () => boolean): Promise<void> {
+    assert(await this.cluster.clock.passUntil(holds, 300_000), `in time: ${String(holds)}`);
+  }
+
+  untilComplete(): Promise<void> {
+    return this.until(() => this.cluster.isComplete("books"));
+  }
+
+  /** Lets time pass until the promise has its result. */
+  async resultOf<Result>(promise: Promise<Result>): Promise<Result> {
+    let isDone = false;
+    const result = promise.finally(() => (isDone = true));
+    await this.until(() => isDone);
+    return result;
+  }
+
+  write(operations: readonly Operation[]): Promise<Outcome[]> {
+    return this.resultOf(this.documents.write("books", operations));
+  }
+
+  /** Writes the documents with the numbers from `from` to before `to`, with 100 bytes each. */
+  fill(from: number, to: number): Promise<Outcome[]> {
+    const source = Buffer.alloc(100, "x");
+    const ids = Array.from({ length: to - from }, (_, at) => `d${from + at}`);
+    return this.write(ids.map((id) => ({ action: "index", id, source })));
+  }
+
+  async contentOn({ copies: [copy] }: LibraryNode): Promise<string[]> {
+    const { log } = assertDefined(copy, "the node has a copy");
+    return contentOf(await this.resultOf(log.use((store) => store.scan("", Infinity))));
+  }
+}

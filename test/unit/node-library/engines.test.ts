@@ -1,0 +1,30 @@
+import { rmSync } from "node:fs";
+import { createRequire } from "node:module";
+import { join } from "node:path";
+
+import { afterAll, expect, it } from "vitest";
+
+import type { Engine } from "../../../src/node-library/engine.js";
+import { diskFiles } from "../../../src/node-library/files.js";
+import { engineSuite } from "../../contract/engine.suite.js";
+import { createManualProject, manualPrograms } from "../../support/node-library/manual.js";
+import { createMemoryEngine } from "../../support/node-library/memory-engine.js";
+
+const project = createManualProject();
+
+afterAll(() => {
+  rmSync(project, { recursive: true });
+});
+
+engineSuite("the engine of the simulator", () =>
+  createMemoryEngine({ files: diskFiles, stores: [] }),
+);
+
+engineSuite("the engine in the manual", () => {
+  const load = createRequire(join(project, "node.mjs"));
+  return (load("./engine.mjs") as { readonly engine: Engine }).engine;
+});
+
+it("has an engine of under 100 lines in the manual", () => {
+  expect(manualPrograms().engine.split("\n").length).toBeLessThan(100);
+});

@@ -1,0 +1,106 @@
+import { expect, it } from "vitest";
+
+import { assertDefined } from "../../../src/base/assert.js";
+import { logAgeMsMin, trimIntervalMs } from "../../../src/node-library/replication/limits.js";
+import { primaryOf } from "../../../src/state/model.js";
+import type { LibraryNode } from "../../support/node-library/library-node.js";
+import { ScriptedShard } from "../../support/node-library/scripted-shard.js";
+
+const trimmedAfterMs = logAgeMsMin + 2 * trimIntervalMs;
+
+/** The replica has missed 1000 documents of 100 bytes, and the log no longer has them. */
+async function startSnapshot(): Promise<{ shard: ScriptedShard; replica: LibraryNode }> {
+  const tuning = { logBytesMax: 0, batchBytesTarget: 2000, recoveryBytesPerSecMax: 10_000 };
+  const shard = await ScriptedShard.open(2, tuning);
+  const { replica } = shard;
+  replica.crash("power");
+  await shard.fill(0, 1000);
+  await shard.cluster.clock.pass(trimmedAfterMs);
+  shard.start(replica);
+  await shard.until(() => shard.fetched.documentsCount > 0);
+  return { shard, replica };
+}
+
+it("sends a returning copy only the writes that it has missed", async () => {
+  const shard = await ScriptedShard.open(2);
+  await shard.fill(0, 5000);
+  const { replica } = shard;
+  replica.crash("power");
+  for (let at = 0; at < 100; at += 1) await shard.fill(at, at + 1);
+  shard.start(replica);
+  await shard.untilComplete();
+  expect(shard.fetched).toEqual({ entriesCount: 100, documentsCount: 0 });
+  expect(await shard.contentOn(replica)).toEqual(await shard.contentOn(shard.primary));
+});
+
+it("obeys the speed limit of a snapshot, and resumes it after power failures", async () => {
+  const { shard, replica } = await startSnapshot();
+  const { clock } = shard.cluster;
+  await clock.pass(5000);
+  expect(shard.fetched.documentsCount).toBeLessThan(500);
+  for (const node of [replica, shard.primary]) {
+    node.crash("power");
+    await clock.pass(3000);
+    shard.start(node);
+    await clock.pass(3000);
+  }
+  await shard.untilComplete();
+  expect(shard.fetched.documentsCount).toBeLessThan(1100);
+  expect(await shard.contentOn(replica)).toHaveLength(1000);
+});
+
+it("uses a copy with half a snapshot if an operator forces it to become primary", async () => {
+  const { shard, replica } = await startSnapshot();
+  const { primary, cluster } = shard;
+  await cluster.clock.pass(3000);
+  primary.crash("power");
+  await cluster.clock.pass(90_000);
+  const kept = await shard.contentOn(replica);
+  const { nodeId } = replica;
+  const slot = primaryOf(cluster.shard("books"))?.slot ?? 0;
+  const forced = { nodeId, slot, allocationId: "forced", acceptDataLoss: true };
+  await cluster.decide("books", { action: "stalePrimary", ...forced });
+  expect(await shard.fill(1000, 1001)).toMatchObject([{ result: "created", sequence: 1000 }]);
+  shard.start(primary);
+  await shard.untilComplete();
+  expect(await shard.contentOn(replica)).toHaveLength(kept.length + 1);
+  expect(await shard.contentOn(primary)).toEqual(await shard.contentOn(replica));
+});
+
+it("replaces a primary whose disk has lost acknowledged writes", async () => {
+  const shard = await ScriptedShard.open(2);
+  const { primary, replica } = shard;
+  await shard.fill(0, 1);
+  const before = structuredClone(assertDefined(primary.stores[0], "a store"));
+  await shard.fill(1, 3);
+  primary.crash("process");
+  primary.stores[0] = before;
+  shard.start(primary);
+  await shard.fill(3, 4);
+  await shard.untilComplete();
+  for (const node of [primary, replica]) expect(await shard.contentOn(node)).toHaveLength(4);
+});
+
+it("serves the only copy again after its disk was full", async () => {
+  const shard = await ScriptedShard.open(1);
+  const { primary } = shard;
+  await shard.fill(0, 1);
+  primary.isDiskFull = true;
+  expect(await shard.fill(1, 2)).toMatchObject([{ result: "unknown" }]);
+  primary.isDiskFull = false;
+  await shard.untilComplete();
+  expect(await shard.fill(2, 3)).toMatchObject([{ result: "created" }]);
+  expect(await shard.contentOn(primary)).toHaveLength(2);
+});
+
+it("keeps the log and the markers of deleted documents within their limit", async () => {
+  const shard = await ScriptedShard.open(2, { logBytesMax: 0 });
+  await shard.fill(0, 50);
+  await shard.write(Array.from({ length: 49 }, (_, at) => ({ action: "delete", id: `d${at}` })));
+  await shard.cluster.clock.pass(trimmedAfterMs);
+  const stores = shard.nodes.flatMap((node) => node.stores);
+  expect(stores.map(({ log, documents }) => [log.length, documents.size])).toEqual([
+    [0, 1],
+    [0, 1],
+  ]);
+});

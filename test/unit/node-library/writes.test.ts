@@ -1,0 +1,58 @@
+import { expect, it } from "vitest";
+
+import { sourceBytesMax } from "../../../src/node-library/replication/limits.js";
+import { shardOf } from "../../../src/node-library/routing/routing.js";
+import { ScriptedShard } from "../../support/node-library/scripted-shard.js";
+
+const source = Buffer.from("x");
+
+it.each([
+  ["a", 0xe40c292c],
+  ["foobar", 0xbf9cf968],
+])("selects the shard of %s by its FNV-1a hash", (id, hash) => {
+  expect(shardOf(id, 1021)).toBe(hash % 1021);
+});
+
+it("rejects invalid documents, and applies the others of the request", async () => {
+  const shard = await ScriptedShard.open(1);
+  const outcomes = await shard.write([
+    { action: "index", id: "", source },
+    { action: "index", id: "é".repeat(257), source },
+    { action: "index", id: "\ud800", source },
+    { action: "index", id: "a", source: Buffer.alloc(sourceBytesMax + 1) },
+    { action: "index", id: "a" },
+    { action: "index", id: "a", source: Buffer.alloc(sourceBytesMax) },
+    { action: "update", id: "a", source: Buffer.alloc(sourceBytesMax) },
+  ]);
+  expect(outcomes.map((one) => ("reason" in one ? one.reason : one.result))).toEqual([
+    "the ID of the document is empty",
+    "the ID of the document has 514 bytes, but the limit is 512",
+    "the ID of the document is not valid Unicode",
+    "the document has 4194305 bytes, but the limit is 4194304; split it",
+    "the document is empty",
+    "created",
+    "the document has 8388608 bytes, but the limit is 5242880; split it",
+  ]);
+});
+
+it("counts versions across a deletion, and numbers the operations without gaps", async () => {
+  const shard = await ScriptedShard.open(2);
+  const actions = ["create", "create", "delete", "update", "upsert"] as const;
+  expect(await shard.write(actions.map((action) => ({ action, id: "a", source })))).toMatchObject([
+    { result: "created", sequence: 0, version: 1 },
+    { result: "conflict", sequence: 0, version: 1 },
+    { result: "deleted", sequence: 1, version: 2 },
+    { result: "missing" },
+    { result: "created", sequence: 2, version: 3 },
+  ]);
+});
+
+it("rejects writes to a blocked index, and still reads it", async () => {
+  const shard = await ScriptedShard.open(2);
+  await shard.fill(0, 1);
+  await shard.cluster.setCustom("books", { "index.blocks.write": "true" });
+  await shard.cluster.clock.pass(2000);
+  expect(await shard.fill(1, 2)).toMatchObject([{ result: "blocked" }]);
+  const results = await shard.resultOf(shard.documents.read("books", ["d0", "d1"]));
+  expect(results).toMatchObject([{ result: "found" }, { result: "missing" }]);
+});
