@@ -85,7 +85,7 @@ export async function startDataNode(given: DataNodeOptions): Promise<DataNode> {
   if (options.masters.length === 0) {
     throw new FatalError(exitCode.config, "masters is empty; list the gRPC address of each master");
   }
-  const tuning = { ...defaultTuning, ...given.tuning };
+  const tuning = tuningOf(given.tuning);
   const security = tls && (await openNodeSecurity(tls, nodeId, logger, ["master", "node"]));
   const deps = { logger, security, onFatal: options.onFatal };
   const parts = { options, engine, tuning, logger, files: diskFiles, clock: nodeClock };
@@ -123,6 +123,19 @@ export async function startDataNode(given: DataNodeOptions): Promise<DataNode> {
       await Promise.all([handle.kill(), endRouting()]);
     },
   };
+}
+
+function tuningOf(given: Partial<Tuning> = {}): Tuning {
+  const tuning = { ...defaultTuning, ...given };
+  for (const [name, value] of Object.entries(tuning)) {
+    // These two determine the size of a message.
+    const isBounded = name === "batchBytesTarget" || name === "repairBytesMax";
+    const [min, max] = isBounded ? [1, defaultTuning[name]] : [0, Infinity];
+    if (value >= min && value <= max) continue;
+    const text = `tuning.${name} is ${value}; use a number from ${min} to ${max}`;
+    throw new FatalError(exitCode.config, text);
+  }
+  return tuning;
 }
 
 /** Heartbeats notice a master that hangs, so a watch uses the master that they have selected. */

@@ -28,7 +28,7 @@ export type Outcome =
 
 export interface Failure {
   /** Only after `unknown`, a write may have been applied, or may still be applied once. */
-  readonly result: "no_index" | "closed" | "blocked" | "unavailable" | "unknown";
+  readonly result: "no_index" | "closed" | "blocked" | "rejected" | "unavailable" | "unknown";
   readonly reason: string;
 }
 

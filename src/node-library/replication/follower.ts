@@ -117,17 +117,18 @@ export class Follower {
     }
   }
 
-  async #nextEntries(): Promise<Payload> {
+  #nextEntries(): Promise<Payload> | Payload {
     const { log, deps } = this.#sender;
-    const { progress } = log;
-    const payload = { history: wireHistory(progress), entries: [], repair: null };
-    if (this.position < 0 || this.position === progress.end.position) return payload;
-    if (this.position < progress.floor.position) {
-      throw new CallError(status.ABORTED, "it lacks entries that the primary no longer has");
-    }
-    const entries = await log.entriesAfter(this.position, deps.tuning.batchBytesTarget);
-    const count = progress.end.position - this.position;
-    return { ...payload, entries: entries.slice(0, count).map(bufferOf) };
+    const withoutEntries = { history: wireHistory(log.progress), entries: [], repair: null };
+    if (this.position < 0 || this.position === log.progress.end.position) return withoutEntries;
+    return log.exclusively(async () => {
+      this.#ended.signal.throwIfAborted();
+      if (this.position < log.progress.floor.position) {
+        throw new CallError(status.ABORTED, "it lacks entries that the primary no longer has");
+      }
+      const entries = await log.entriesAfter(this.position, deps.tuning.batchBytesTarget);
+      return { history: wireHistory(log.progress), entries: entries.map(bufferOf), repair: null };
+    });
   }
 
   /** A repair is one batch, because the copy can be promoted at any time. */
@@ -135,6 +136,7 @@ export class Follower {
     const { log, deps } = this.#sender;
     const { repairBytesMax } = deps.tuning;
     return log.exclusively(async () => {
+      this.#ended.signal.throwIfAborted();
       const repair = await log.repairOf(ids, repairBytesMax);
       const isKept = position >= log.progress.floor.position;
       const entries = isKept ? await log.tail(position, repairBytesMax) : undefined;

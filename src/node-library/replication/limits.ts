@@ -46,6 +46,9 @@ export const commitWaitMsMax = 15_000;
 /** Slowest speed at which a replica may store entries, before it counts as unreachable. */
 export const appendBytesPerSecMin: number = mebibyte / 2;
 export const fetchDeadlineMs = 10_000;
+/** Writes wait this long for the next call of a recovering copy that falls behind. */
+export const catchUpWaitMsMax = 5000;
+export const catchUpCheckMs = 5;
 /** Bounds of the exponential backoff between the attempts of a request. */
 export const attemptPauseMsMin = 2;
 export const attemptPauseMsMax = 50;

@@ -63,11 +63,11 @@ export function decodeEntry(encoded: Uint8Array): EncodedEntry {
   return { entry: { ...entry, start: required(entry.start, "start of an entry") }, bytes };
 }
 
-export function endOf({ start, documents }: LogEntry): LogPoint {
+export function endOf({ start, documents, outcomes }: LogEntry): LogPoint {
   return {
     position: start.position + 1,
     sequence: start.sequence + documents.length,
-    bytes: start.bytes + overheadBytes + bytesOf(documents),
+    bytes: start.bytes + overheadBytes + bytesOf(documents) + bytesOfErrors(outcomes),
   };
 }
 
@@ -80,6 +80,10 @@ export function bytesOf(documents: readonly Pick<StoredDocument, "id" | "body">[
     (sum, { id, body }) => sum + overheadBytes + id.length + (body?.length ?? 0),
     0,
   );
+}
+
+export function bytesOfErrors(outcomes: readonly WireOutcome[]): number {
+  return outcomes.reduce((sum, one) => sum + Buffer.byteLength(one.error_type + one.reason), 0);
 }
 
 export function storedDocument(document: WireDocument): StoredDocument {

@@ -9,6 +9,7 @@ import { CallError, textOf } from "../call-error.js";
 import type { Authority } from "../copies/ordered-copy.js";
 import { commitWaitMsMax, trimIntervalMs } from "./limits.js";
 import { bufferOf, type Request, type Response, wireDocument, wireHistory } from "./messages.js";
+import { RecoveringCopies } from "./recovering-copies.js";
 import { notPrimary, ReplicaGroup } from "./replica-group.js";
 import type { ReplicationDeps } from "./replication-deps.js";
 import { Retention } from "./retention.js";
@@ -22,6 +23,7 @@ export class Primary {
   readonly #log: ShardLog;
   readonly #authority: Authority;
   readonly #group: ReplicaGroup;
+  readonly #recovering: RecoveringCopies;
   readonly #retention: Retention;
   /** Undefined until the changes that began before this primary have ended. */
   #writes: WriteQueue | undefined;
@@ -35,7 +37,8 @@ export class Primary {
     this.#log = copy.log;
     this.#authority = authority;
     this.#group = new ReplicaGroup(deps, copy, authority);
-    this.#retention = new Retention(this.#group);
+    this.#recovering = new RecoveringCopies(this.#group);
+    this.#retention = new Retention(this.#group, this.#recovering);
     this.#started = this.#start(runId).catch((error: unknown) => {
       this.#group.onReplaced(textOf(error));
     });
@@ -78,9 +81,10 @@ export class Primary {
     await this.#requirePeer(request);
     return this.#log.exclusively(async () => {
       if (!this.#isActive()) throw notPrimary(this.#copy.key);
-      this.#retention.keepAfter(request.allocation_id, request.after_position);
       const empty = { entries: [], documents: [], repair: null };
       const part = await this.#partFor(request);
+      const { allocation_id: id, after_position: position } = request;
+      this.#recovering.noteFetch(id, position, part.entries?.length ?? 0);
       return { ...empty, ...part, history: wireHistory(this.#log.progress) };
     });
   }
@@ -110,7 +114,7 @@ export class Primary {
       if (this.#isActive() && !isConsistent(this.#log.progress)) await this.#adoptDocuments(runId);
     });
     if (!this.#isActive()) return;
-    this.#writes = new WriteQueue(this.#group, runId, () => this.#isActive());
+    this.#writes = new WriteQueue(this.#group, this.#recovering, runId, () => this.#isActive());
     this.#group.update();
     this.#scheduleTrim();
   }

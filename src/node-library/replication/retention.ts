@@ -6,28 +6,25 @@ import { assertDefined } from "../../base/assert.js";
 import type { LogPoint } from "./history.js";
 import { logAgeMsMin } from "./limits.js";
 import { decodeEntry, endOf, type LogEntry } from "./messages.js";
+import type { RecoveringCopies } from "./recovering-copies.js";
 import type { ReplicaGroup } from "./replica-group.js";
 
 export class Retention {
   readonly #group: ReplicaGroup;
-  /** By allocation ID: the position after which a recovering copy needs the log. */
-  readonly #needed = new Map<string, number>();
+  readonly #recovering: RecoveringCopies;
   /** The first entry, kept so that an idle copy need not open its files. */
   #oldest: Pick<LogEntry, "start" | "time_ms"> | undefined;
 
-  constructor(group: ReplicaGroup) {
+  constructor(group: ReplicaGroup, recovering: RecoveringCopies) {
+    this.#recovering = recovering;
     this.#group = group;
-  }
-
-  keepAfter(allocationId: string, position: number): void {
-    this.#needed.set(allocationId, position);
   }
 
   /** Must be called within `exclusively` of the log. Returns true if it has removed entries. */
   async trimSome(): Promise<boolean> {
     const { log, deps } = this.#group;
     const { position } = log.progress.floor;
-    const limit = this.#limit();
+    const limit = Math.min(this.#group.globalCheckpoint, this.#recovering.neededPosition);
     if (position >= limit) return false;
     if (this.#oldest?.start.position !== position) {
       const [first] = await log.entriesAfter(position, 1);
@@ -43,15 +40,6 @@ export class Retention {
     }
     if (floor !== undefined) await log.change({ floor });
     return floor !== undefined;
-  }
-
-  #limit(): number {
-    const { copy, globalCheckpoint } = this.#group;
-    for (const id of this.#needed.keys()) {
-      const peer = copy.authority?.peers.find(({ allocationId }) => allocationId === id);
-      if (peer?.inSync !== false) this.#needed.delete(id);
-    }
-    return Math.min(globalCheckpoint, ...this.#needed.values());
   }
 
   #isExpired({ start, time_ms: timeMs }: Pick<LogEntry, "start" | "time_ms">): boolean {

@@ -4,8 +4,11 @@
  *
  * Outside a recovery, the documents are exactly the result of all entries up to the end of the log.
  */
+import { status } from "@grpc/grpc-js";
+
 import { assert, assertDefined } from "../../base/assert.js";
 import { Mutex } from "../async.js";
+import { CallError, textOf } from "../call-error.js";
 import { DamagedStoreError, type ShardStore, type StoredDocument } from "../engine.js";
 import {
   contains,
@@ -152,23 +155,24 @@ export class ShardLog {
 
   /** Calls the store. An error fails the copy. */
   async use<Result>(call: (store: ShardStore) => Promise<Result>): Promise<Result> {
-    if (this.#isClosed) throw new ClosedLogError();
+    this.#requireOpen();
     try {
       return await call(this.#store);
     } catch (error) {
       this.#hooks.onError(error);
-      throw error;
+      throw new CallError(status.INTERNAL, textOf(error));
     }
   }
 
   /** Like {@link use}, but only damage fails the copy, because the query can be invalid. */
   async search(query: Uint8Array): Promise<Uint8Array> {
-    if (this.#isClosed) throw new ClosedLogError();
+    this.#requireOpen();
     try {
       return await this.#store.search(query);
     } catch (error) {
-      if (error instanceof DamagedStoreError) this.#hooks.onError(error);
-      throw error;
+      const isDamage = error instanceof DamagedStoreError;
+      if (isDamage) this.#hooks.onError(error);
+      throw new CallError(isDamage ? status.INTERNAL : status.INVALID_ARGUMENT, textOf(error));
     }
   }
 
@@ -214,13 +218,9 @@ export class ShardLog {
     await this.#changes.idle();
     await this.#store.close();
   }
-}
 
-class ClosedLogError extends Error {
-  override readonly name = "ClosedLogError";
-
-  constructor() {
-    super("the copy was closed");
+  #requireOpen(): void {
+    if (this.#isClosed) throw new CallError(status.INTERNAL, "the copy was closed");
   }
 }
 

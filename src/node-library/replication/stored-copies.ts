@@ -62,6 +62,7 @@ export class StoredCopies implements CopyRegistry<StoredCopy> {
       await treat(copy, treatment);
       await copy.storeRecord();
     } catch (error) {
+      copy.removed = true;
       await copy.close();
       throw error;
     }

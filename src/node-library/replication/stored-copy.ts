@@ -77,6 +77,12 @@ export class StoredCopy extends OrderedCopy {
     this.#deps.onAuthority(this);
   }
 
+  /** The masters start a copy that is reported as filled, so a crash must not change that. */
+  override get isFilled(): boolean {
+    const isDurable = this.#storedRecord?.source?.isFilled === true;
+    return this.#record.state === "STARTED" || (super.isFilled && isDurable);
+  }
+
   get readable(): boolean {
     return this.#log !== undefined;
   }
@@ -100,6 +106,8 @@ export class StoredCopy extends OrderedCopy {
   }
 
   change(patch: Partial<ShardRecord>): Promise<void> {
+    const { allocationId = this.#record.allocationId } = patch;
+    if (allocationId !== this.#record.allocationId) return this.#replaceRecord(patch);
     this.changeWithNextDocument(patch);
     return this.storeRecord();
   }
@@ -108,14 +116,20 @@ export class StoredCopy extends OrderedCopy {
     this.#record = { ...this.#record, ...patch };
   }
 
-  /** Resolves when all changes of the record are durable. */
+  /**
+   * Resolves when all changes of the record are durable. An error fails the copy, because the
+   * masters have already seen the changes in its statistics.
+   */
   storeRecord(): Promise<void> {
     return this.#recordWrites.run(async () => {
       const record = this.#record;
       if (record === this.#storedRecord || this.removed) return;
-      const checksum = crc32(JSON.stringify(record));
-      await writeJsonFile(this.#deps.files, join(this.folder, recordFile), { record, checksum });
-      this.#storedRecord = record;
+      try {
+        await this.#write(record);
+      } catch (error) {
+        this.fail(error);
+        throw new CallError(status.INTERNAL, textOf(error));
+      }
     });
   }
 
@@ -167,6 +181,25 @@ export class StoredCopy extends OrderedCopy {
     this.#closeLog();
     await this.#closing;
     await this.#recordWrites.idle();
+  }
+
+  /**
+   * A new allocation ID is visible only when it is durable. The masters forget the old one as soon
+   * as the statistics omit it. If a crash brought it back, it would be a dangling shard.
+   */
+  #replaceRecord(patch: Partial<ShardRecord>): Promise<void> {
+    return this.#recordWrites.run(async () => {
+      const record = { ...this.#record, ...patch };
+      await this.#write(record);
+      const { primaryTerm } = this.#record;
+      this.#record = primaryTerm > record.primaryTerm ? { ...record, primaryTerm } : record;
+    });
+  }
+
+  async #write(record: ShardRecord): Promise<void> {
+    const checksum = crc32(JSON.stringify(record));
+    await writeJsonFile(this.#deps.files, join(this.folder, recordFile), { record, checksum });
+    this.#storedRecord = record;
   }
 
   async #openOrThrow(): Promise<void> {

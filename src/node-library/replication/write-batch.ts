@@ -8,6 +8,7 @@ import type { LogPoint } from "./history.js";
 import { bodyBytesMax, idBytesMax, overheadBytes, sourceBytesMax } from "./limits.js";
 import {
   bytesOf,
+  bytesOfErrors,
   type EncodedEntry,
   encodeEntry,
   endOf,
@@ -88,7 +89,9 @@ export class WriteBatch {
         prepared(this.#context.prepare, operation, mergeInto),
       );
       if (!("body" in decision)) {
-        outcomes.push({ ...outcomeOf("", known), ...decision });
+        const outcome = { ...outcomeOf("", known), ...decision };
+        outcomes.push(outcome);
+        bytes += bytesOfErrors([outcome]);
         continue;
       }
       const { body, result } = decision;

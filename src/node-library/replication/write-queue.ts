@@ -6,6 +6,7 @@ import { assertDefined } from "../../base/assert.js";
 import type { Prepare } from "../engine.js";
 import { commitWaitMsMax, queuedBytesMax } from "./limits.js";
 import { decodeEntry, type Request, type Response, type WireOutcome } from "./messages.js";
+import type { RecoveringCopies } from "./recovering-copies.js";
 import { notPrimary, type ReplicaGroup } from "./replica-group.js";
 import { requestBytes, WriteBatch } from "./write-batch.js";
 
@@ -30,6 +31,7 @@ const keepSource: Prepare = ({ source }) => ({ kind: "body", body: source });
 
 export class WriteQueue {
   readonly #group: ReplicaGroup;
+  readonly #recovering: RecoveringCopies;
   readonly #runId: string;
   readonly #isActive: () => boolean;
   readonly #queue: Queued[] = [];
@@ -38,7 +40,13 @@ export class WriteQueue {
   /** The end of the log before the last batch. */
   #previousPosition: number;
 
-  constructor(group: ReplicaGroup, runId: string, isActive: () => boolean) {
+  constructor(
+    group: ReplicaGroup,
+    recovering: RecoveringCopies,
+    runId: string,
+    isActive: () => boolean,
+  ) {
+    this.#recovering = recovering;
     this.#group = group;
     this.#runId = runId;
     this.#isActive = isActive;
@@ -81,6 +89,7 @@ export class WriteQueue {
         for (const { resolve } of this.#take(Infinity)) resolve(refusal);
         break;
       }
+      await this.#recovering.pace();
       const batch = this.#take(group.deps.tuning.batchBytesTarget);
       try {
         await this.#apply(batch);

@@ -100,6 +100,8 @@ export class Router implements Documents {
         return await calls.call(primary, method, fields);
       } catch (error) {
         calls.why = textOf(error);
+        if (statusOf(error) === status.INVALID_ARGUMENT)
+          return { result: "rejected", reason: calls.why };
         if (isRejection(error) || statusOf(error) === status.RESOURCE_EXHAUSTED) break;
       }
     }

@@ -1,7 +1,9 @@
 /**
  * Sends writes to the primary of a shard, and repeats them so that each is applied at most once.
  */
-import { isRejection, textOf } from "../call-error.js";
+import { status } from "@grpc/grpc-js";
+
+import { isRejection, statusOf, textOf } from "../call-error.js";
 import type { Failure, Outcome } from "../documents.js";
 import { positionAgeMsMax } from "../replication/limits.js";
 import type { WireOperation, WireOutcome } from "../replication/messages.js";
@@ -70,9 +72,11 @@ export class ShardWriter {
         position = committed;
       } catch (error) {
         calls.why = textOf(error);
-        if (isRejection(error)) break;
+        // The node has another engine or protocol.
+        if (statusOf(error) === status.UNIMPLEMENTED) break;
         // Each primary refuses a request without a position.
         request.is_retry ||= position >= 0;
+        if (isRejection(error)) break;
       }
     }
     return failure("unavailable");

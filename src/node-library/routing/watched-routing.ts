@@ -63,7 +63,7 @@ export class WatchedRouting implements Routing {
     let changes: Change[] = [];
     for await (const event of events) {
       changes.push(messages.ClusterStateChange.deserialize(event.payload));
-      if (event.last_of_version === false) continue;
+      if (event.last_of_version !== true) continue;
       if (event.type === "EVENT_TYPE_SNAPSHOT") {
         for (const map of [this.#indices, this.#primaries, this.#addresses]) map.clear();
       }

@@ -17,6 +17,8 @@ export const documentIds: readonly string[] = [
   ...Array.from({ length: 20 }, (_, at) => `d${at}`),
 ];
 const actions = ["index", "index", "create", "update", "upsert", "upsert", "delete"] as const;
+/** This client only reads, and its routing is the oldest. */
+const readerNumber = 0;
 
 export class Client {
   readonly #scene: Scene;
@@ -34,7 +36,8 @@ export class Client {
     this.#history = history;
     const { cluster, config } = scene;
     const { clock } = cluster;
-    const keptMs = pick(random, config.isCalm ? [0, 200] : [0, 0, 200, 8000]);
+    const stormyMs = number === readerNumber ? [20_000] : [0, 0, 200, 8000];
+    const keptMs = pick(random, config.isCalm ? [0, 200] : stormyMs);
     let view = { state: scene.state, atMs: -Infinity };
     const routing = routingIn(() => {
       if (scene.nowMs - view.atMs >= keptMs) view = { state: scene.state, atMs: scene.nowMs };
@@ -61,7 +64,7 @@ export class Client {
       pick(random, chance(random, 0.6) ? documentIds.slice(0, 4) : documentIds),
     );
     if (chance(random, 0.05)) return this.#search();
-    return chance(random, 0.4) ? this.read(ids) : this.#write(ids);
+    return this.#number === readerNumber || chance(random, 0.3) ? this.read(ids) : this.#write(ids);
   }
 
   /** Returns false if a read has failed. */

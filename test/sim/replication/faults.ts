@@ -65,12 +65,15 @@ const failures: Readonly<Record<string, FaultAction>> = {
     }
     return Promise.resolve();
   },
-  /** Clients still reach the old primary. */
+  /**
+   * Clients still reach the old primary. Often only the reader does, so no write blocks its reads.
+   */
   isolate: async (scene, step, burst) => {
     const { nodeId } = primaryNode(scene, step);
-    const others = ["master", ...scene.nodes.map((node) => node.nodeId)];
+    const writers = step.amount < 0.7 ? ["c1", "c2", "c3"] : [];
+    const others = ["master", ...writers, ...scene.nodes.map((node) => node.nodeId)];
     const ways = others.flatMap((other) => [`${nodeId} ${other}`, `${other} ${nodeId}`]);
-    await cut(scene, ways, step.lastsMs);
+    await cut(scene, ways, 6000 + step.lastsMs);
     burst();
   },
   /** The old primary reaches its replicas, but does not learn of its successor. */
@@ -97,6 +100,12 @@ const failures: Readonly<Record<string, FaultAction>> = {
     plane.lead(false);
     await scene.wait(lastsMs);
     plane.lead(true);
+  },
+  slowDisk: async (scene, step) => {
+    const node = anyNode(scene, step);
+    node.diskMsMax = 1500 * step.amount;
+    await scene.wait(step.lastsMs);
+    node.diskMsMax = scene.config.diskMsMax;
   },
   fillDisk: async (scene, step) => {
     const node = anyNode(scene, step);

@@ -7,6 +7,7 @@ import { createRandom, type Random } from "../../../src/base/random.js";
 import { pause } from "../../../src/host/pause.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { CallError } from "../../../src/node-library/call-error.js";
+import type { NodeFiles } from "../../../src/node-library/files.js";
 import type { UnaryCall } from "../../../src/node-library/network/calls.js";
 import { Masters } from "../../../src/node-library/network/masters.js";
 import {
@@ -47,6 +48,7 @@ export class LibraryNode {
   readonly files: MemoryFiles;
   readonly stores: MemoryStore[] = [];
   isDiskFull = false;
+  diskMsMax: number;
   /** Called once, when the next batch is durable, but the library does not know that yet. */
   onApplied: (() => void) | undefined;
   readonly #cluster: SimulatedCluster;
@@ -61,6 +63,7 @@ export class LibraryNode {
     const number = cluster.otherNodes.push(this);
     this.#cluster = cluster;
     this.#options = options;
+    this.diskMsMax = options.diskMsMax;
     this.nodeId = `n${number}`;
     this.#host = `10.0.2.${number}`;
     this.address = `${this.#host}:9303`;
@@ -93,7 +96,10 @@ export class LibraryNode {
       callNode: (call) => life.awaits(outer.callNode(call)),
     };
     const masters = new Masters([new NetworkMasterLink(masterAddress, network, clock)], clock);
-    const files = this.files.mount();
+    const mounted = this.files.mount();
+    const open: NodeFiles["open"] = (path) =>
+      this.isDiskFull ? Promise.reject(fullDiskError()) : mounted.open(path);
+    const files = { ...mounted, open };
     await files.makeDirectory(dataDirectory);
     const wait = (step: string): Promise<void> => this.#wait(life, step);
     const options = { nodeId, dataDir: dataDirectory, maxShards: 0 };
@@ -151,10 +157,15 @@ export class LibraryNode {
       onApplied();
     }
     await pause(life.clock, step === "read" ? this.#diskMs() / 8 : this.#diskMs());
-    if (step === "apply" && this.isDiskFull) throw new Error("no space left on device");
+    if (step === "apply" && this.isDiskFull) throw fullDiskError();
   }
 
   #diskMs(): number {
-    return (this.#random.below(1000) * this.#options.diskMsMax) / 1000;
+    return (this.#random.below(1000) * this.diskMsMax) / 1000;
   }
+}
+
+/** Like the errors of some databases, it has a number that is also a gRPC status. */
+function fullDiskError(): Error {
+  return Object.assign(new Error("no space left on device"), { code: 10 });
 }

@@ -110,7 +110,11 @@ function storeOf(state: MemoryStore, { wait }: MemoryEngineDeps): ShardStore {
         return first(later, bytesTarget, ({ bytes }) => bytes.length);
       }),
     findRequests: (ids) => read(() => state.log.filter(({ requestId }) => ids.includes(requestId))),
-    search: () => read(() => Buffer.from(JSON.stringify(contentOf(state.documents.values())))),
+    search: (query) =>
+      read(() => {
+        if (query.length === 0) throw new Error("the query is empty");
+        return Buffer.from(JSON.stringify(contentOf(state.documents.values())));
+      }),
     close: () => Promise.resolve(),
   };
 }

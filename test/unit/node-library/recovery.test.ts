@@ -104,3 +104,61 @@ it("keeps the log and the markers of deleted documents within their limit", asyn
     [0, 1],
   ]);
 });
+
+it.each([50, 200])(
+  "ends under constant writes if its disk takes up to %i ms",
+  async (diskMsMax) => {
+    const shard = await ScriptedShard.open(2, { batchBytesTarget: 500 });
+    const { replica, primary, documents } = shard;
+    replica.crash("power");
+    await shard.fill(0, 1);
+    primary.diskMsMax = 20;
+    replica.diskMsMax = diskMsMax;
+    const results = new Set<string | undefined>();
+    const writeUntilComplete = async (id: string): Promise<void> => {
+      while (!shard.cluster.isComplete("books")) {
+        const source = Buffer.alloc(500);
+        results.add((await documents.write("books", [{ action: "index", id, source }]))[0]?.result);
+      }
+    };
+    shard.start(replica);
+    await shard.resultOf(Promise.all(["a", "b", "c"].map(writeUntilComplete)));
+    expect([...results]).toEqual(["created", "updated"]);
+  },
+);
+
+it("reports a copy as recovered only if a crash cannot undo that", async () => {
+  const shard = await ScriptedShard.open(2);
+  const { replica } = shard;
+  replica.crash("power");
+  await shard.fill(0, 1);
+  shard.start(replica);
+  const hasNewRecord = (): boolean => replica.copies[0]?.record.source?.isFilled === true;
+  await shard.until(hasNewRecord);
+  expect(replica.copies[0]?.isFilled).toBe(false);
+  await shard.untilComplete();
+  expect(replica.copies[0]?.isFilled).toBe(true);
+});
+
+it("replaces a primary whose full disk does not take its record", async () => {
+  const shard = await ScriptedShard.open(2);
+  const { primary } = shard;
+  await shard.until(() => primary.copies[0]?.authority !== undefined);
+  primary.isDiskFull = true;
+  expect(await shard.fill(0, 1)).toMatchObject([{ result: "created" }]);
+  expect(shard.primary).not.toBe(primary);
+});
+
+it("recovers a copy after its full disk has made all attempts fail, and a restart", async () => {
+  const shard = await ScriptedShard.open(2);
+  const { replica, cluster } = shard;
+  replica.isDiskFull = true;
+  await shard.fill(0, 1);
+  await cluster.clock.pass(120_000);
+  replica.isDiskFull = false;
+  replica.crash("process");
+  await cluster.clock.pass(10_000);
+  shard.start(replica);
+  await shard.untilComplete();
+  expect(await shard.contentOn(replica)).toHaveLength(1);
+});

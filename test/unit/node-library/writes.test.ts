@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 
+import { assertDefined } from "../../../src/base/assert.js";
 import { sourceBytesMax } from "../../../src/node-library/replication/limits.js";
 import { shardOf } from "../../../src/node-library/routing/routing.js";
 import { ScriptedShard } from "../../support/node-library/scripted-shard.js";
@@ -55,4 +56,22 @@ it("rejects writes to a blocked index, and still reads it", async () => {
   expect(await shard.fill(1, 2)).toMatchObject([{ result: "blocked" }]);
   const results = await shard.resultOf(shard.documents.read("books", ["d0", "d1"]));
   expect(results).toMatchObject([{ result: "found" }, { result: "missing" }]);
+});
+
+it("returns the error of an invalid query at once", async () => {
+  const shard = await ScriptedShard.open(1);
+  await shard.fill(0, 1);
+  const startMs = shard.cluster.clock.monotonicMs();
+  const results = await shard.resultOf(shard.documents.search("books", Buffer.alloc(0)));
+  expect(results).toEqual([{ result: "rejected", reason: "the query is empty" }]);
+  expect(shard.cluster.clock.monotonicMs() - startMs).toBeLessThan(100);
+});
+
+it("counts the errors of a request in the size of its log entry", async () => {
+  const shard = await ScriptedShard.open(1, { batchBytesTarget: 2000 });
+  const empty = Array.from({ length: 25 }, () => ({ action: "index", id: "a" }) as const);
+  await shard.write([{ action: "index", id: "a", source }, ...empty]);
+  const { log } = assertDefined(shard.primary.stores[0], "a store");
+  const storedBytes = log.reduce((sum, { bytes }) => sum + bytes.length, 0);
+  expect(shard.primary.copies[0]?.log.progress.end.bytes).toBeGreaterThan(storedBytes / 2);
 });

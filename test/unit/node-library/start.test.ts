@@ -18,7 +18,7 @@ function newDirectory(): string {
   return path;
 }
 
-async function start(dataDir: string, kind = "memory-1"): Promise<DataNode> {
+async function start(dataDir: string, kind = "memory-1", tuning = {}): Promise<DataNode> {
   const engine = { ...createMemoryEngine({ files: diskFiles, stores: [] }), kind };
   const masters = (await freePorts(1)).map((port) => `127.0.0.1:${port}`);
   return startDataNode({
@@ -27,6 +27,7 @@ async function start(dataDir: string, kind = "memory-1"): Promise<DataNode> {
     masters,
     grpcPort: 0,
     engine,
+    tuning,
     logger: silentLogger,
   });
 }
@@ -57,4 +58,9 @@ it("does not call an index missing before a master has responded", async () => {
   const node = await start(newDirectory());
   onTestFinished(() => node.stop());
   expect(await node.documents.read("books", ["a"])).toMatchObject([{ result: "unavailable" }]);
+});
+
+it.each([0, undefined, NaN, 2 ** 30])("rejects a batch size of %s", async (batchBytesTarget) => {
+  const started = start(newDirectory(), "memory-1", { batchBytesTarget });
+  await expect(started).rejects.toThrow("use a number from 1 to 1048576");
 });
