@@ -64,7 +64,7 @@ export class Client {
       pick(random, chance(random, 0.6) ? documentIds.slice(0, 4) : documentIds),
     );
     if (chance(random, 0.05)) return this.#search();
-    return this.#number === readerNumber || chance(random, 0.3) ? this.read(ids) : this.#write(ids);
+    return this.#number === readerNumber || chance(random, 0.3) ? this.read(ids) : this.write(ids);
   }
 
   /** Returns false if a read has failed. */
@@ -78,10 +78,10 @@ export class Client {
     return results.every((one) => !("reason" in one));
   }
 
-  async #write(ids: readonly string[]): Promise<void> {
+  async write(ids: readonly string[], chosen?: (typeof actions)[number]): Promise<void> {
     const operations = ids.map((id) => {
       this.#writesCount += 1;
-      const action = pick(this.#random, actions);
+      const action = chosen ?? pick(this.#random, actions);
       const expected = chance(this.#random, 0.2) ? this.#seen.get(id) : undefined;
       const source = Buffer.from(`${this.#number}.${this.#writesCount};`);
       return { action, id, source, ...(expected && { expected }) };

@@ -1,5 +1,6 @@
 /** The faults of the mode `documents`. Each one ends without help. */
 import { assertDefined } from "../../../src/base/assert.js";
+import { logAgeMsMin } from "../../../src/node-library/replication/limits.js";
 import { primaryOf } from "../../../src/state/model.js";
 import type { LibraryNode } from "../../support/node-library/library-node.js";
 import type { Fault } from "../plan.js";
@@ -7,11 +8,16 @@ import { indexName, type Scene } from "./scene.js";
 
 type Step = Fault<string>;
 
-/** `burst` makes each client send a request at once. */
-export type FaultAction = (scene: Scene, step: Step, burst: () => void) => Promise<unknown>;
+export interface Requests {
+  /** Makes each client send a request at once. */
+  readonly burst: () => void;
+  readonly write: (action: "index" | "delete", id: string) => Promise<unknown>;
+}
+
+export type FaultAction = (scene: Scene, step: Step, requests: Requests) => Promise<unknown>;
 
 const moves: Readonly<Record<string, FaultAction>> = {
-  exclude: async (scene, step, burst) => {
+  exclude: async (scene, step, { burst }) => {
     const key = "cluster.routing.allocation.exclude._name";
     const { nodeId } = anyNode(scene, step);
     await scene.propose({ kind: "cluster.settings", changes: { [key]: nodeId } });
@@ -29,9 +35,21 @@ const moves: Readonly<Record<string, FaultAction>> = {
 
 const failures: Readonly<Record<string, FaultAction>> = {
   restart: (scene, step) => restart(scene, anyNode(scene, step), step),
+  /** The node returns when no log has the deletion of one of its documents anymore. */
+  longAbsence: async (scene, step, { write }) => {
+    const lastsMs = logAgeMsMin + 40_000;
+    if (scene.nowMs + lastsMs > scene.config.stormMs || scene.nodes.some(({ isUp }) => !isUp))
+      return;
+    const id = `gone${step.no}`;
+    await write("index", id);
+    await Promise.all([
+      restart(scene, anyNode(scene, step), { ...step, lastsMs }),
+      write("delete", id),
+    ]);
+  },
   restartAll: (scene, step) => Promise.all(scene.nodes.map((node) => restart(scene, node, step))),
   /** The primary stores a batch, and ends before, while or after it sends that batch. */
-  restartInWrite: async (scene, step, burst) => {
+  restartInWrite: async (scene, step, { burst }) => {
     const node = primaryNode(scene, step);
     const applied = new Promise<void>((resolve) => (node.onApplied = resolve));
     burst();
@@ -42,7 +60,7 @@ const failures: Readonly<Record<string, FaultAction>> = {
   /**
    * Only some replicas get the last writes of a primary. The next primary may end in its resync.
    */
-  diverge: async (scene, step, burst) => {
+  diverge: async (scene, step, { burst }) => {
     const node = primaryNode(scene, step);
     const others = scene.nodes.filter((_, at) => (step.who >> (4 + at)) % 2 === 0);
     const ways = others.map(({ nodeId }) => `${node.nodeId} ${nodeId}`);
@@ -68,7 +86,7 @@ const failures: Readonly<Record<string, FaultAction>> = {
   /**
    * Clients still reach the old primary. Often only the reader does, so no write blocks its reads.
    */
-  isolate: async (scene, step, burst) => {
+  isolate: async (scene, step, { burst }) => {
     const { nodeId } = primaryNode(scene, step);
     const writers = step.amount < 0.7 ? ["c1", "c2", "c3"] : [];
     const others = ["master", ...writers, ...scene.nodes.map((node) => node.nodeId)];
@@ -120,7 +138,7 @@ const failures: Readonly<Record<string, FaultAction>> = {
     node.files.wipe();
     await restart(scene, node, { ...step, lastsMs: step.lastsMs / 4 });
   },
-  damage: (scene, step, burst) => {
+  damage: (scene, step, { burst }) => {
     if (!mayDestroy(scene)) return Promise.resolve();
     for (const store of anyNode(scene, step).stores) store.isDamaged = true;
     burst();

@@ -14,7 +14,7 @@ import { streamOf } from "../seeded.js";
 import { Client, documentIds, type History } from "./clients.js";
 import { type DocumentsConfig, drawDocuments } from "./config.js";
 import { documentModel } from "./document-model.js";
-import { faultActions, faultKinds, runFault } from "./faults.js";
+import { faultActions, faultKinds, type Requests, runFault } from "./faults.js";
 import { indexName, Scene } from "./scene.js";
 
 const clientsCount = 4;
@@ -51,11 +51,14 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   const burst = (): void => {
     for (const client of clients) request(() => client.act());
   };
+  const write: Requests["write"] = async (action, id) => clients.at(-1)?.write([id], action);
   for (const client of clients) request(() => client.runUntil(startMs + config.stormMs));
   for (const fault of plan.faults.filter(({ no }) => !dropped.has(no))) {
     const waitMs = Math.max(0, startMs + fault.atMs - scene.nowMs);
     if (await cluster.clock.passUntil(() => findings.isFailed(), waitMs)) break;
-    runFault(scene, fault.kind, async () => faultActions[fault.kind]?.(scene, fault, burst));
+    runFault(scene, fault.kind, async () =>
+      faultActions[fault.kind]?.(scene, fault, { burst, write }),
+    );
   }
   scene.quietUntilMs = Infinity;
   await until(scene, "the requests end", () => requestsCount + scene.faultsCount === 0);
