@@ -58,7 +58,9 @@ it("has what runs, and nothing else", async () => {
   const paths = (packed?.files ?? []).map(({ path }) => path);
   const outside = paths.filter((path) => !/^(dist|proto)\//.test(path));
   expect(outside.sort()).toEqual(["LICENSE", "README.md", "package.json"]);
-  expect(paths.filter((path) => /\.(map|ts|tsbuildinfo)$|^dist\/demo\//.test(path))).toEqual([]);
+  const programs = paths.filter((path) => !/^dist\/library\/types\/.*\.d\.ts$/.test(path));
+  expect(paths).toContain("dist/library/types/node-library/data-node.d.ts");
+  expect(programs.filter((path) => /\.(map|ts|tsbuildinfo)$|^dist\/demo\//.test(path))).toEqual([]);
   const names = ["admin", "devnode", "master"].map((name) => `dist/quidditch-${name}`);
   expect(paths).toEqual(expect.arrayContaining([...names, "dist/proto/api.binpb"]));
 }, 60_000);

@@ -66,7 +66,7 @@ describe("preparing a document", () => {
 
   const manyFields = Object.fromEntries(Array.from({ length: 10_001 }, (_, at) => [at, 1]));
   it.each([
-    ["the maximum is 10485760", " ".repeat(sourceBytesMax + 1)],
+    ["the maximum is 4194304", " ".repeat(sourceBytesMax + 1)],
     ["not valid UTF-8", Buffer.of(0x7b, 0xff, 0x7d)],
     ["line 1, column", `{"a":${"[".repeat(5000)}${"]".repeat(5000)}}`],
     ["longer than 1000 characters", `{"${"a".repeat(600)}":{"${"b".repeat(600)}":1}}`],
