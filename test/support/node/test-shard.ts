@@ -5,13 +5,16 @@ import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import type { JsonObject } from "../../../src/base/canonical-json.js";
 import type { StoredDocument } from "../../../src/node-library/engine.js";
-import { Mapping } from "../../../src/node/documents/mapping.js";
-import { preparerFor } from "../../../src/node/documents/prepare.js";
-import { decodeResult, encodeRequest } from "../../../src/node/queries/messages.js";
-import type { ShardRequest, ShardResult } from "../../../src/node/queries/messages.js";
-import { createSqliteEngine } from "../../../src/node/sqlite/engine.js";
-import type { SqliteEngine, SqliteEngineOptions } from "../../../src/node/sqlite/engine.js";
-import type { SqliteStore } from "../../../src/node/sqlite/store.js";
+import { Mapping } from "../../../src/quidditch-node/documents/mapping.js";
+import { preparerFor } from "../../../src/quidditch-node/documents/prepare.js";
+import { decodeResult, encodeRequest } from "../../../src/quidditch-node/queries/messages.js";
+import type { ShardRequest, ShardResult } from "../../../src/quidditch-node/queries/messages.js";
+import { createSqliteEngine } from "../../../src/quidditch-node/sqlite/engine.js";
+import type {
+  SqliteEngine,
+  SqliteEngineOptions,
+} from "../../../src/quidditch-node/sqlite/engine.js";
+import type { SqliteStore } from "../../../src/quidditch-node/sqlite/store.js";
 
 export function testEngine(options: Partial<SqliteEngineOptions> = {}): SqliteEngine {
   return createSqliteEngine({ mappingOf: () => Promise.resolve({}), ...options });

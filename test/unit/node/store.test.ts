@@ -9,12 +9,12 @@ import { fileURLToPath } from "node:url";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { createRandom } from "../../../src/base/random.js";
 import { DamagedStoreError, type ShardStore } from "../../../src/node-library/engine.js";
-import { encodeRequest } from "../../../src/node/queries/messages.js";
-import { Connection } from "../../../src/node/sqlite/connection.js";
-import { failureOf } from "../../../src/node/sqlite/failures.js";
-import { readState } from "../../../src/node/sqlite/reading.js";
-import { databaseName } from "../../../src/node/sqlite/schema.js";
-import { applyBatch } from "../../../src/node/sqlite/writing.js";
+import { encodeRequest } from "../../../src/quidditch-node/queries/messages.js";
+import { Connection } from "../../../src/quidditch-node/sqlite/connection.js";
+import { failureOf } from "../../../src/quidditch-node/sqlite/failures.js";
+import { readState } from "../../../src/quidditch-node/sqlite/reading.js";
+import { databaseName } from "../../../src/quidditch-node/sqlite/schema.js";
+import { applyBatch } from "../../../src/quidditch-node/sqlite/writing.js";
 import { testEngine, testFolder, TestShard } from "../../support/node/test-shard.js";
 
 const engine = testEngine();
