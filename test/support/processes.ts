@@ -260,6 +260,15 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
+/** Returns the first of several consecutive ports from {@link freePorts}. */
+export async function freePortRange(count: number): Promise<number> {
+  for (;;) {
+    const ports = await freePorts(count);
+    const [first = 0] = ports;
+    if (ports.every((port, at) => port === first + at)) return first;
+  }
+}
+
 function isFree(port: number): Promise<boolean> {
   const server = createServer();
   return new Promise((resolve) => {

@@ -1,12 +1,15 @@
+import { once } from "node:events";
 import { readdirSync } from "node:fs";
+import { createServer } from "node:net";
 
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
 import { plainEquipment } from "../../../src/devnode/equipment.js";
 import { Fleet } from "../../../src/devnode/fleet.js";
 import { createJsonLog } from "../../../src/devnode/json-log.js";
 import type { DevNodeOptions, FleetPlan } from "../../../src/devnode/options.js";
 import { Harness, createEmpty } from "../../support/devnode/harness.js";
+import { freePortRange } from "../../support/processes.js";
 
 let harness: Harness;
 let fleet: Fleet | undefined;
@@ -77,10 +80,14 @@ describe("a fleet", () => {
   });
 
   it("leaves nothing behind when one of its nodes cannot start", async () => {
-    const taken = Number(harness.master.address.split(":")[1]);
-    const started = start({ count: 3, zones: [] }, { grpcPort: taken - 2 });
+    const grpcPort = await freePortRange(3);
+    const taken = grpcPort + 2;
+    const holder = createServer().listen(taken, "127.0.0.1");
+    onTestFinished(() => void holder.close());
+    await once(holder, "listening");
+    const started = start({ count: 3, zones: [] }, { grpcPort });
     await expect(started).rejects.toThrow(`cannot listen on 127.0.0.1:${String(taken)}`);
-    await start({ count: 2, zones: [] }, { grpcPort: taken - 2 });
+    expect((await start({ count: 2, zones: [] }, { grpcPort })).nodes).toHaveLength(2);
   });
 
   it("keeps its others when one of them crashes", async () => {
