@@ -164,6 +164,8 @@ export const limits = {
   /** Time for which the primary of a new shard waits for its empty replicas. */
   emptyReplicaWaitMs: 300,
   orderDeadlineMs: 30_000,
+  /** Shorter, because a lost update delays a promotion or a block, and repeating it is cheap. */
+  updateDeadlineMs: 10_000,
   ordersPerNodeCountMax: 8,
   ordersCountMax: 256,
   ordersQueuedCountMax: 100_000,

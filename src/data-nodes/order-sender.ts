@@ -150,11 +150,12 @@ export class OrderSender {
     const { processUuid } = tracker.record;
     const { clusterUuid } = view.state;
     const authority: OrderAuthority = { clusterUuid, epoch, processUuid };
+    const deadlineMs = order.kind === "update" ? limits.updateDeadlineMs : limits.orderDeadlineMs;
     return await executeOrder({
       client: tracker.client,
       order,
       authority,
-      limits: { deadlineMs: limits.orderDeadlineMs, signal },
+      limits: { deadlineMs, signal },
       peerRecovery,
     });
   }

@@ -45,6 +45,8 @@ export class FakeDataNode {
   maxShards = 0;
   /** Errors that the next orders get, first come first. */
   readonly failures: string[] = [];
+  /** Number of the next orders that never arrive. Their sender waits for its deadline. */
+  lostOrdersCount = 0;
   /** Orders received, as `create logs/0`. */
   readonly orders: string[] = [];
   readonly received: (Order & OrderAuthority)[] = [];
@@ -131,7 +133,14 @@ export class FakeDataNode {
             ? failed(grpcStatus.notFound, "shard not found")
             : { ok: true, value: this.capable ? found.phase : "started" };
         }),
-      send: (order, authority, limits) => this.#answer(limits, () => this.#obey(order, authority)),
+      send: (order, authority, limits) => {
+        if (this.lostOrdersCount === 0) {
+          return this.#answer(limits, () => this.#obey(order, authority));
+        }
+        this.lostOrdersCount -= 1;
+        const timeout = failure("timeout", grpcStatus.deadlineExceeded, "no answer in time");
+        return this.wait(limits.deadlineMs).then(() => timeout);
+      },
       close: () => undefined,
     };
   }
@@ -218,8 +227,8 @@ export class FakeDataNode {
           return failed(grpcStatus.notFound, "copy not found");
         }
         if (order.shardVersion >= known.shardVersion) {
-          const { primaryTerm, shardVersion, primary: isPrimary } = order;
-          this.#store({ ...known, primaryTerm, shardVersion, isPrimary });
+          const { primaryTerm, shardVersion, primary: isPrimary, writeBlocked } = order;
+          this.#store({ ...known, primaryTerm, shardVersion, isPrimary, writeBlocked });
         }
         return done;
       case "delete":

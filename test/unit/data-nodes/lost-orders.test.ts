@@ -1,0 +1,41 @@
+/** An order that never reaches its node is repeated after its deadline. */
+import { expect, it } from "vitest";
+
+import type { Command } from "../../../src/state/commands.js";
+import { Harness } from "../../support/data-nodes/harness.js";
+
+const blocks: Record<string, Command> = {
+  "a block of the cluster": {
+    kind: "cluster.settings",
+    changes: { "cluster.blocks.read_only": "true" },
+  },
+  "a block of the index": {
+    kind: "index.settings",
+    name: "logs",
+    patch: { custom: { "index.blocks.write": "true" } },
+  },
+};
+
+it.each(Object.entries(blocks))("%s reaches a primary within 13 s", async (_, command) => {
+  const harness = await Harness.leading({ capable: 1, isUpgraded: true });
+  await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
+  await harness.clock.advance(5_000);
+  const node = harness.node("n1");
+  node.lostOrdersCount = 1;
+  await harness.propose(command);
+  await harness.clock.advance(9_000);
+  expect(node.received.at(-1)).toMatchObject({ kind: "update", writeBlocked: false });
+  await harness.clock.advance(4_000);
+  expect(node.received.at(-1)).toMatchObject({ kind: "update", writeBlocked: true });
+});
+
+it("a node has 30 s to create a copy", async () => {
+  const harness = await Harness.leading({ capable: 1 });
+  await harness.clock.advance(5_000);
+  harness.node("n1").lostOrdersCount = 1;
+  await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
+  await harness.clock.advance(29_000);
+  expect(harness.orders()).toEqual([]);
+  await harness.clock.advance(3_000);
+  expect(harness.node("n1").shards).toEqual(["logs/0"]);
+});
