@@ -6,6 +6,7 @@
 import { Server, ServerCredentials, type ServerUnaryCall, type sendUnaryData } from "@grpc/grpc-js";
 
 import type { DataServiceHandlers } from "../../src/net/protocol/gen/quidditch/data/DataService.js";
+import type { DataCalls } from "../../src/node-library/network/calls.js";
 import { wire } from "../../src/net/protocol/load.js";
 import { unary, type MasterClient } from "../support/master-client.js";
 import type { Lifetime } from "./lifetime.js";
@@ -60,7 +61,7 @@ export class WillingNode {
     });
   }
 
-  #handlers(): DataServiceHandlers {
+  #handlers(): Pick<DataServiceHandlers, keyof DataCalls> {
     return {
       CreateShard: answering(({ index_name, shard_id, is_primary }) => {
         const key = keyOf(index_name, shard_id);

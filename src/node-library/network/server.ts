@@ -122,7 +122,7 @@ export function addDataService(
       logger.info({ event, index, shard }, "received an order from a master");
       return handler(request);
     };
-  const dataHandlers: DataServiceHandlers = {
+  const dataHandlers: Pick<DataServiceHandlers, keyof DataCalls> = {
     CreateShard: unaryHandler(gate, logged("create-shard", data.CreateShard)),
     UpdateShard: unaryHandler(gate, logged("update-shard", data.UpdateShard)),
     DeleteShard: unaryHandler(gate, logged("delete-shard", data.DeleteShard)),

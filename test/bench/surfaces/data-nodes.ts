@@ -10,6 +10,7 @@ import { credentials, type sendUnaryData, type ServerUnaryCall } from "@grpc/grp
 
 import { assertDefined } from "../../../src/base/assert.js";
 import type { DataServiceHandlers } from "../../../src/net/protocol/gen/quidditch/data/DataService.js";
+import type { DataCalls } from "../../../src/node-library/network/calls.js";
 import type { ShardOrder__Output } from "../../../src/net/protocol/gen/quidditch/data/ShardOrder.js";
 import type { ShardStats } from "../../../src/net/protocol/gen/quidditch/data/ShardStats.js";
 import { wire } from "../../../src/net/protocol/load.js";
@@ -78,7 +79,7 @@ const started = {
   write_block: false,
 } satisfies ShardStats;
 
-const handlers: DataServiceHandlers = {
+const handlers: Pick<DataServiceHandlers, keyof DataCalls> = {
   GetNodeStats: answering((node, { include_shards, cluster_uuid, epoch }) => {
     node.clusterUuid = cluster_uuid ?? node.clusterUuid;
     node.epoch = Math.max(epoch ?? 0, node.epoch);

@@ -24,6 +24,7 @@ export interface DataNodeStats {
   'process_uuid'?: (string);
   'connection_problems'?: (_quidditch_data_ConnectionProblem)[];
   'load'?: (_quidditch_data_LoadReport | null);
+  'coordination_call_age_ms'?: (number | string | Long);
   '_cluster_uuid'?: "cluster_uuid";
   '_epoch'?: "epoch";
   '_disk_total_bytes'?: "disk_total_bytes";
@@ -32,6 +33,7 @@ export interface DataNodeStats {
   '_indexing_rate_per_sec'?: "indexing_rate_per_sec";
   '_process_uuid'?: "process_uuid";
   '_load'?: "load";
+  '_coordination_call_age_ms'?: "coordination_call_age_ms";
 }
 
 export interface DataNodeStats__Output {
@@ -53,6 +55,7 @@ export interface DataNodeStats__Output {
   'process_uuid'?: (string);
   'connection_problems': (_quidditch_data_ConnectionProblem__Output)[];
   'load'?: (_quidditch_data_LoadReport__Output | null);
+  'coordination_call_age_ms'?: (number);
   '_cluster_uuid'?: "cluster_uuid";
   '_epoch'?: "epoch";
   '_disk_total_bytes'?: "disk_total_bytes";
@@ -61,4 +64,5 @@ export interface DataNodeStats__Output {
   '_indexing_rate_per_sec'?: "indexing_rate_per_sec";
   '_process_uuid'?: "process_uuid";
   '_load'?: "load";
+  '_coordination_call_age_ms'?: "coordination_call_age_ms";
 }
