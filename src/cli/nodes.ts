@@ -293,9 +293,10 @@ function renderNodes(
   versions: Readonly<Record<string, number>>,
 ): string[] {
   const hasLoad = nodes.some((node) => (node.load_ms_per_sec ?? 0) >= 1);
-  const columns: readonly Column[] = hasLoad
-    ? [...nodeColumns, { title: "LOAD", align: "right" }]
-    : nodeColumns;
+  const hasEngine = nodes.some((node) => node.engine_kind !== undefined);
+  const columns = [...nodeColumns];
+  if (hasEngine) columns.push({ title: "ENGINE", align: "left" });
+  if (hasLoad) columns.push({ title: "LOAD", align: "right" });
   const rows = nodes.map((node) => [
     node.node_id,
     isStopped(node) ? "stopped" : statusOf(node),
@@ -310,6 +311,7 @@ function renderNodes(
     String(node.incoming_count),
     String(node.outgoing_count),
     orDash(node.intents.map(intentText).join(", ")),
+    ...(hasEngine ? [node.engine_kind ?? "-"] : []),
     ...(hasLoad ? [loadText(node.load_ms_per_sec)] : []),
   ]);
   const versionTexts = Object.entries(versions).map(

@@ -94,11 +94,11 @@ export class ReplicaExpander {
     const current = settings.numberOfReplicas;
     if (range === undefined) return current;
     const running = [...state.nodes.values()].filter(({ nodeId }) => isRunning(state, nodeId));
-    const runningCount = copyTakersCount(running, state, settings);
+    const runningCount = copyTakersCount(running, state, index);
     const least = replicasFor(range, runningCount);
     if (least >= current) return least;
     if (!mayLoseReplicas(index)) return current;
-    const awaitedCount = copyTakersCount(this.#awaitedNodes(index, nowMs), state, settings);
+    const awaitedCount = copyTakersCount(this.#awaitedNodes(index, nowMs), state, index);
     return Math.min(current, replicasFor(range, runningCount + awaitedCount));
   }
 

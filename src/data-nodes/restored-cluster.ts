@@ -44,6 +44,8 @@ import {
   type UnassignedCopy,
 } from "../state/model.js";
 import type { Leadership, NodeAnswer, ReportedShard } from "./data-node.js";
+import { engineKindField } from "../state/engine-kind.js";
+import { type NodeKinds, restoredIndex } from "./restored-kinds.js";
 import { limits } from "./limits.js";
 import type { Clock } from "../base/clock.js";
 import { MasterError } from "../base/errors.js";
@@ -71,6 +73,13 @@ interface NodeCopy extends ReportedShard {
   readonly nodeId: string;
 }
 
+interface Circumstances {
+  readonly nowMs: number;
+  readonly isComplete: boolean;
+  /** The nodes that were probed, including those that the state does not know. */
+  readonly nodes?: NodeKinds;
+}
+
 /**
  * Corrects `cluster` with the reports, and regularly yields the number of shards checked since the
  * last yield, so that other work can run. `isComplete` is true if all expected nodes have answered,
@@ -79,7 +88,7 @@ interface NodeCopy extends ReportedShard {
 export function* reconcileRestoredState(
   cluster: ClusterState,
   reports: ReportsByNode,
-  { nowMs, isComplete }: { readonly nowMs: number; readonly isComplete: boolean },
+  { nowMs, isComplete, nodes = cluster.nodes }: Circumstances,
 ): Generator<number, CorrectedState> {
   // A node that is not in the state is assumed to have `peer_recovery`. If it does not, its shards
   // have no allocation IDs and are skipped below.
@@ -114,7 +123,7 @@ export function* reconcileRestoredState(
   for (const [name, index] of cluster.indices.entries()) {
     const shards = index.shards.map((shard) => correctShard(index, shard));
     const isSame = shards.every((shard, at) => shard === index.shards[at]);
-    if (!isSame) indices = indices.set(name, { ...index, shards });
+    if (!isSame) indices = indices.set(name, restoredIndex(cluster, { index, shards }, nodes));
     yield shards.length;
   }
   const tombstones = [...cluster.tombstones.entries()].flatMap(([uuid, tombstone]) => {
@@ -308,17 +317,25 @@ function keyOf(indexUuid: string, shard: number): string {
 /** A data node that tried to register before there was a leader. */
 export type ArrivedNode = Pick<
   NodeRecord,
-  "nodeId" | "nodeType" | "bindAddr" | "grpcPort" | "capabilities"
+  "nodeId" | "nodeType" | "bindAddr" | "grpcPort" | "capabilities" | "engineKind"
 >;
 
 /** Nodes that tried to register with this member since its start, with their latest addresses. */
 export class PendingRegistrations {
   readonly #nodes = new Map<string, ArrivedNode>();
 
-  note({ nodeId, nodeType, bindAddr, grpcPort, capabilities }: ArrivedNode): void {
+  note(node: ArrivedNode): void {
+    const { nodeId, nodeType, bindAddr, grpcPort, capabilities } = node;
     if (nodeType !== "data") return;
     if (this.#nodes.size >= limits.arrivalsCountMax && !this.#nodes.has(nodeId)) return;
-    this.#nodes.set(nodeId, { nodeId, nodeType, bindAddr, grpcPort, capabilities });
+    this.#nodes.set(nodeId, {
+      nodeId,
+      nodeType,
+      bindAddr,
+      grpcPort,
+      capabilities,
+      ...engineKindField(node),
+    });
   }
 
   all(): Iterable<ArrivedNode> {
@@ -403,6 +420,7 @@ export async function reconcileRestoredCluster(
   const steps = reconcileRestoredState({ ...cluster, version }, reports, {
     nowMs: Math.round(clock.wallMs()),
     isComplete: silent.length === 0,
+    nodes: knownNodes(cluster, arrivals.all()),
   });
   const corrected = await runInSlices(steps, clock);
   const { changedCount, undecidedCount } = corrected;

@@ -2,6 +2,7 @@
  * Records of data nodes that are away. They do not depend on the copies of a node, which are
  * rebuilt elsewhere, so every leader knows when and why each node has left.
  */
+import { engineKindField } from "./engine-kind.js";
 import { type ClusterState, type DanglingShard, intentKey, type NodeRecord } from "./model.js";
 import type { Absence } from "./node-facts.js";
 
@@ -66,5 +67,6 @@ export function asNodeRecord(absence: Absence): NodeRecord {
     processUuid: "",
     joinedAtMs: 0,
     dangling,
+    ...engineKindField(absence),
   };
 }

@@ -8,6 +8,8 @@ import { counted } from "../base/counted.js";
 import { MasterError } from "../base/errors.js";
 import { type ClusterState, hasCapability, type IndexSettings, type NodeRecord } from "./model.js";
 import { allocationSettings, indexAllocationSettings } from "./allocation-settings.js";
+import { engineText } from "./engine-kind.js";
+import { engineKindFor, type KindSubject } from "./kind-choice.js";
 import { filterObjection, labelOf } from "./node-attributes.js";
 import { requestSettings, indexFields } from "./settings-table.js";
 
@@ -171,18 +173,21 @@ interface CopiesBound {
 
 export function replicaWarnings(
   state: ClusterState,
-  { name, settings }: { readonly name: string; readonly settings: IndexSettings },
+  index: KindSubject & { readonly name: string },
 ): string[] {
+  const { name, settings } = index;
   const { numberOfReplicas: replicas, numberOfShards: shards } = settings;
   if (replicas === 0) return [];
-  if (!hasAllocationRules(state, settings) && replicas < copyingNodesCount(state)) return [];
+  const engineKind = engineKindFor(state, index);
+  const copyingCount = copyingNodesCount(state, engineKind);
+  if (!hasAllocationRules(state, settings) && replicas < copyingCount) return [];
   const dataNodes = [...state.nodes.values()].filter((node) => node.nodeType === "data");
   if (dataNodes.length === 0) return [];
   const disabled = disabledBy(state, settings);
   if (disabled !== undefined) {
     return [`replicas of index [${name}] stay unassigned while ${disabled}`];
   }
-  const { nodes, why } = eligibleNodes(dataNodes, state, settings);
+  const { nodes, why } = eligibleNodes(dataNodes, state, index);
   const { count, why: cause } = tightestBound(nodes, { state, copies: replicas + 1, why });
   const advice = (countMax: number): string =>
     `: add such nodes, or set ${indexFields.numberOfReplicas.key}=${String(Math.max(0, countMax))}`;
@@ -222,18 +227,20 @@ function hasAllocationRules(state: ClusterState, ofIndex: IndexSettings): boolea
   );
 }
 
-/** Number of data nodes that can copy shards, cached because each index creation reads it. */
-const copyingNodesCounts = new WeakMap<ClusterState["nodes"], number>();
+/** Data nodes that can copy shards by engine kind, cached because each index creation reads it. */
+const copyingNodesCounts = new WeakMap<ClusterState["nodes"], Map<string | undefined, number>>();
 
-function copyingNodesCount({ nodes }: ClusterState): number {
-  let count = copyingNodesCounts.get(nodes);
-  if (count !== undefined) return count;
-  count = 0;
-  for (const node of nodes.values()) {
-    if (node.nodeType === "data" && hasCapability(node, "peer_recovery")) count += 1;
+function copyingNodesCount({ nodes }: ClusterState, engineKind: string | undefined): number {
+  let counts = copyingNodesCounts.get(nodes);
+  if (counts === undefined) {
+    counts = new Map();
+    for (const node of nodes.values()) {
+      if (node.nodeType !== "data" || !hasCapability(node, "peer_recovery")) continue;
+      counts.set(node.engineKind, (counts.get(node.engineKind) ?? 0) + 1);
+    }
+    copyingNodesCounts.set(nodes, counts);
   }
-  copyingNodesCounts.set(nodes, count);
-  return count;
+  return counts.get(engineKind) ?? 0;
 }
 
 function disabledBy({ settings }: ClusterState, ofIndex: IndexSettings): string | undefined {
@@ -244,27 +251,29 @@ function disabledBy({ settings }: ClusterState, ofIndex: IndexSettings): string 
 }
 
 /**
- * Returns the nodes that match the tier and the allocation filters, have all awareness labels, can
- * copy shards, and have no permanent intent (an operator's request to drain, exclude or replace the
+ * Returns the nodes that match the kind, tier and allocation filters, have all awareness labels,
+ * can copy shards, and have no permanent intent (an operator's request to drain, exclude or replace the
  * node, without an expiry). `why` is a suffix for a warning that says why the other nodes are left
  * out.
  */
 function eligibleNodes(
   dataNodes: readonly NodeRecord[],
   state: ClusterState,
-  ofIndex: IndexSettings,
+  index: KindSubject,
 ): { readonly nodes: readonly NodeRecord[]; readonly why: string } {
+  const ofIndex = index.settings;
+  const engineKind = engineKindFor(state, index);
   const { filters, awarenessAttributes } = allocationSettings(state.settings);
   const own = indexAllocationSettings(ofIndex);
-  const [nodeOfTier] = nodesOfIndexTier(state, { settings: ofIndex }).nodes;
-  const tier = nodeOfTier && tierOf(nodeOfTier);
+  const tier = tierInUse(state, own.tiers, engineKind);
   const objections = new Set<string>();
   const nodes = dataNodes.filter((node) => {
     const missing = awarenessAttributes.find((label) => labelOf(node, label) === undefined);
     const text =
       own.tiers.length > 0 && tierOf(node) !== tier
         ? `node [${node.nodeId}] has tier [${tierOf(node)}] [${own.tiersSetting}=${own.tiers.join(",")}]`
-        : (filterObjection(filters, node)?.text ??
+        : (otherKindOf(node, engineKind) ??
+          filterObjection(filters, node)?.text ??
           filterObjection(own.filters, node)?.text ??
           (missing === undefined ? undefined : `node [${node.nodeId}] has no label [${missing}]`) ??
           (hasCapability(node, "peer_recovery") ? undefined : cannotCopy(node)) ??
@@ -278,14 +287,32 @@ function eligibleNodes(
   return { nodes, why: first === undefined ? "" : ` (${first}${more})` };
 }
 
+/** Like {@link nodesOfIndexTier}, for the nodes of one engine kind. */
+function tierInUse(
+  { nodes }: ClusterState,
+  tiers: readonly string[],
+  engineKind: string | undefined,
+): string | undefined {
+  const ofKind = (tier: string): NodeRecord[] =>
+    nodesOfTier(nodes, tier).nodes.filter((node) => node.engineKind === engineKind);
+  const healthy = tiers.find((tier) => ofKind(tier).some(({ status }) => status === "healthy"));
+  return healthy ?? tiers.find((tier) => ofKind(tier).length > 0);
+}
+
+function otherKindOf(node: NodeRecord, engineKind: string | undefined): string | undefined {
+  if (node.engineKind === engineKind) return undefined;
+  const needed = engineText({ engineKind });
+  return `node [${node.nodeId}] has ${engineText(node)}, and the index needs nodes with ${needed}`;
+}
+
 /** Counts those of the nodes that can take a replica of the index. */
 export function copyTakersCount(
   nodes: readonly NodeRecord[],
   state: ClusterState,
-  ofIndex: IndexSettings,
+  index: KindSubject,
 ): number {
   const dataNodes = nodes.filter(({ nodeType }) => nodeType === "data");
-  return eligibleNodes(dataNodes, state, ofIndex).nodes.length;
+  return eligibleNodes(dataNodes, state, index).nodes.length;
 }
 
 function cannotCopy({ nodeId }: NodeRecord): string {

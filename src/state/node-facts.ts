@@ -48,6 +48,7 @@ export interface Absence {
   readonly attributes: NodeAttributes;
   /** The dangling shards of a stopped node. Omitted if it has none. */
   readonly dangling?: readonly DanglingShard[];
+  readonly engineKind?: string | undefined;
 }
 
 export const absenceCodec: TextCodec<Absence> = withText(
@@ -60,5 +61,6 @@ export const absenceCodec: TextCodec<Absence> = withText(
     grpcPort: natural,
     attributes: nodeAttributesCodec,
     dangling: optional(list(shardRefCodec)),
+    engineKind: optional(string),
   }),
 );

@@ -324,7 +324,7 @@ export function withExpandedReplicas(settings: IndexSettings, state: ClusterStat
   const range = replicaRangeOf(settings);
   if (range === undefined || !startsExpanding(state, settings)) return settings;
   const running = [...state.nodes.values()].filter(({ status }) => status !== "offline");
-  const nodesCount = copyTakersCount(running, state, settings);
+  const nodesCount = copyTakersCount(running, state, { settings });
   return { ...settings, numberOfReplicas: replicasFor(range, nodesCount) };
 }
 

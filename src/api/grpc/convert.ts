@@ -158,6 +158,7 @@ export function toNodeInfo(node: NodeRecord, lastSeenMs: number | undefined): No
     ...(lastSeenMs === undefined ? {} : { last_seen: toTimestamp(lastSeenMs) }),
     capabilities: [...node.capabilities],
     status_reason: node.statusReason,
+    ...(node.engineKind === undefined ? {} : { engine_kind: node.engineKind }),
     dangling_shards: node.dangling.map((shard) => ({
       index_name: shard.indexName,
       index_uuid: shard.indexUuid,

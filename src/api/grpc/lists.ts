@@ -172,6 +172,7 @@ function toDataNode(
     tier: node.attributes.storageTier,
     labels: node.attributes.labels,
     capabilities: [...node.capabilities],
+    ...(node.engineKind === undefined ? {} : { engine_kind: node.engineKind }),
     incoming_count: incoming.size,
     outgoing_count: outgoing,
     intents: view.intentsOf(node.nodeId).map(toIntent),

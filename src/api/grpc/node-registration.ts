@@ -9,6 +9,7 @@ import { isIPv4, isIPv6 } from "node:net";
 import { type ErrorCode, MasterError } from "../../base/errors.js";
 import type { CallOptions } from "../../cluster/control-plane.js";
 import type { NodeRegister } from "../../state/commands/nodes.js";
+import { engineKindField } from "../../state/engine-kind.js";
 import type { ClusterState, NodeRecord } from "../../state/model.js";
 import { requireValid } from "../../state/commands.js";
 import { isEnabled, upgradeNeeded, type Feature } from "../../state/versions.js";
@@ -177,7 +178,8 @@ async function withDecodableCapabilities(
   options: CallOptions,
   { reader }: NodeDeps,
 ): Promise<NodeRegister> {
-  if (!command.capabilities.some((name) => featureByCapability.has(name))) return command;
+  const hasNewCapability = command.capabilities.some((name) => featureByCapability.has(name));
+  if (!hasNewCapability && command.engineKind === undefined) return command;
   const { state } = await reader.read("linearizable", options);
   // The feature version is unknown until the first leader sets it together with the cluster UUID.
   if (state.clusterUuid === "") throw new MasterError("no_leader", "the cluster is being formed");
@@ -259,10 +261,11 @@ function toRegister(
       peerHost: context.peerHost,
       advertiseHost: deps.advertiseHost,
     }),
-    grpcPort: requireCount(request.grpc_port, "grpc_port"),
+    grpcPort: requireCount(request.engine_grpc_port ?? request.grpc_port, "grpc_port"),
     attributes: toAttributes(request.attributes),
     capabilities: toCapabilities(request.capabilities),
     processUuid: request.process_uuid ?? "",
+    ...engineKindField({ engineKind: request.engine_kind }),
   };
 }
 

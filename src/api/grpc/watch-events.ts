@@ -394,6 +394,7 @@ function valuesOfNode(node: NodeRecord): Values {
     ["tier", storageTier],
     ["max_shards", String(maxShards)],
     ["version", version],
+    ...(node.engineKind === undefined ? [] : [["engine", node.engineKind] as const]),
     ["capabilities", node.capabilities.join(" ")],
     ["status", statusReason === "" ? status : `${status} (${statusReason})`],
     ["registrations", String(incarnation)],

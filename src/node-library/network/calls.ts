@@ -85,6 +85,8 @@ export interface NodeBehaviour {
   readonly capabilities: readonly string[];
   /** Sent with the registration, to distinguish processes with the same node ID. */
   readonly processUuid: string | undefined;
+  /** Sent with the registration. Omitted by a node without a storage engine. */
+  readonly engineKind?: string;
   readonly data: DataCalls;
   /** Returns the statistics for the next heartbeat, or undefined if the node sends none. */
   heartbeatStats(): Promise<NodeStats | undefined>;

@@ -91,13 +91,28 @@ export async function registerOnce(
   signal: AbortSignal,
 ): Promise<void> {
   const request = deps.request();
-  const answer = await deps.masters.call("RegisterNode", request, { deadlineMs, signal });
+  const answer = await deps.masters
+    .call("RegisterNode", request, { deadlineMs, signal })
+    .catch((error: unknown) => {
+      if (!isFromOlderMaster(error, request)) throw error;
+      deps.masters.selectNext();
+      throw new Error(olderMasterText, { cause: error });
+    });
   // Older masters omit `accepts_plain_text`, which then counts as false.
   deps.onPlainTextRule?.(answer.accepts_plain_text === true);
   deps.logger.info(
     { event: "registered", clusterUuid: answer.cluster_uuid, version: answer.cluster_version },
     "The node is registered",
   );
+}
+
+const olderMasterText =
+  "a master runs release 0.5 or older, which does not support data nodes with a storage engine: " +
+  "upgrade all masters, and run `quidditch-admin upgrade finish`";
+
+function isFromOlderMaster(error: unknown, request: RegisterNodeRequest): boolean {
+  if (request.engine_grpc_port === undefined) return false;
+  return statusOf(error) === status.INVALID_ARGUMENT && textOf(error).includes("grpc_port");
 }
 
 async function heartbeatUntilLost(deps: MembershipDeps, signal: AbortSignal): Promise<void> {
@@ -154,15 +169,19 @@ export function registration(
     "nodeId" | "bindAddr" | "advertiseAddr" | "tier" | "maxShards" | "labels" | "version"
   >,
   port: number,
-  behaviour: Pick<NodeBehaviour, "capabilities" | "processUuid">,
+  behaviour: Pick<NodeBehaviour, "capabilities" | "processUuid" | "engineKind">,
 ): RegisterNodeRequest {
-  const { capabilities, processUuid } = behaviour;
+  const { capabilities, processUuid, engineKind } = behaviour;
   return {
     node_id: options.nodeId,
     node_type: "NODE_TYPE_DATA",
     // If this is a wildcard address, the master uses the source address of the call.
     bind_addr: options.advertiseAddr ?? options.bindAddr,
-    grpc_port: port,
+    // Older masters would ignore the engine, and give the node copies that it cannot read. They
+    // reject a registration without `grpc_port`.
+    ...(engineKind === undefined
+      ? { grpc_port: port }
+      : { engine_kind: engineKind, engine_grpc_port: port }),
     attributes: {
       storage_tier: options.tier,
       max_shards: options.maxShards,

@@ -65,6 +65,7 @@ export interface ReplicatingNodeDeps {
 export class ReplicatingNode implements NodeBehaviour {
   readonly capabilities: readonly string[] = capabilities;
   readonly processUuid: string;
+  readonly engineKind: string;
   readonly data: DataCalls;
   readonly copies: StoredCopies;
   readonly #nodeId: string;
@@ -90,6 +91,7 @@ export class ReplicatingNode implements NodeBehaviour {
   private constructor(parts: ReplicatingNodeDeps, fence: Fence) {
     const { options, processUuid, engine, tuning, files, clock, logger } = parts;
     this.processUuid = processUuid;
+    this.engineKind = engine.kind;
     this.#nodeId = options.nodeId;
     const onAuthority = this.#onAuthority.bind(this);
     const onFailed = this.#onFailed.bind(this);

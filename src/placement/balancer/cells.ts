@@ -162,6 +162,7 @@ export interface PackedIndex {
   readonly name: string;
   readonly uuid: string;
   readonly createdAtMs: number;
+  readonly engineKind: string | undefined;
   readonly settings: IndexSettings;
   readonly shardsCount: number;
   /** Cells per shard, including unused ones. */
@@ -227,7 +228,7 @@ export class Packer {
     return item;
   }
 
-  #packIndex({ name, uuid, createdAtMs, settings, shards }: IndexRecord): PackedIndex {
+  #packIndex({ name, uuid, createdAtMs, engineKind, settings, shards }: IndexRecord): PackedIndex {
     let width = 1 + settings.numberOfReplicas;
     for (const shard of shards) width = Math.max(width, cellsCount(shard));
     const cells = new Int32Array(shards.length * width * cellWidth);
@@ -237,6 +238,7 @@ export class Packer {
       name,
       uuid,
       createdAtMs,
+      engineKind,
       settings,
       width,
       cells,

@@ -18,6 +18,7 @@ import {
   type NodeRecord,
 } from "../../state/model.js";
 import { labelOf } from "../../state/node-attributes.js";
+import { newShard } from "../../state/shard-copies.js";
 import { checkedDisk, diskRoom, excessBytes } from "../rules/capacity.js";
 import { isAllocationEnabled, isRebalanceEnabled } from "../rules/copy.js";
 import { yes } from "../rules/decision.js";
@@ -74,6 +75,7 @@ export class CompiledRules {
   readonly nodesCount: number;
   /**
    * By node number: the number of its storage tier, or -1 if the node takes no part in balancing.
+   * Each engine kind has its own tiers, because no copy moves between kinds.
    */
   readonly tierOf: Int32Array;
   readonly tiersCount: number;
@@ -101,7 +103,10 @@ export class CompiledRules {
       if (record === undefined) continue;
       this.hostOf[node] = numberIn(hosts, record.bindAddr);
       if (!this.#takesPartInBalancing(record)) continue;
-      this.tierOf[node] = numberIn(tiers, record.attributes.storageTier);
+      this.tierOf[node] = numberIn(
+        tiers,
+        JSON.stringify([record.attributes.storageTier, record.engineKind]),
+      );
     }
     this.tiersCount = tiers.size;
   }
@@ -109,7 +114,7 @@ export class CompiledRules {
   of(index: IndexColumns): IndexRules {
     let rules = this.#byIndex.get(index);
     if (rules === undefined) {
-      const name = placementClass(index.settings);
+      const name = placementClass(index.settings) + (index.engineKind ?? "");
       rules = this.#byClass.get(name) ?? this.#compile(index);
       this.#byClass.set(name, rules);
       this.#byIndex.set(index, rules);
@@ -212,7 +217,11 @@ export class CompiledRules {
   }
 }
 
-function stubRecordOf({ name, uuid, settings }: IndexColumns): IndexRecord {
+/**
+ * The started shard binds the stub to the recorded kind of node. If the index is new, the allocator
+ * may choose another kind, and then ignores the planned nodes.
+ */
+function stubRecordOf({ name, uuid, settings, engineKind }: IndexColumns): IndexRecord {
   assert(name !== "", "an index has a name");
   return {
     name,
@@ -223,7 +232,8 @@ function stubRecordOf({ name, uuid, settings }: IndexColumns): IndexRecord {
     aliases: {},
     state: "open",
     createdAtMs: 0,
-    shards: [],
+    engineKind,
+    shards: [{ ...newShard(0, 0, 0), everStarted: true }],
   };
 }
 

@@ -28,6 +28,7 @@ export class IndexColumns {
   readonly name: string;
   readonly uuid: string;
   readonly createdAtMs: number;
+  readonly engineKind: string | undefined;
   readonly nameHash: number;
   readonly settings: IndexSettings;
   readonly shardsCount: number;
@@ -70,6 +71,7 @@ export class IndexColumns {
     this.name = name;
     this.uuid = uuid;
     this.createdAtMs = packed.createdAtMs;
+    this.engineKind = packed.engineKind;
     let hash = 0;
     for (let i = 0; i < name.length; i += 1) hash = (Math.imul(hash, 31) + name.charCodeAt(i)) | 0;
     this.nameHash = hash;

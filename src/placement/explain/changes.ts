@@ -4,6 +4,7 @@
  */
 import { assertNever } from "../../base/assert.js";
 import type { Command } from "../../state/commands.js";
+import { engineKindField, engineText } from "../../state/engine-kind.js";
 import type {
   ClusterState,
   IndexRecord,
@@ -43,6 +44,7 @@ export type Change =
       readonly labels: Readonly<Record<string, string>>;
       /** Minimum version of the software, or empty for any version. */
       readonly version: string;
+      readonly engineKind?: string;
       readonly count: number;
     }
   /** Lower the number of replicas, so that the unassigned one is removed. */
@@ -177,6 +179,7 @@ export function hypotheticalNode(
     readonly tier: string;
     readonly labels: Readonly<Record<string, string>>;
     readonly version: string;
+    readonly engineKind?: string | undefined;
   },
 ): NodeRecord {
   const { tier: storageTier, labels, version } = options;
@@ -194,6 +197,7 @@ export function hypotheticalNode(
     incarnation: 1,
     joinedAtMs: 0,
     dangling: [],
+    ...engineKindField(options),
   };
 }
 
@@ -234,6 +238,7 @@ function describeNodes(change: Extract<Change, { kind: "add_node" }>): string {
   const labels = Object.entries(change.labels).map(([key, value]) => `${key}=${value}`);
   const parts = [
     change.count === 1 ? "a data node" : `${String(change.count)} data nodes`,
+    ...(change.engineKind === undefined ? [] : [`with ${engineText(change)}`]),
     ...(change.tier === "" ? [] : [`of tier ${change.tier}`]),
     ...(labels.length === 0 ? [] : [`with ${labels.join(" ")}`]),
     ...(change.version === "" ? [] : [`of version ${change.version} or newer`]),

@@ -285,6 +285,7 @@ function dataLossOptions(question: CopyQuestion): readonly (readonly Change[])[]
   for (const nodeId of new Set(formerNodeIds)) {
     const node = view.state.nodes.get(nodeId);
     if (node?.status !== "healthy" || !hasCapability(node, "peer_recovery")) continue;
+    if (node.engineKind !== question.index.engineKind) continue;
     losses.push([{ kind: "accept_data_loss", action: "stalePrimary", nodeId, slot }]);
   }
   const best = bestOf(question);

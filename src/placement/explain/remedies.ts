@@ -5,6 +5,8 @@
  */
 import { ownValue } from "../../base/own-value.js";
 import { allocationSettings, indexAllocationSettings } from "../../state/allocation-settings.js";
+import { engineKindField } from "../../state/engine-kind.js";
+import { engineKindFor } from "../../state/kind-choice.js";
 import {
   type IndexRecord,
   type NodeIntent,
@@ -73,7 +75,7 @@ const remedies: Readonly<Partial<Record<DeciderCode, Remedy>>> = {
   no_valid_copy: returnHolder,
 };
 
-/** Returns a new node that passes the rules for tiers, filters and zones. */
+/** Returns a new node that passes the rules for kinds, tiers, filters and zones. */
 export function newNodeFor(question: CopyQuestion): Extract<Change, { kind: "add_node" }> {
   const { view, index, shard } = question;
   const ofCluster = allocationSettings(view.state.settings);
@@ -93,7 +95,15 @@ export function newNodeFor(question: CopyQuestion): Extract<Change, { kind: "add
   }
   const source = view.state.nodes.get(primaryOf(shard)?.nodeId ?? "");
   const version = source?.attributes.version ?? "";
-  return { kind: "add_node", tier, labels: Object.fromEntries(labels), version, count: 1 };
+  const engine = engineKindField({ engineKind: engineKindFor(view.state, index) });
+  return {
+    kind: "add_node",
+    tier,
+    labels: Object.fromEntries(labels),
+    version,
+    ...engine,
+    count: 1,
+  };
 }
 
 function lostHolders(question: CopyQuestion): string[] {

@@ -3,6 +3,7 @@
  * through the state machine, so that a simulation rejects the same commands as the cluster.
  */
 import { type Command, dryRun } from "../../state/commands.js";
+import { engineKindField } from "../../state/engine-kind.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";
 import type { IndexRecord, InitializingCopy, NodeRecord, ShardRecord } from "../../state/model.js";
 import { shardKey, type ClusterView } from "../view/cluster-view.js";
@@ -53,6 +54,7 @@ export class Simulation {
       attributes,
       capabilities,
       processUuid,
+      ...engineKindField(node),
     });
     this.#overrides.restarted.add(nodeId);
     return registered;

@@ -167,6 +167,7 @@ function applyHypothetical(simulation: Simulation, hypothetical: Hypothetical): 
         tier,
         labels,
         version: newestVersion(simulation.view),
+        engineKind: usualEngineKind(simulation.view),
       });
       if (!simulation.register(node)) return "invalid tier or labels of an added node";
       // The disk is set even if its size is unknown (0), so that the simulation counts the bytes
@@ -332,4 +333,13 @@ function desiredMoves({ state, dataNodes }: ClusterView): readonly DesiredMove[]
   planner.begin({ nowMs: 0 });
   planner.step(limits.orderedSearchUnitsCountMax);
   return planner.result().moves;
+}
+
+/** Added nodes get the engine that most nodes with an engine have. */
+function usualEngineKind({ dataNodes }: ClusterView): string | undefined {
+  const counts = new Map<string, number>();
+  for (const { engineKind } of dataNodes) {
+    if (engineKind !== undefined) counts.set(engineKind, (counts.get(engineKind) ?? 0) + 1);
+  }
+  return [...counts].sort((a, b) => b[1] - a[1])[0]?.[0];
 }

@@ -231,6 +231,7 @@ const mandatoryRules: readonly DeciderCode[] = [
   "node_status",
   "node_not_reported",
   "same_shard",
+  "engine_kind",
   "held_back",
   "refused",
 ];

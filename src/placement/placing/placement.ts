@@ -130,6 +130,7 @@ function resumableOn(question: CopyQuestion): NodeRecord | undefined {
   if (copy.state !== "UNASSIGNED" || !shard.inSync.includes(copy.allocationId)) return undefined;
   const node = view.state.nodes.get(copy.nodeId);
   if (node?.status !== "healthy" || !leaderStats.isReady(node.nodeId)) return undefined;
+  if (node.engineKind !== index.engineKind) return undefined;
   const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
   const held = leaderStats.holds(node.nodeId, { ...ref, allocationId: copy.allocationId });
   return held ? node : undefined;
@@ -188,8 +189,8 @@ function noteObjection(search: NodeSearch, decision: Decision): void {
 
 /**
  * Returns the more helpful of two reasons for a rejection. A reason that soon ends automatically is
- * the most helpful, and `same_shard` is the least helpful. A missing capability ranks before a lack
- * of capacity.
+ * the most helpful. `same_shard` is the least helpful, and next to it `engine_kind`, because no
+ * setting changes them. A missing capability ranks before a lack of capacity.
  */
 export function clearer(one: Decision | undefined, other: Decision): Decision {
   return one === undefined || rank(other) < rank(one) ? other : one;
@@ -198,6 +199,7 @@ export function clearer(one: Decision | undefined, other: Decision): Decision {
 function rank({ code, isBrief }: Decision): number {
   if (isBrief === true) return -1;
   if (code === "same_shard") return Infinity;
+  if (code === "engine_kind") return Number.MAX_SAFE_INTEGER;
   const order = ["no_peer_recovery", "stale_files", "refused", "max_shards", "storage_tier"];
   const at = order.indexOf(code);
   return at < 0 ? order.length : at;

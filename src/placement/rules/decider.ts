@@ -29,7 +29,12 @@ import {
   type NodeQuestion,
   type Verdict,
 } from "./decision.js";
-import { decideFilter, decideStorageTier, decideStorageTierRemain } from "./node-selection.js";
+import {
+  decideEngineKind,
+  decideFilter,
+  decideStorageTier,
+  decideStorageTierRemain,
+} from "./node-selection.js";
 import {
   decideCapabilities,
   decideNodeIntent,
@@ -63,6 +68,7 @@ const copyRules: Rules<CopyQuestion> = [
 const nodeRules: Rules<NodeQuestion> = [
   ["node_status", decideNodeStatus],
   ["same_shard", decideSameShard],
+  ["engine_kind", decideEngineKind],
   ["enable", decideEnable],
   ["node_intent", decideNodeIntent],
   ["capabilities", decideCapabilities],

@@ -27,6 +27,7 @@ export type DeciderCode =
   | "node_status"
   | "node_not_reported"
   | "no_peer_recovery"
+  | "engine_kind"
   | "stale_files"
   | "refused"
   | "held_back"

@@ -1,5 +1,5 @@
 /**
- * Rules by which operators select the nodes of an index: storage tiers, filters and labels. Copies
+ * Rules that select the nodes of an index: engine kinds, storage tiers, filters and labels. Copies
  * of the index are spread over the nodes that pass them; see {@link eligibleNodes}.
  */
 import type { PersistentMap } from "../../base/persistent-map.js";
@@ -9,6 +9,8 @@ import {
   indexAllocationSettings,
   type NodeFilters,
 } from "../../state/allocation-settings.js";
+import { engineText, isBoundToKind, otherKindText } from "../../state/engine-kind.js";
+import { engineKindFor } from "../../state/kind-choice.js";
 import type {
   ClusterState,
   IndexRecord,
@@ -22,15 +24,26 @@ import { yes, type Decision, type IndexNodeQuestion } from "./decision.js";
 
 export const awarenessSetting = "cluster.routing.allocation.awareness.attributes";
 
+/** All copies of an index stay on one kind of node (state/engine-kind.ts). */
+export function decideEngineKind({ view, index, node }: IndexNodeQuestion): Decision {
+  const engineKind = engineKindFor(view.state, index);
+  if (node.engineKind === engineKind) return yes;
+  const text = isBoundToKind(index)
+    ? otherKindText(node, index)
+    : `${node.nodeId} has ${engineText(node)}, but the new index ${index.name} goes to nodes ` +
+      `with ${engineText({ engineKind })}; to choose other nodes, give it an allocation filter`;
+  return { verdict: "no", code: "engine_kind", text };
+}
+
 /**
- * An index with a tier preference uses the first of its tiers that has a healthy data node. If no
- * tier has such a node, the copies of the index wait.
+ * An index with a tier preference uses the first of its tiers that has a healthy data node of its
+ * kind. If no tier has such a node, the copies of the index wait.
  */
 export function decideStorageTier(question: IndexNodeQuestion): Decision {
   const { view, index, node } = question;
   const { tiers } = indexAllocationSettings(index.settings);
   if (tiers.length === 0) return yes;
-  const current = currentTier(view, tiers);
+  const current = currentTier(view, index, tiers);
   const isCurrent = current >= 0 && tiers[current] === node.attributes.storageTier;
   return isCurrent ? yes : wrongTier(question);
 }
@@ -45,33 +58,20 @@ export function decideStorageTierRemain(question: IndexNodeQuestion): Decision {
   const { tiers } = indexAllocationSettings(index.settings);
   if (tiers.length === 0) return yes;
   const own = tiers.indexOf(node.attributes.storageTier);
-  const current = currentTier(view, tiers);
+  const current = currentTier(view, index, tiers);
   return own >= 0 && (current < 0 || own <= current) ? yes : wrongTier(question);
 }
 
 /** Returns the position in `tiers` of the first tier with a healthy data node, or -1. */
-function currentTier(view: ClusterView, tiers: readonly string[]): number {
-  const healthy = healthyTiers(view);
+function currentTier(view: ClusterView, index: IndexRecord, tiers: readonly string[]): number {
+  const healthy = cacheOf(view, index).healthyTiers;
   for (let i = 0; i < tiers.length; i += 1) if (healthy.has(tiers[i] ?? "")) return i;
   return -1;
 }
 
-const tiersOfNodes = new WeakMap<PersistentMap<NodeRecord>, ReadonlySet<string>>();
-
-function healthyTiers(view: ClusterView): ReadonlySet<string> {
-  const { nodes } = view.state;
-  let tiers = tiersOfNodes.get(nodes);
-  if (tiers === undefined) {
-    const healthy = view.dataNodes.filter((node) => node.status === "healthy");
-    tiers = new Set(healthy.map((node) => node.attributes.storageTier));
-    tiersOfNodes.set(nodes, tiers);
-  }
-  return tiers;
-}
-
 function wrongTier({ view, index, node }: IndexNodeQuestion): Decision {
   const { tiers, tiersSetting } = indexAllocationSettings(index.settings);
-  const current = tiers[currentTier(view, tiers)];
+  const current = tiers[currentTier(view, index, tiers)];
   const need =
     current === undefined
       ? `but no tier of index ${index.name} has a healthy data node`
@@ -141,7 +141,7 @@ export interface EligibleNodes {
 }
 
 /**
- * Returns the healthy data nodes that pass the tier and filters of an index and are not being
+ * Returns the healthy data nodes that have the kind, tier and filters of an index and are not being
  * drained or replaced. Returns the same object until nodes, settings or intents (requests of
  * operators for a node) change, so that callers can use it as a cache key.
  */
@@ -149,7 +149,7 @@ export function eligibleNodes({
   view,
   index,
 }: Pick<IndexNodeQuestion, "view" | "index">): EligibleNodes {
-  const cache = cacheOf(view);
+  const cache = cacheOf(view, index);
   let eligible = cache.bySettings.get(index.settings);
   if (eligible === undefined) {
     const name = placementClass(index.settings);
@@ -160,6 +160,13 @@ export function eligibleNodes({
   return eligible;
 }
 
+/** Cached results for the indices of one engine kind. */
+interface KindCache {
+  readonly healthyTiers: ReadonlySet<string>;
+  readonly bySettings: WeakMap<IndexSettings, EligibleNodes>;
+  readonly byClass: Map<string, EligibleNodes>;
+}
+
 /**
  * Cached results of {@link eligibleNodes}, valid while the state has the same objects for nodes,
  * settings and intents.
@@ -167,19 +174,29 @@ export function eligibleNodes({
 interface EligibleCache {
   readonly settings: Readonly<Record<string, string>>;
   readonly intents: PersistentMap<NodeIntent>;
-  readonly bySettings: WeakMap<IndexSettings, EligibleNodes>;
-  readonly byClass: Map<string, EligibleNodes>;
+  readonly byKind: Map<string | undefined, KindCache>;
 }
 
 const caches = new WeakMap<PersistentMap<NodeRecord>, EligibleCache>();
 
-function cacheOf({ state: { nodes, settings, intents } }: ClusterView): EligibleCache {
+function cacheOf(view: ClusterView, index: IndexRecord): KindCache {
+  const { nodes, settings, intents } = view.state;
   let cache = caches.get(nodes);
   if (cache?.settings !== settings || cache.intents !== intents) {
-    cache = { settings, intents, bySettings: new WeakMap(), byClass: new Map() };
+    cache = { settings, intents, byKind: new Map() };
     caches.set(nodes, cache);
   }
-  return cache;
+  const kind = engineKindFor(view.state, index);
+  let ofKind = cache.byKind.get(kind);
+  if (ofKind === undefined) {
+    const healthy = view.dataNodes.filter(
+      ({ status, engineKind }) => status === "healthy" && engineKind === kind,
+    );
+    const healthyTiers = new Set(healthy.map((node) => node.attributes.storageTier));
+    ofKind = { healthyTiers, bySettings: new WeakMap(), byClass: new Map() };
+    cache.byKind.set(kind, ofKind);
+  }
+  return ofKind;
 }
 
 /** Returns a key that is equal for indices with the same default tier and routing settings. */
@@ -194,6 +211,7 @@ function findEligible(view: ClusterView, index: IndexRecord): EligibleNodes {
     const question = { view, index, node };
     return (
       node.status === "healthy" &&
+      decideEngineKind(question) === yes &&
       decideStorageTier(question) === yes &&
       decideFilter(question) === yes &&
       !view.intentsOf(node.nodeId).some(isEmptying)

@@ -548,6 +548,7 @@ function affectsPlacement(before: NodeRecord | undefined, after: NodeRecord | un
   return (
     before.status !== after.status ||
     before.nodeType !== after.nodeType ||
+    before.engineKind !== after.engineKind ||
     JSON.stringify(before.attributes) !== JSON.stringify(after.attributes) ||
     before.capabilities.join() !== after.capabilities.join()
   );

@@ -8,6 +8,7 @@ import { ownValue } from "../../base/own-value.js";
 import { sortedNumbers } from "../../base/sorted.js";
 import { list, natural, object, string, type Codec } from "../codec.js";
 import { findLiveDataNode, noShard, shardRejection, sortedRecord, type Draft } from "../draft.js";
+import { engineKindField, otherKindText, type WithEngineKind } from "../engine-kind.js";
 import { limits } from "../limits.js";
 import {
   formerPrimaries,
@@ -183,8 +184,13 @@ function adopt(draft: Draft, command: IndexAdopt): CommandResult {
   const shards = record.shards.map((shard) =>
     adoptedShard(shard, assertDefined(command.shards[shard.number], "each shard has a node")),
   );
-  draft.createIndex({ ...record, uuid, state, createdAtMs, shards });
+  const kind = adoptedKind(draft, command.shards);
+  draft.createIndex({ ...record, uuid, state, createdAtMs, shards, ...kind });
   return done(uuid);
+}
+
+function adoptedKind(draft: Draft, [first]: readonly AdoptedShard[]): WithEngineKind {
+  return engineKindField(draft.node(first?.nodeId ?? "") ?? {});
 }
 
 function adoptedShard(shard: ShardRecord, existing: AdoptedShard): ShardRecord {
@@ -210,6 +216,7 @@ function uuidProblem(draft: Draft, { name, uuid }: IndexAdopt): Rejection | unde
 
 function adoptedNodesProblem(draft: Draft, { name, shards }: IndexAdopt): Rejection | undefined {
   const tombstones = [...draft.tombstones.values()].filter(({ indexName }) => indexName === name);
+  const index = { name, ...adoptedKind(draft, shards) };
   for (const [number, { nodeId }] of shards.entries()) {
     const node = draft.node(nodeId);
     if (node === undefined) return nodeNotFound(nodeId);
@@ -218,6 +225,9 @@ function adoptedNodesProblem(draft: Draft, { name, shards }: IndexAdopt): Reject
     if (node.nodeType !== "data") {
       const text = `${where}: node [${nodeId}] is a ${node.nodeType} node and holds no shards`;
       return rejection("wrong_state", text, details);
+    }
+    if (node.engineKind !== index.engineKind) {
+      return rejection("wrong_state", `${where}: ${otherKindText(node, index)}`, details);
     }
     // A node without the capability `peer_recovery` identifies shards only by name, and keeps the
     // files of deleted shards, which must not be adopted.

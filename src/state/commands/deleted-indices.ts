@@ -236,8 +236,8 @@ export function laterIndexOf(state: ClusterState, uuid: string): Tombstone | und
 
 /**
  * For a restored shard, cancels recoveries, and unassigns the copies on nodes that were lost after
- * the deletion, or that lack them. If all copies are lost, the one that is unassigned last stays
- * in-sync.
+ * the deletion, that lack them, or that have another engine now. If all copies are lost, the one
+ * that is unassigned last stays in-sync.
  */
 function withLostCopiesUnassigned(
   draft: Draft,
@@ -252,8 +252,12 @@ function withLostCopiesUnassigned(
     shard = loseCopy(shard, copy, { reason: "allocation_cancelled", nowMs, detail: "" });
     steps.push(stepFrom("cancelled", copy));
   }
+  const hasOtherKind = (nodeId: string): boolean => {
+    const node = draft.node(nodeId);
+    return node !== undefined && node.engineKind !== tombstone.kept?.engineKind;
+  };
   const isMissing = ({ nodeId }: ShardCopy): boolean =>
-    missingOn(tombstone, nodeId).includes(before.number);
+    missingOn(tombstone, nodeId).includes(before.number) || hasOtherKind(nodeId);
   const lost = shard.copies
     .filter((copy) => isActive(copy) && (!isRunning(draft.before, copy.nodeId) || isMissing(copy)))
     .sort(lossOrder(draft.before, isMissing));

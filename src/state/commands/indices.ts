@@ -23,12 +23,14 @@ import {
 } from "../codec.js";
 import {
   findIndex,
+  findLiveDataNode,
   patchRecord,
   sortedRecord,
   staleEpoch,
   type Draft,
   type IndexTarget,
 } from "../draft.js";
+import { engineKindField, type WithEngineKind } from "../engine-kind.js";
 import { clusterHealth, indexNamesOfAlias } from "../health.js";
 import { limits } from "../limits.js";
 import {
@@ -319,7 +321,7 @@ function createIndex(
     newIndexConflict(draft, command, previous) ??
     shardLimitProblem(draft.before, copiesCountOf(command.settings));
   if (why !== undefined) return rejected(why);
-  const index = newIndexRecord(draft, command);
+  const index = { ...newIndexRecord(draft, command), ...firstEngineKind(draft, places) };
   const histories = new Map<number, History>();
   const mayHavePlace = !isEnabled(draft.before, "noPlaceAtCreation") || hasHealthyDataNode(draft);
   const shards = index.shards.map((shard) => {
@@ -337,6 +339,14 @@ function createIndex(
     draft.setMetadata(name, { aliases, aliasOptions, ...(rollovers && { rollovers }) });
   }
   return done(draft.context.uuid);
+}
+
+function firstEngineKind(draft: Draft, places: readonly NewCopyPlace[]): WithEngineKind {
+  for (const { nodeId } of places) {
+    const holder = findLiveDataNode(draft, nodeId);
+    if (holder.found) return engineKindField(holder.node);
+  }
+  return {};
 }
 
 function hasHealthyDataNode({ before }: Draft): boolean {

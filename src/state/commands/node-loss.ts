@@ -2,8 +2,9 @@
 import { assert } from "../../base/assert.js";
 import { isRemoved } from "../absence.js";
 import type { Draft } from "../draft.js";
+import { engineKindField, engineText } from "../engine-kind.js";
 import { isFailedByPrimary } from "../holdings.js";
-import type { NodeRecord, ShardRecord } from "../model.js";
+import { isActive, type NodeRecord, type ShardRecord } from "../model.js";
 import type { Absence, NodeAttributes } from "../node-facts.js";
 import { type Cause, loseCopy, lossSteps, withCopy } from "../shard-copies.js";
 import { isEnabled } from "../versions.js";
@@ -33,7 +34,11 @@ export function leave(draft: Draft, node: NodeRecord, departure: Departure): voi
     const { sinceMs = draft.context.nowMs, hadCopies = held.length > 0 } = first ?? {};
     const { cause } = departure;
     const absence = { nodeId, cause, sinceMs, hadCopies, bindAddr, grpcPort, attributes };
-    draft.setAbsence(nodeId, { ...absence, ...keptDangling(draft, node, cause) });
+    draft.setAbsence(nodeId, {
+      ...absence,
+      ...keptDangling(draft, node, cause),
+      ...engineKindField(node),
+    });
   }
   const loss = {
     reason: "node_left",
@@ -50,6 +55,27 @@ export function leave(draft: Draft, node: NodeRecord, departure: Departure): voi
       const steps = lossSteps("lost", copy, shard, after);
       draft.setShard(indexName, after, { steps, cause: departure.history });
     } else if (shard !== before) draft.setShard(indexName, shard);
+  }
+}
+
+/** Unassigns the copies of a node that has registered with an engine that cannot read them. */
+export function loseCopiesOfOtherKinds(
+  draft: Draft,
+  node: Pick<NodeRecord, "nodeId" | "engineKind">,
+): void {
+  const { nodeId } = node;
+  const { nowMs } = draft.context;
+  const detail = `node ${nodeId} has ${engineText(node)} now`;
+  const cause = { reason: detail, plan: "", origin: `node ${nodeId}` };
+  for (const { indexName, shard: number } of draft.heldBy(nodeId)) {
+    const index = draft.before.indices.get(indexName);
+    const shard = index?.shards[number];
+    assert(index !== undefined && shard !== undefined, "heldBy lists only existing shards");
+    const copy = shard.copies.find((one) => one.state !== "UNASSIGNED" && one.nodeId === nodeId);
+    if (copy === undefined || index.engineKind === node.engineKind) continue;
+    const reason = isActive(copy) ? "copy_missing" : "node_left";
+    const after = loseCopy(shard, copy, { reason, nowMs, detail });
+    draft.setShard(indexName, after, { steps: lossSteps("lost", copy, shard, after), cause });
   }
 }
 

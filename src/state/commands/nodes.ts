@@ -6,6 +6,7 @@
 import { sortedStrings } from "../../base/sorted.js";
 import { integer, list, natural, optional, string } from "../codec.js";
 import { sortedRecord, staleEpoch, type Draft } from "../draft.js";
+import { engineKindField } from "../engine-kind.js";
 import { limits } from "../limits.js";
 import {
   capabilityCodec,
@@ -38,9 +39,9 @@ import {
   textProblem,
   wordProblem,
 } from "../validation.js";
-import { introducedBy } from "../versions.js";
+import { introducedBy, upgradeNeeded } from "../versions.js";
 import type { CommandTable } from "./definition.js";
-import { endAbsence, forgetNode, leave, markRemoved } from "./node-loss.js";
+import { endAbsence, forgetNode, leave, loseCopiesOfOtherKinds, markRemoved } from "./node-loss.js";
 
 /**
  * Failure text (`detail`) of the shard copies that become unassigned when their node unregisters.
@@ -58,6 +59,7 @@ export interface NodeRegister {
   readonly capabilities: readonly Capability[];
   /** Distinguishes processes with the same node ID. Empty if the node sends none. */
   readonly processUuid: string;
+  readonly engineKind?: string;
 }
 
 /** Removes a node and unassigns its copies. */
@@ -120,6 +122,7 @@ export const nodeCommands: CommandTable<
       attributes: nodeAttributesCodec,
       capabilities: list(capabilityCodec),
       processUuid: string,
+      engineKind: optional(string),
     },
     validate: (command) =>
       firstOf(
@@ -128,8 +131,13 @@ export const nodeCommands: CommandTable<
         () => integerProblem("grpc_port", command.grpcPort, { min: 1, max: limits.portMax }),
         () => attributesProblem(command.attributes),
         () => textProblem("process uuid", command.processUuid, limits.uuidLengthMax),
+        () => engineKindProblem(command.engineKind),
       ),
     apply: register,
+    since: (state, { engineKind }) =>
+      engineKind === undefined
+        ? undefined
+        : upgradeNeeded(state, "engineKinds", `a data node with the engine ${engineKind}`),
   },
   "node.unregister": {
     codec: { nodeId: string, processUuid: optional(string), incarnation: optional(natural) },
@@ -177,6 +185,10 @@ function addressProblem(address: string): Rejection | undefined {
   return invalid("bind_addr", text);
 }
 
+function engineKindProblem(kind: string | undefined): Rejection | undefined {
+  return kind === undefined ? undefined : wordProblem("engine_kind", kind, limits.wordLengthMax);
+}
+
 function attributesProblem(attributes: NodeAttributes): Rejection | undefined {
   const maxShards = { min: 0, max: limits.nodeMaxShardsMax };
   return firstOf(
@@ -208,7 +220,8 @@ function danglingProblem({ nodeId, epoch, dangling }: NodeDangling): Rejection |
 
 /**
  * Each registration increases the incarnation, because the node may have restarted. The shard
- * copies of the node stay assigned until the node reports which of them it still has.
+ * copies of the node stay assigned until the node reports which of them it still has, unless it
+ * has another engine now.
  */
 function register(draft: Draft, command: NodeRegister): CommandResult {
   const known = draft.node(command.nodeId);
@@ -230,7 +243,11 @@ function register(draft: Draft, command: NodeRegister): CommandResult {
     processUuid: command.processUuid,
     joinedAtMs: known?.joinedAtMs ?? draft.context.nowMs,
     dangling: known?.dangling ?? draft.before.absences.get(command.nodeId)?.dangling ?? [],
+    ...engineKindField(command),
   });
+  if (known !== undefined && known.engineKind !== command.engineKind) {
+    loseCopiesOfOtherKinds(draft, command);
+  }
   endAbsence(draft, command.nodeId);
   return done();
 }

@@ -28,6 +28,7 @@ import {
   versionConflict,
   type Draft,
 } from "../draft.js";
+import { isBoundToKind, otherKindText } from "../engine-kind.js";
 import { limits } from "../limits.js";
 import {
   formerPrimaries,
@@ -242,6 +243,8 @@ function applyAssignment(draft: Draft, item: Assignment, cause: Cause): ItemResu
   const decided = decide({ draft, index, shard }, item);
   if ("why" in decided) return rejected(decided.why);
   draft.setShard(index.name, decided.shard, { steps: decided.steps, cause });
+  const engineKind = "nodeId" in item ? draft.node(item.nodeId)?.engineKind : index.engineKind;
+  if (engineKind !== index.engineKind) draft.setMetadata(index.name, { engineKind });
   return accepted;
 }
 
@@ -324,7 +327,7 @@ function replicaSourceProblem(
 /**
  * Assigns the copies of a new shard in the order of `places`, which must begin with the primary. A
  * copy stays unassigned if its node cannot take it, for example because the node is offline. If the
- * primary stays unassigned, so do all replicas.
+ * primary stays unassigned, so do all replicas. `subject.index` must have its engine kind already.
  */
 export function placeNewCopies(
   subject: Subject,
@@ -338,6 +341,7 @@ export function placeNewCopies(
     const isReplica = copy.role === "replica";
     const isPrimaryPlaced = steps.length > 0;
     if (isReplica && !isPrimaryPlaced) continue;
+    if (subject.draft.node(place.nodeId)?.engineKind !== subject.index.engineKind) continue;
     const current = { ...subject, shard };
     const why =
       targetNodeProblem(current, place) ??
@@ -523,6 +527,9 @@ function targetNodeProblem(
 ): Rejection | undefined {
   const holder = findLiveDataNode(draft, nodeId);
   if (!holder.found) return holder.why;
+  if (holder.node.engineKind !== index.engineKind && isBoundToKind(index)) {
+    return shardRejection(index, shard, otherKindText(holder.node, index));
+  }
   const isTaken = shard.copies.some(
     (copy) => copy.state !== "UNASSIGNED" && copy.nodeId === nodeId,
   );

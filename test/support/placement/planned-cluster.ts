@@ -16,6 +16,7 @@ import {
   type DesiredMove,
   type FeedItem,
 } from "../../../src/placement/balancer/planner-port.js";
+import { engineKindField } from "../../../src/state/engine-kind.js";
 import {
   type ClusterState,
   type IndexRecord,
@@ -40,6 +41,7 @@ export interface NodeTraits {
   readonly host?: string;
   readonly status?: NodeRecord["status"];
   readonly capabilities?: NodeRecord["capabilities"];
+  readonly engineKind?: string | undefined;
 }
 
 /** How an index differs from a plain one. */
@@ -48,6 +50,7 @@ export interface IndexTraits {
   readonly tier?: string;
   readonly custom?: Readonly<Record<string, string>>;
   readonly delayedTimeoutMs?: number;
+  readonly engineKind?: string | undefined;
 }
 
 /** See the file comment. */
@@ -84,6 +87,7 @@ export class PlannedCluster {
       processUuid: "",
       joinedAtMs: 0,
       dangling: [],
+      ...engineKindField(traits),
     };
     this.nodes.set(nodeId, record);
     return [...this.#versioned(), ...this.nodeItems(nodeId)];
@@ -114,6 +118,7 @@ export class PlannedCluster {
       aliases: {},
       state: "open",
       createdAtMs: 0,
+      ...engineKindField(traits),
       shards: Array.from({ length: shards }, (_, number) => newShard(number, replicas)),
     };
     this.indices.set(name, index);

@@ -54,25 +54,34 @@ export function uniformCluster(random: Random): PlannedCluster {
   return cluster;
 }
 
-/** Nodes and indices of all kinds, partly placed, some of it where it may not be. */
-export function mixedCluster(random: Random): PlannedCluster {
+type Kinds = readonly (string | undefined)[];
+
+/**
+ * Nodes and indices with all rules, partly placed, some copies where they may not be. Nodes and
+ * indices get the engine `kinds` in turn.
+ */
+export function mixedCluster(random: Random, kinds: Kinds = [undefined]): PlannedCluster {
   const cluster = new PlannedCluster();
   const withZones = random.below(3) > 0;
   const withTiers = random.below(3) === 0;
   const withDisks = random.below(2) === 0;
-  cluster.addNodes(3 + random.below(10), (i) => nodeTraits(random, i, { withTiers }));
+  cluster.addNodes(3 * kinds.length + random.below(10), (i) => ({
+    ...nodeTraits(random, i, { withTiers }),
+    engineKind: kinds[i % kinds.length],
+  }));
   cluster.settings = clusterSettings(random, withZones);
   const indicesCount = 1 + random.below(8);
   for (let i = 0; i < indicesCount; i += 1) {
     const name = `i${String(i)}`;
     const shards = 1 + random.below(10);
-    cluster.addIndex(name, shards, indexTraits(random, { withTiers }));
+    const engineKind = kinds[i % kinds.length];
+    cluster.addIndex(name, shards, { ...indexTraits(random, { withTiers }), engineKind });
     if (!withDisks) continue;
     for (let shard = 0; shard < shards; shard += 1) {
       cluster.setSize(name, shard, random.below(20) * 1_000);
     }
   }
-  scatter(cluster, random);
+  scatter(cluster, random, kinds.length > 1);
   const nodeIds = [...cluster.nodes.keys()];
   if (withDisks) spreadDisks(cluster, random);
   for (const nodeId of nodeIds) {
@@ -134,14 +143,21 @@ function indexTraits(random: Random, { withTiers }: { withTiers: boolean }): Ind
 }
 
 /** Puts most copies somewhere, whether they may be there or not, but never two on one node. */
-function scatter(cluster: PlannedCluster, random: Random): void {
-  const nodeIds = [...cluster.nodes.keys()].filter(
-    (nodeId) => cluster.nodes.get(nodeId)?.status === "healthy",
-  );
+function scatter(cluster: PlannedCluster, random: Random, mustBind: boolean): void {
+  const healthy = [...cluster.nodes.values()].filter(({ status }) => status === "healthy");
   const isEmpty = random.below(4) === 0;
   for (const index of cluster.indices.values()) {
+    const nodeIds = healthy
+      .filter(({ engineKind }) => engineKind === index.engineKind)
+      .map(({ nodeId }) => nodeId);
+    if (mustBind && nodeIds.length === 0) {
+      cluster.indices.delete(index.name);
+      continue;
+    }
     for (const shard of index.shards) {
-      if (isEmpty || random.below(10) === 0) continue;
+      // The first shard binds the index to its kind.
+      const binds = mustBind && shard.number === 0;
+      if (!binds && (isEmpty || random.below(10) === 0)) continue;
       const placed = scattered(shard, nodeIds, random);
       cluster.put(index.name, random.below(8) === 0 ? underWay(placed, nodeIds, random) : placed);
     }

@@ -12,6 +12,7 @@ import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { nextDecisions } from "../../../src/placement/placing/plan.js";
 import type { Command } from "../../../src/state/commands.js";
 import type { NodeRegister } from "../../../src/state/commands/nodes.js";
+import { engineKindField } from "../../../src/state/engine-kind.js";
 import { nodeRegister } from "../state/commands.js";
 import { TestCluster } from "../state/test-cluster.js";
 
@@ -122,7 +123,7 @@ export class World {
           const nodeId = freeNodeId(this.cluster.state);
           const base = nodeRegister(nodeId, { bindAddr: `10.9.9.${nodeId.slice(1)}` });
           const attributes = { ...base.attributes, storageTier, labels, version };
-          this.ok({ ...base, attributes });
+          this.ok({ ...base, attributes, ...engineKindField(change) });
         }
         return;
       case "free_disk": {
@@ -157,6 +158,7 @@ export class World {
         grpcPort,
         attributes: change(attributes),
         capabilities,
+        ...engineKindField(node),
       }),
     );
   }

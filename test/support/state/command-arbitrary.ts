@@ -150,22 +150,29 @@ export const commandArbitraries: {
     deletedAtMs: count,
     shards: few(count),
   }),
-  "node.register": fc.record({
-    kind: is("node.register"),
-    nodeId: text,
-    bindAddr: text,
-    grpcPort: fc.maxSafeInteger(),
-    nodeType: fc.constantFrom("unknown", "master", "coordination", "data", "ingest"),
-    attributes: fc.record({
-      storageTier: text,
-      maxShards: count,
-      simdEnabled: flag,
-      version: text,
-      labels: record(text),
-    }),
-    capabilities: few(fc.constantFrom("peer_recovery", "fencing", "tls")),
-    processUuid: text,
-  }),
+  "node.register": fc
+    .record({
+      kind: is("node.register"),
+      nodeId: text,
+      bindAddr: text,
+      grpcPort: fc.maxSafeInteger(),
+      nodeType: fc.constantFrom("unknown", "master", "coordination", "data", "ingest"),
+      attributes: fc.record({
+        storageTier: text,
+        maxShards: count,
+        simdEnabled: flag,
+        version: text,
+        labels: record(text),
+      }),
+      capabilities: few(fc.constantFrom("peer_recovery", "fencing", "tls")),
+      processUuid: text,
+    })
+    .chain((command) =>
+      fc.oneof(
+        fc.constant(command),
+        text.map((engineKind) => ({ ...command, engineKind })),
+      ),
+    ),
   "node.unregister": fields(
     { kind: is("node.unregister"), nodeId: text },
     { processUuid: text, incarnation: count },

@@ -39,6 +39,8 @@ export function checkState(state: ClusterState, valid?: ClusterState): string[] 
   }
   for (const [name, index] of state.indices.entries()) {
     problems.push(...checkIndex(state, name, index, earlier));
+    const isChecked = state.nodes === earlier?.nodes && index === earlier.indices.get(name);
+    if (!isChecked) problems.push(...checkKinds(state, index));
   }
   for (const [uuid, tombstone] of state.tombstones.entries()) {
     const where = `tombstone ${uuid}`;
@@ -64,6 +66,17 @@ export function shardsIn(
   const other = state?.indices.get(name);
   const isSame = other?.uuid === uuid && other.settings === settings;
   return isSame ? other.shards : [];
+}
+
+function checkKinds({ nodes }: ClusterState, { name, engineKind, shards }: IndexRecord): string[] {
+  const problems: string[] = [];
+  for (const { copies } of shards) {
+    for (const { state, nodeId } of copies) {
+      if (state === "UNASSIGNED" || nodes.get(nodeId)?.engineKind === engineKind) continue;
+      problems.push(`index ${name} has a copy on ${nodeId}, a node of another kind`);
+    }
+  }
+  return problems;
 }
 
 function checkBackups({ backups, version }: ClusterState): string[] {
@@ -106,6 +119,10 @@ export function checkDelta({ before, after, changes }: StateDelta): string[] {
   for (const [name, index] of after.indices.entries()) {
     const earlier = before.indices.get(name);
     if (earlier === undefined || earlier.uuid !== index.uuid || earlier === index) continue;
+    const keepsKind = earlier.engineKind === index.engineKind;
+    if (!keepsKind && earlier.shards.some(({ everStarted }) => everStarted)) {
+      problems.push(`index ${name} got another engine kind`);
+    }
     for (const [number, shard] of index.shards.entries()) {
       const was = earlier.shards[number];
       if (was === undefined) problems.push(`index ${name} got another shard`);

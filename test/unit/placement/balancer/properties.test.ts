@@ -34,18 +34,24 @@ const seedsCount = casesCount({ all: allSeedsCount, fast: 40 });
 /** Several seconds of work, many times as long on a busy machine. */
 const patient = { timeout: 120_000 };
 
-describe("in any cluster", patient, () => {
+describe.each([
+  ["one kind of node", [undefined]],
+  ["three kinds of nodes", [undefined, "sqlite-1", "other-1"]],
+])("in any cluster with %s", patient, (_, engineKinds) => {
   it("each move is one that the deciders let through", () => {
     const kinds = new Map<string, number>();
-    each((seed) => {
-      const cluster = mixedCluster(createRandom(seed));
-      const judge = new Judge(cluster);
-      for (const move of planned(plannerOf(cluster)).moves) {
-        const name = `${move.kind} ${move.cause}`;
-        kinds.set(name, (kinds.get(name) ?? 0) + 1);
-        judge.approves(move, seed);
-      }
-    }, allSeedsCount);
+    each(
+      (seed) => {
+        const cluster = mixedCluster(createRandom(seed), engineKinds);
+        const judge = new Judge(cluster);
+        for (const move of planned(plannerOf(cluster)).moves) {
+          const name = `${move.kind} ${move.cause}`;
+          kinds.set(name, (kinds.get(name) ?? 0) + 1);
+          judge.approves(move, seed);
+        }
+      },
+      engineKinds.length === 1 ? allSeedsCount : 2 * seedsCount,
+    );
     expect([...kinds.keys()].sort()).toEqual([
       "place place",
       "relocate balance",
@@ -56,7 +62,7 @@ describe("in any cluster", patient, () => {
 
   it("what could be done about a copy without a place, or in a wrong one, is planned", () => {
     each((seed) => {
-      const cluster = mixedCluster(createRandom(seed));
+      const cluster = mixedCluster(createRandom(seed), engineKinds);
       const { moves } = planned(plannerOf(cluster));
       const judge = new Judge(cluster);
       const causes = new Set(moves.map(({ cause }) => cause));
@@ -69,7 +75,7 @@ describe("in any cluster", patient, () => {
 
   it("planning comes to rest, and stays at rest for a planner that is told all anew", () => {
     each((seed) => {
-      const cluster = mixedCluster(createRandom(seed));
+      const cluster = mixedCluster(createRandom(seed), engineKinds);
       const planner = plannerOf(cluster);
       settle(cluster, planner);
       const { moves } = planned(plannerOf(cluster));
@@ -79,7 +85,7 @@ describe("in any cluster", patient, () => {
 
   it("the plan does not depend on how the work is sliced", () => {
     each((seed) => {
-      const cluster = mixedCluster(createRandom(seed));
+      const cluster = mixedCluster(createRandom(seed), engineKinds);
       const [sliced, whole] = [plannerOf(cluster), plannerOf(cluster)];
       sliced.begin({ nowMs: 0 });
       while (sliced.step(1) === "more") sliced.result();
@@ -91,7 +97,7 @@ describe("in any cluster", patient, () => {
 
   it("a planner that followed the changes plans what one does that is told all at once", () => {
     each((seed) => {
-      const cluster = mixedCluster(createRandom(seed));
+      const cluster = mixedCluster(createRandom(seed), engineKinds);
       const random = createRandom(seed + 1);
       const planner = plannerOf(cluster);
       const { moves } = planned(planner);

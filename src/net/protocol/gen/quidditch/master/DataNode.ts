@@ -34,6 +34,7 @@ export interface DataNode {
   'load_ms_per_sec'?: (number | string);
   'mean_load_ms_per_sec'?: (number | string);
   'busy_shards'?: (_quidditch_master_BusyShard)[];
+  'engine_kind'?: (string);
   'process_id'?: (string);
   '_process_id'?: "process_id";
   '_last_seen_ms'?: "last_seen_ms";
@@ -47,6 +48,7 @@ export interface DataNode {
   '_lost_after_ms'?: "lost_after_ms";
   '_load_ms_per_sec'?: "load_ms_per_sec";
   '_mean_load_ms_per_sec'?: "mean_load_ms_per_sec";
+  '_engine_kind'?: "engine_kind";
 }
 
 export interface DataNode__Output {
@@ -78,6 +80,7 @@ export interface DataNode__Output {
   'load_ms_per_sec'?: (number);
   'mean_load_ms_per_sec'?: (number);
   'busy_shards': (_quidditch_master_BusyShard__Output)[];
+  'engine_kind'?: (string);
   'process_id'?: (string);
   '_process_id'?: "process_id";
   '_last_seen_ms'?: "last_seen_ms";
@@ -91,4 +94,5 @@ export interface DataNode__Output {
   '_lost_after_ms'?: "lost_after_ms";
   '_load_ms_per_sec'?: "load_ms_per_sec";
   '_mean_load_ms_per_sec'?: "mean_load_ms_per_sec";
+  '_engine_kind'?: "engine_kind";
 }

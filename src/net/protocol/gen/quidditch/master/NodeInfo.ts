@@ -19,7 +19,9 @@ export interface NodeInfo {
   'capabilities'?: (string)[];
   'status_reason'?: (string);
   'dangling_shards'?: (_quidditch_master_DanglingShard)[];
+  'engine_kind'?: (string);
   '_status_reason'?: "status_reason";
+  '_engine_kind'?: "engine_kind";
 }
 
 export interface NodeInfo__Output {
@@ -35,5 +37,7 @@ export interface NodeInfo__Output {
   'capabilities': (string)[];
   'status_reason'?: (string);
   'dangling_shards': (_quidditch_master_DanglingShard__Output)[];
+  'engine_kind'?: (string);
   '_status_reason'?: "status_reason";
+  '_engine_kind'?: "engine_kind";
 }

@@ -11,7 +11,11 @@ export interface RegisterNodeRequest {
   'attributes'?: (_quidditch_master_NodeAttributes | null);
   'capabilities'?: (string)[];
   'process_uuid'?: (string);
+  'engine_kind'?: (string);
+  'engine_grpc_port'?: (number);
   '_process_uuid'?: "process_uuid";
+  '_engine_kind'?: "engine_kind";
+  '_engine_grpc_port'?: "engine_grpc_port";
 }
 
 export interface RegisterNodeRequest__Output {
@@ -22,5 +26,9 @@ export interface RegisterNodeRequest__Output {
   'attributes': (_quidditch_master_NodeAttributes__Output | null);
   'capabilities': (string)[];
   'process_uuid'?: (string);
+  'engine_kind'?: (string);
+  'engine_grpc_port'?: (number);
   '_process_uuid'?: "process_uuid";
+  '_engine_kind'?: "engine_kind";
+  '_engine_grpc_port'?: "engine_grpc_port";
 }

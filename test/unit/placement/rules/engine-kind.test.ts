@@ -1,0 +1,115 @@
+import { describe, expect, it } from "vitest";
+import { runToEnd } from "../../../../src/base/steps.js";
+import { checkDrainInSteps } from "../../../../src/placement/explain/drain-progress.js";
+import { OperatorOrderChecker } from "../../../../src/placement/placing/operator-orders.js";
+import { decideEngineKind } from "../../../../src/placement/rules/node-selection.js";
+import { assertDefined } from "../../../../src/base/assert.js";
+import type { IndexSettings } from "../../../../src/state/model.js";
+import { askNode, register, said } from "../../../support/placement/questions.js";
+import { World } from "../../../support/placement/world.js";
+import { indexCreate, intentSet, nodeOffline } from "../../../support/state/commands.js";
+
+/** Nodes whose ID starts with "e" have an engine. */
+function worldWith(...nodeIds: string[]): World {
+  const world = new World();
+  world.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 18 });
+  for (const nodeId of nodeIds) add(world, nodeId);
+  return world;
+}
+
+function add(world: World, nodeId: string, tier = "hot"): void {
+  const engine = nodeId.startsWith("e") && { engineKind: "sqlite-1" };
+  world.ok({ ...register(nodeId, { tier }), ...engine });
+}
+
+function nodesOfNewIndex(world: World, settings: Partial<IndexSettings> = {}): string[] {
+  world.ok(indexCreate("logs", { numberOfShards: 4, numberOfReplicas: 1, ...settings }));
+  return settledNodes(world);
+}
+
+/** An unassigned copy is listed as "-". */
+function settledNodes(world: World): string[] {
+  world.settle();
+  const copies = world.cluster.index("logs").shards.flatMap((shard) => shard.copies);
+  return [...new Set(copies.map((one) => (one.state === "UNASSIGNED" ? "-" : one.nodeId)))].sort();
+}
+
+describe("a new index in a mixed cluster", () => {
+  it("goes to the nodes with an engine, even if they are too few", () => {
+    expect(nodesOfNewIndex(worldWith("n1", "n2", "n3", "e1", "e2"))).toEqual(["e1", "e2"]);
+    expect(nodesOfNewIndex(worldWith("n1", "n2", "e1"))).toEqual(["-", "e1"]);
+  });
+
+  it("goes to the other nodes if its filter selects them", () => {
+    const custom = { "index.routing.allocation.include._name": "n*" };
+    expect(nodesOfNewIndex(worldWith("n1", "n2", "e1"), { custom })).toEqual(["n1", "n2"]);
+  });
+
+  it.each([
+    ["offline", nodeOffline("e1"), ["n1", "n2"]],
+    ["drained", intentSet("e1"), ["n1", "n2"]],
+    ["excluded", intentSet("e1", { intent: "exclude" }), ["n1", "n2"]],
+    ["briefly silent", nodeOffline("e1", { status: "unhealthy" }), ["-"]],
+  ])("with its only engine node %s", (_, command, expected) => {
+    const world = worldWith("n1", "n2", "e1");
+    world.ok(command);
+    expect(nodesOfNewIndex(world)).toEqual(expected);
+  });
+
+  it("is explained", () => {
+    const world = worldWith("n1", "e1");
+    world.ok(indexCreate("logs"));
+    expect(said(decideEngineKind(askNode(world.cluster, "n1")))).toBe(
+      "no engine_kind: n1 has no engine, but the new index logs goes to nodes with engine " +
+        "sqlite-1; to choose other nodes, give it an allocation filter",
+    );
+  });
+
+  it("is placed when the first node joins", () => {
+    const world = worldWith();
+    expect(nodesOfNewIndex(world, { numberOfReplicas: 0 })).toEqual(["-"]);
+    add(world, "e1");
+    expect(settledNodes(world)).toEqual(["e1"]);
+  });
+});
+
+describe("an existing index", () => {
+  it("ignores a preferred tier that only other kinds have", () => {
+    const world = worldWith("n1");
+    const custom = { "index.routing.allocation.include._tier_preference": "fast,hot" };
+    nodesOfNewIndex(world, { custom });
+    add(world, "e1", "fast");
+    add(world, "n2");
+    expect(settledNodes(world)).toEqual(["n1", "n2"]);
+  });
+
+  it("blocks a drain if only other kinds are left", () => {
+    const world = worldWith("e1", "n1");
+    nodesOfNewIndex(world, { numberOfShards: 1, numberOfReplicas: 0 });
+    world.ok(intentSet("e1"));
+    const intent = assertDefined(world.view.intentsOf("e1")[0], "e1 is drained");
+    const [stuck] = runToEnd(checkDrainInSteps(world.view, world.leaderStats, intent)).stuck;
+    expect(stuck?.decision.code).toBe("engine_kind");
+    expect(stuck?.decision.text).toContain("all copies of an index stay on one kind of node");
+  });
+
+  it("rejects an operator's empty primary on another kind", () => {
+    const world = worldWith("e1", "n1");
+    nodesOfNewIndex(world, { numberOfShards: 1, numberOfReplicas: 0 });
+    world.ok(nodeOffline("e1"));
+    const { assignment, text } = new OperatorOrderChecker(
+      world.view,
+      world.leaderStats,
+      () => "a",
+    ).judge({
+      kind: "emptyPrimary",
+      indexName: "logs",
+      shard: 0,
+      nodeId: "n1",
+      acceptDataLoss: true,
+      replacesActive: false,
+    });
+    expect(assignment).toBeUndefined();
+    expect(text).toContain("one kind of node");
+  });
+});

@@ -1,0 +1,215 @@
+import { describe, expect, it } from "vitest";
+import { createRandom } from "../../../src/base/random.js";
+import type { Command } from "../../../src/state/commands.js";
+import { newIndexWarnings } from "../../../src/state/index-outlook.js";
+import { itemsOf } from "../../../src/state/items.js";
+import {
+  indexAdopt,
+  indexCreate,
+  nodeOffline,
+  nodeRegister,
+} from "../../support/state/commands.js";
+import { type Decision, TestCluster } from "../../support/state/test-cluster.js";
+
+const sqlite = { engineKind: "sqlite-1" };
+const rule = "all copies of an index stay on one kind of node";
+
+/** n1 and n2 have no engine. e1 and e2 have one. */
+function mixed(): TestCluster {
+  const cluster = TestCluster.withNodes(2);
+  cluster.upgrade();
+  for (const nodeId of ["e1", "e2"]) cluster.ok(nodeRegister(nodeId, sqlite));
+  return cluster;
+}
+
+function assignment(nodeId: string, slot = 0): Decision {
+  const source = slot === 0 ? "empty" : "peer";
+  return { action: "assign", slot, nodeId, allocationId: `on-${nodeId}`, source };
+}
+
+describe("the registration of a node with an engine", () => {
+  it("is rejected until the upgrade is finished", () => {
+    const cluster = new TestCluster();
+    cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 17 });
+    const { message } = cluster.rejects(nodeRegister("e1", sqlite), "wrong_state");
+    expect(message).toMatch(/engine sqlite-1 needs feature version 18.*upgrade finish/);
+    cluster.ok({ kind: "cluster.upgrade", featureVersion: 18 });
+    cluster.ok(nodeRegister("e1", sqlite));
+    expect(cluster.state.nodes.get("e1")?.engineKind).toBe("sqlite-1");
+  });
+
+  it.each(["", "x".repeat(1_000), "a\nb"])(
+    "is rejected with a malformed kind (%#)",
+    (engineKind) => {
+      const { message } = mixed().rejects(nodeRegister("e3", { engineKind }), "invalid_argument");
+      expect(message).toContain("engine_kind");
+    },
+  );
+
+  it("loses the copies that the node ID had with another kind", () => {
+    const cluster = mixed();
+    cluster.startedIndex("logs", 1);
+    cluster.ok(nodeRegister("n1", sqlite));
+    expect(cluster.copies("logs")).toEqual([
+      "0 replica UNASSIGNED n1 copy_missing",
+      "1 primary STARTED n2",
+    ]);
+  });
+
+  it("resumes the last copy only after the node has its former kind again", () => {
+    const cluster = mixed();
+    cluster.startedIndex("logs", 0);
+    cluster.ok(nodeRegister("n1", sqlite));
+    const resume = cluster.decide("logs", { action: "resume", slot: 0 });
+    expect(cluster.rejects(resume, "wrong_state").message).toContain(rule);
+    cluster.ok(nodeRegister("n1"));
+    cluster.ok(resume);
+  });
+});
+
+describe("the engine kind of an index", () => {
+  it("is not stored in a cluster without engines", () => {
+    const cluster = TestCluster.withNodes(2);
+    cluster.upgrade();
+    cluster.startedIndex("logs", 1);
+    cluster.ok(nodeOffline("n1"));
+    expect([...itemsOf(cluster.state)].join()).not.toMatch(/engine|arrival|coordination/i);
+  });
+
+  it.each([
+    ["e1", "n1", "sqlite-1"],
+    ["n1", "e1", undefined],
+  ])("is that of %s if one entry also assigns a shard to %s", (first, second, kind) => {
+    const cluster = mixed();
+    cluster.ok(indexCreate("logs", { numberOfShards: 2 }));
+    const command = cluster.decide("logs", assignment(first));
+    const { assignments } = cluster.decide("logs", assignment(second), 1);
+    const { result } = cluster.apply({
+      ...command,
+      assignments: [...command.assignments, ...assignments],
+    });
+    expect(result).toMatchObject({ items: [{ ok: true }, { ok: false }] });
+    expect(cluster.index("logs").engineKind).toBe(kind);
+  });
+
+  it("is that of the first usable node in index.create", () => {
+    const cluster = mixed();
+    const places = ["gone", "e1", "n1", "e2"].map((nodeId, shard) => ({
+      shard,
+      slot: 0,
+      nodeId,
+      allocationId: nodeId,
+    }));
+    cluster.ok(indexCreate("logs", { numberOfShards: 4 }, { places }));
+    const { engineKind, shards } = cluster.index("logs");
+    expect(engineKind).toBe("sqlite-1");
+    expect(shards.map(({ copies }) => copies[0]?.nodeId)).toEqual(["", "e1", "", "e2"]);
+  });
+
+  it("can change while no copy is assigned or has started", () => {
+    const cluster = mixed();
+    cluster.ok(indexCreate("logs"));
+    cluster.assign("logs", 0, "e1");
+    cluster.ok(nodeOffline("e1"));
+    cluster.assign("logs", 0, "n1");
+    expect(cluster.index("logs").engineKind).toBeUndefined();
+  });
+
+  it("keeps replicas, moves and forced primaries off other kinds", () => {
+    const cluster = mixed();
+    cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
+    cluster.assign("logs", 0, "e1");
+    cluster.start("logs", 0);
+    const place = { slot: 0, nodeId: "n1", allocationId: "new" };
+    const expectRejected = (decision: Decision): void => {
+      const { message } = cluster.rejects(cluster.decide("logs", decision), "wrong_state");
+      expect(message).toContain(
+        `n1 has no engine, but index logs is on nodes with engine sqlite-1`,
+      );
+    };
+    expectRejected(assignment("n1", 1));
+    expectRejected({ action: "relocate", ...place });
+    cluster.ok(nodeOffline("e1"));
+    expectRejected({ action: "emptyPrimary", ...place, acceptDataLoss: true });
+    expectRejected({ action: "stalePrimary", ...place, acceptDataLoss: true });
+  });
+
+  it("comes from the nodes of an adopted index, which must agree", () => {
+    const cluster = mixed();
+    expect(cluster.rejects(indexAdopt("logs", ["n1", "e1"]), "wrong_state").message).toContain(
+      rule,
+    );
+    cluster.ok(indexAdopt("logs", ["e1", "e2"]));
+    expect(cluster.index("logs").engineKind).toBe("sqlite-1");
+  });
+
+  it("makes an undelete drop the copies of a node that has changed its kind", () => {
+    const cluster = mixed();
+    cluster.startedIndex("logs", 1);
+    const { uuid } = cluster.index("logs");
+    cluster.ok({ kind: "index.delete", name: "logs" });
+    cluster.ok(nodeRegister("n1", sqlite));
+    cluster.ok({ kind: "index.undelete", uuid, withoutAliases: false });
+    expect(cluster.copies("logs")).toContain("0 replica UNASSIGNED n1 copy_missing");
+  });
+
+  it("limits the replicas that a new index can have", () => {
+    const [warning] = newIndexWarnings(mixed().state, indexCreate("logs", { numberOfReplicas: 2 }));
+    expect(warning).toMatch(/only 2 data nodes .*needs nodes with engine sqlite-1/);
+  });
+
+  // `TestCluster` checks after each command that no index has a copy on another kind of node.
+  it("holds in random histories", () => {
+    const kinds = new Set<string | undefined>();
+    let rejectedCount = 0;
+    for (let seed = 1; seed <= 60; seed += 1) {
+      const random = createRandom(seed);
+      const cluster = mixed();
+      cluster.isThorough = seed <= 5;
+      for (let step = 0; step < 60; step += 1) {
+        const { result } = cluster.apply(randomCommand(cluster, (count) => random.below(count)));
+        if (JSON.stringify(result).includes(rule)) rejectedCount += 1;
+        kinds.add(cluster.state.indices.get("logs")?.engineKind);
+      }
+    }
+    expect(kinds).toEqual(new Set([undefined, "sqlite-1", "other-1"]));
+    expect(rejectedCount).toBeGreaterThan(50);
+  });
+});
+
+function randomCommand(cluster: TestCluster, below: (count: number) => number): Command {
+  const nodeId = ["n1", "n2", "e1", "e2"][below(4)] ?? "n1";
+  const choice = below(20);
+  if (choice < 2) return nodeRegister(nodeId, [{}, sqlite, { engineKind: "other-1" }][below(3)]);
+  if (choice === 2) return { kind: "node.unregister", nodeId };
+  const index = cluster.state.indices.get("logs");
+  if (index === undefined) {
+    const [uuid] = cluster.state.tombstones.sortedKeys();
+    if (uuid !== undefined && choice > 10) {
+      return { kind: "index.undelete", uuid, withoutAliases: false };
+    }
+    return indexCreate("logs", { numberOfShards: 2, numberOfReplicas: 1 });
+  }
+  if (choice === 3) return { kind: "index.delete", name: "logs" };
+  const number = below(2);
+  const { copies, primaryTerm } = cluster.shard("logs", number);
+  const { slot, role, state, allocationId } = cluster.copy(
+    "logs",
+    copies[below(copies.length)]?.slot ?? 0,
+    number,
+  );
+  if (state === "INITIALIZING") {
+    const item = { ...cluster.ref("logs", number), allocationId, primaryTerm };
+    return { kind: "shard.started", items: [item] };
+  }
+  const place = { slot, nodeId, allocationId: cluster.freshId() };
+  const source = role === "primary" ? "empty" : "peer";
+  const decisions: Decision[] = [
+    { action: "resume", slot },
+    { action: "emptyPrimary", ...place, acceptDataLoss: true },
+    { action: "stalePrimary", ...place, acceptDataLoss: true },
+  ];
+  const usual: Decision =
+    state === "STARTED" ? { action: "relocate", ...place } : { action: "assign", ...place, source };
+  return cluster.decide("logs", decisions[below(8)] ?? usual, number);
+}
