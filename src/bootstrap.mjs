@@ -95,6 +95,7 @@ const masterFlags = [heapFlag, compilerFlag];
 const launchers = [
   { program: "quidditch-master", main: "main.js", flags: masterFlags },
   { program: "quidditch-admin", main: "cli/main.js", flags: [] },
+  { program: "quidditch-node", main: "sqlite-node/main.js", flags: [compilerFlag] },
   { program: "quidditch-devnode", main: "devnode/main.js", flags: [] },
 ];
 

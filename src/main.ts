@@ -30,7 +30,7 @@ async function main(): Promise<void> {
       writeStdout(`quidditch-master ${programVersion()} (node ${process.version})\n`);
       return;
     case "health": {
-      const { probeHealth } = await import("./daemon/health-probe.js");
+      const { probeHealth } = await import("./host/health-probe.js");
       const problem = await probeHealth(invocation.target);
       writeStdout(`${problem ?? "ready"}\n`);
       process.exit(problem === undefined ? exitCode.clean : 1);

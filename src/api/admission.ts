@@ -8,16 +8,18 @@ import type { AccessRole } from "../base/access-role.js";
 import {
   type Caller,
   connectionCaller,
+  denialOf,
   isAllowed,
-  leastRoleFor,
+  nobody,
   type Permission,
   plainCaller,
+  secretOf,
   unsecuredMember,
 } from "../security/access/callers.js";
 import type { TokenVerdict } from "../security/access/tokens.js";
 import { MasterError } from "../base/errors.js";
 import { peerNameOf } from "../base/host-port.js";
-import { forwardedMarker } from "./request-origin.js";
+import { clientAddressField, clientChainField, forwardedMarker } from "./request-origin.js";
 import type { Clock } from "../base/clock.js";
 import { TokenBuckets } from "../base/token-buckets.js";
 import { changesPerCaller } from "./limits.js";
@@ -40,6 +42,8 @@ export interface AdmissionDeps {
   /** Roles of clients that use plain text. */
   readonly plainRoles: readonly AccessRole[];
   readonly tokenOf?: (secret: string) => TokenVerdict;
+  /** Checks the value of the header `clientChainField`. */
+  readonly certifiedClient?: (chain: string) => Caller | undefined;
   /**
    * True if this IP address belongs to a master that does not use TLS yet. During a rolling switch
    * to TLS, such masters forward the calls of their clients in plain text.
@@ -73,7 +77,7 @@ export class Admission {
     const { socket, name, permission } = request;
     const connected = connectionCaller(socket) ?? this.#plainCaller;
     if (permission === "open") return connected;
-    const caller = this.#tokenCaller(request) ?? connected;
+    const caller = this.#tokenCaller(request) ?? this.#forwardedCaller(connected, request);
     if (permission !== undefined) {
       if (isAllowed(caller, permission)) {
         const refused = this.#deps.rates?.refusalOf(caller, permission, socket);
@@ -83,6 +87,12 @@ export class Admission {
       if (this.#isForwardedWithoutTls(caller, request)) return unsecuredMember;
     }
     throw this.#deny(request, caller, refusal(caller, name, permission));
+  }
+
+  /** Returns the caller that has this secret, or a caller without TLS if the secret is empty. */
+  identify(secret: string): TokenVerdict {
+    if (secret === "") return { kind: "caller", caller: this.#plainCaller };
+    return this.#deps.tokenOf?.(secret) ?? { kind: "unknown" };
   }
 
   /** False if the caller's token has expired or was revoked since `admit` accepted it. */
@@ -101,13 +111,21 @@ export class Admission {
     return error;
   }
 
-  /**
-   * A valid token has priority over the connection's certificate. An `Authorization` header without
-   * a quidditch token (prefix `qm_`) is ignored, because OpenSearch clients and scrapers send their
-   * credentials to every server.
-   */
+  /** A request that a data node forwards never has the permissions of the node. */
+  #forwardedCaller(connected: Caller, request: AdmissionRequest): Caller {
+    if (connected.nodeId === undefined) return connected;
+    if (request.field(clientAddressField) === undefined) return connected;
+    const client = this.#deps.certifiedClient?.(request.field(clientChainField) ?? "");
+    if (client !== undefined) return client;
+    const text =
+      `the masters do not accept the certificate that ${connected.name} has received: it is ` +
+      "revoked, expired, of another CA, or not that of a client; use a valid certificate or a token";
+    throw this.#deny(request, nobody, new MasterError("unauthenticated", text));
+  }
+
+  /** A valid token has priority over the connection's certificate. */
   #tokenCaller(request: AdmissionRequest): Caller | undefined {
-    const [, secret] = /^Bearer +(qm_\S*) *$/i.exec(request.field("authorization") ?? "") ?? [];
+    const secret = secretOf(request.field("authorization"));
     const { tokenOf } = this.#deps;
     if (secret === undefined || tokenOf === undefined) return undefined;
     const verdict = tokenOf(secret);
@@ -115,16 +133,16 @@ export class Admission {
       this.#bearerTokens.set(verdict.caller, secret);
       return verdict.caller;
     }
-    const isExpired = verdict.kind === "expired";
     const caller: Caller = {
-      name: isExpired ? verdict.name : "unknown token",
+      name: verdict.kind === "expired" ? verdict.name : "unknown token",
       via: "token",
       roles: [],
     };
-    const text = isExpired
-      ? `the token ${verdict.name} has expired: create a new one`
-      : "this token is unknown: it was revoked, or belongs to another cluster";
-    throw this.#deny(request, caller, new MasterError("unauthenticated", text));
+    throw this.#deny(
+      request,
+      caller,
+      new MasterError("unauthenticated", invalidTokenText(verdict)),
+    );
   }
 
   #isForwardedWithoutTls(caller: Caller, { socket, field }: AdmissionRequest): boolean {
@@ -139,20 +157,15 @@ export class Admission {
   }
 }
 
+export function invalidTokenText(verdict: Exclude<TokenVerdict, { kind: "caller" }>): string {
+  return verdict.kind === "expired"
+    ? `the token ${verdict.name} has expired: create a new one`
+    : "this token is unknown: it was revoked, or belongs to another cluster";
+}
+
 function refusal(caller: Caller, name: string, permission: Permission | undefined): MasterError {
-  if (permission === undefined || permission === "open") {
-    const text = `${name} has no entry in the permission table, so it cannot be called`;
-    return new MasterError("permission_denied", text);
-  }
-  const role = leastRoleFor(permission);
-  if (caller.via === "nobody") {
-    const text = `${name} requires the role ${role}: use a certificate or token with this role`;
-    return new MasterError("unauthenticated", text);
-  }
-  const { roles } = caller;
-  const own = roles.length === 0 ? "no role" : `the role ${roles.join(" and ")}`;
-  const who = caller.via === "plain" ? "a client without TLS" : caller.name;
-  const text = `${who} has ${own}, but ${name} requires the role ${role}`;
+  if (permission !== undefined && permission !== "open") return denialOf(caller, name, permission);
+  const text = `${name} has no entry in the permission table, so it cannot be called`;
   return new MasterError("permission_denied", text);
 }
 

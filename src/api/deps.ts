@@ -126,6 +126,7 @@ export interface SelfView {
   readonly grpcAddress: string;
   /** host:port at which other machines reach the HTTP API. */
   readonly httpAddress: string;
+  readonly hasHttpTls?: boolean;
   /** Undefined in Kubernetes mode. */
   readonly dataDirectory: string | undefined;
 }

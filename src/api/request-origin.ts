@@ -6,6 +6,10 @@ import type { Caller } from "../security/access/callers.js";
 
 /** Metadata key that marks a call as forwarded by a master. Its value names the original client. */
 export const forwardedMarker = "quidditch-forwarded";
+/** Header with the address of the client for which a data node forwards an HTTP request. */
+export const clientAddressField = "quidditch-client";
+/** Header with the certificates of that client (client-chain.ts). */
+export const clientChainField = "quidditch-client-certificates";
 
 /**
  * Describes the client for logs and histories by its name and address, or only by its address if it

@@ -2,25 +2,15 @@
  * Builds the help text of quidditch-master, and parses its command line into raw values, which the
  * parsers in settings.ts validate later.
  */
-import { FatalError, exitCode } from "../base/errors.js";
-import { nearestKey } from "../base/edit-distance.js";
-import { defaultText } from "./setting.js";
+import {
+  type CommandLine,
+  type FlagHelp,
+  flagHelpsOf,
+  flagLines,
+  flagWidth,
+  parseCommandLine,
+} from "./command-line.js";
 import { topics } from "./settings.js";
-import { wrapped } from "../base/text.js";
-
-export type FlagValues = ReadonlyMap<string, string>;
-
-export interface CommandLine {
-  readonly command: "serve" | "health" | "check" | "help" | "version";
-  readonly flags: FlagValues;
-}
-
-export interface FlagHelp {
-  readonly name: string;
-  /** Name of the value. Empty for a switch. */
-  readonly value: string;
-  readonly text: string;
-}
 
 const configFlag: FlagHelp = {
   name: "config",
@@ -30,30 +20,7 @@ const configFlag: FlagHelp = {
     "$HOME/.quidditch or the current directory)",
 };
 
-/** By flag name: the text that the help shows instead of an empty default list. */
-const emptyTexts: ReadonlyMap<string, string> = new Map([
-  ["peers", "none: a cluster of one"],
-  ["http-cors-origins", "none"],
-]);
-
-const settingFlags: readonly FlagHelp[] = topics
-  .flatMap(({ settings }) => settings)
-  .flatMap((setting) => {
-    const { flag, flagValue = "", parse, without: defaultDescription } = setting;
-    if (flag === undefined) return [];
-    const help = parse.allowed.startsWith("one of ")
-      ? `${setting.help}, ${parse.allowed}`
-      : setting.help;
-    const rawDefault = flagValue === "" ? "" : (defaultText(setting) ?? defaultDescription ?? "");
-    const shownDefault = rawDefault === "[]" ? (emptyTexts.get(flag) ?? "") : rawDefault;
-    const text = shownDefault === "" ? help : `${help} (${shownDefault})`;
-    return [{ name: flag, value: flagValue, text: text.replaceAll("`", "") }];
-  });
-
-/** Flags that need no value, but accept one as in `--join=false`. */
-const switches: ReadonlySet<string> = new Set(
-  settingFlags.filter(({ value }) => value === "").map(({ name }) => name),
-);
+const settingFlags = flagHelpsOf(topics.flatMap(({ settings }) => settings));
 
 const sharedHealthFlags: readonly string[] = ["config", "bind-addr", "grpc-port", "http-port"];
 const healthFlags: readonly FlagHelp[] = [
@@ -69,20 +36,6 @@ export const flagHelps: Readonly<Record<"ofDaemon" | "ofHealth", readonly FlagHe
   ofDaemon: [configFlag, ...settingFlags],
   ofHealth: healthFlags,
 };
-
-const flagWidth = 25;
-const lineWidth = 100;
-
-function flagLines(flags: readonly FlagHelp[]): string {
-  return flags
-    .flatMap(({ name, value, text }) =>
-      wrapped(text.split(" "), lineWidth - flagWidth - 3).map((line, position) => {
-        const left = position === 0 ? `--${name} ${value}`.trimEnd() : "";
-        return `  ${left.padEnd(flagWidth)} ${line}`;
-      }),
-    )
-    .join("\n");
-}
 
 export const usageText: string = `usage: quidditch-master [flags]                run the master
        quidditch-master health [flags]         exit with status 0 if a running master is ready
@@ -118,50 +71,9 @@ variables, and variables override the file. Times and sizes have a unit, such as
  * missing.
  */
 export function parseArgs(argv: readonly string[]): CommandLine {
-  const { command, rest } = commandOf(argv);
-  const allowed = [
-    ...(command === "health" ? sharedHealthFlags : ["config"]),
-    ...(command === "health" ? healthFlags : settingFlags).map((flag) => flag.name),
-  ];
-  const flags = new Map<string, string>();
-  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-    if (word === "--help" || word === "-h") return { command: "help", flags: new Map() };
-    if (word === "--version") return { command: "version", flags: new Map() };
-    const match = /^--([a-z-]+)(?:=(.*))?$/s.exec(word);
-    const name = match?.[1];
-    if (name === undefined) throw usage(`${JSON.stringify(word)} is neither a command nor a flag`);
-    if (!allowed.includes(name)) {
-      const nearest = nearestKey(name, allowed);
-      const hint = nearest === undefined ? "" : `; did you mean --${nearest}?`;
-      throw usage(`there is no flag --${name}${hint}`);
-    }
-    if (flags.has(name)) throw usage(`--${name} is given twice`);
-    const value = match?.[2] ?? takeValue(name, rest);
-    if (value === undefined) throw usage(`--${name} needs a value`);
-    flags.set(name, value);
-  }
-  return { command, flags };
-}
-
-function commandOf(argv: readonly string[]): {
-  command: "serve" | "health" | "check";
-  rest: string[];
-} {
-  const [first, second = ""] = argv;
-  if (first === "health") return { command: "health", rest: argv.slice(1) };
-  if (first !== "config") return { command: "serve", rest: [...argv] };
-  if (second === "check") return { command: "check", rest: argv.slice(2) };
-  if (["--help", "-h"].includes(second)) return { command: "check", rest: argv.slice(1) };
-  throw usage("the command after 'config' must be check");
-}
-
-function takeValue(name: string, rest: string[]): string | undefined {
-  if (switches.has(name)) return "true";
-  if (rest[0] === undefined || rest[0].startsWith("--")) return undefined;
-  return rest.shift();
-}
-
-/** The message only points to `--help`, because the whole help text would hide the error. */
-function usage(text: string): FatalError {
-  return new FatalError(exitCode.usage, `${text}; see 'quidditch-master --help'`);
+  return parseCommandLine(argv, "quidditch-master", (command) => {
+    if (command !== "health") return flagHelps.ofDaemon;
+    const shared = flagHelps.ofDaemon.filter(({ name }) => sharedHealthFlags.includes(name));
+    return [...shared, ...healthFlags];
+  });
 }

@@ -6,7 +6,8 @@
 import { exitCode, FatalError } from "../base/errors.js";
 import { hostPortText, isLoopback } from "../base/host-port.js";
 import { missingFile, readFailure } from "../base/files.js";
-import { type CommandLine, type FlagValues, parseArgs, usageText } from "./args.js";
+import { parseArgs, usageText } from "./args.js";
+import type { CommandLine, FlagValues } from "./command-line.js";
 import { unsecuredBindWarnings, pickAudit, Picker, pickPlainTextRoles, pickTls } from "./picker.js";
 import { parseFile, type KeyTable } from "./file.js";
 import {
@@ -57,7 +58,7 @@ export function loadConfig(sources: ConfigSources): Invocation {
   const commandLine = parseArgs(sources.argv);
   if (commandLine.command === "help") return { kind: "help", text: usageText };
   if (commandLine.command === "version") return { kind: "version" };
-  const file = findFile(sources, commandLine.flags.get("config"));
+  const file = findFile(sources, commandLine.flags.get("config"), "master");
   const content = parseFile(file?.path ?? "", file?.text ?? "", keyTable, sources.env);
   const env = withoutServiceLinks(sources.env);
   const picker = new Picker(commandLine.flags, env, content);
@@ -296,7 +297,12 @@ interface FoundFile {
   readonly text: string;
 }
 
-function findFile(sources: ConfigSources, explicit: string | undefined): FoundFile | undefined {
+/** @param name The name of the default file, without its extension. */
+export function findFile(
+  sources: ConfigSources,
+  explicit: string | undefined,
+  name: "master" | "node",
+): FoundFile | undefined {
   if (explicit !== undefined) {
     const path = expandHome(explicit, sources.env);
     if (!/\.(ya?ml|json)$/i.test(explicit)) {
@@ -318,7 +324,7 @@ function findFile(sources: ConfigSources, explicit: string | undefined): FoundFi
   const userFolders = [...(home ? [`${home}/.quidditch`] : []), "."].filter(sources.mayEnter);
   for (const folder of [systemFolder, ...userFolders]) {
     for (const extension of ["yaml", "yml", "json"]) {
-      const path = `${folder}/master.${extension}`;
+      const path = `${folder}/${name}.${extension}`;
       const text = readText(sources, path);
       if (text !== undefined) return { path, text };
     }
@@ -346,7 +352,7 @@ function badFile(path: string, text: string): FatalError {
   return new FatalError(exitCode.config, `${path}: ${text}`);
 }
 
-function throwIfProblems(problems: readonly Problem[]): void {
+export function throwIfProblems(problems: readonly Problem[]): void {
   if (problems.length === 0) return;
   const text = problems.map(problemText).join("\n");
   throw new FatalError(exitCode.config, text, { problemsCount: problems.length });
@@ -372,7 +378,7 @@ const serviceLinkPattern =
  * causes QUIDDITCH_GRPC_PORT=tcp://10.0.0.1:9301, which must not be read as the setting
  * `grpc_port`.
  */
-function withoutServiceLinks(env: Environment): Environment {
+export function withoutServiceLinks(env: Environment): Environment {
   const isLink = ([name, value = ""]: readonly [string, string | undefined]): boolean => {
     const service = serviceLinkPattern.exec(name)?.[1];
     if (service === undefined || env[`${service}_SERVICE_HOST`] === undefined) return false;

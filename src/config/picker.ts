@@ -5,7 +5,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 
-import type { FlagValues } from "./args.js";
+import type { FlagValues } from "./command-line.js";
 import type { FileContent } from "./file.js";
 import type {
   AuditSettings,

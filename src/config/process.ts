@@ -9,18 +9,16 @@ import { join } from "node:path";
 import { FatalError } from "../base/errors.js";
 import { runtimeDirectory } from "./environment.js";
 import { fileSizeBytesMax } from "./limits.js";
-import { loadConfig } from "./load.js";
+import { type ConfigSources, loadConfig } from "./load.js";
 import type { Invocation } from "./model.js";
 import { decodeText } from "./values.js";
 
 export function loadProcessConfig(argv: readonly string[] = process.argv.slice(2)): Invocation {
-  return loadConfig({
-    argv,
-    env: process.env,
-    readFile: readFileIfPresent,
-    mayEnter,
-    hostname: hostname(),
-  });
+  return loadConfig(processSources(argv));
+}
+
+export function processSources(argv: readonly string[] = process.argv.slice(2)): ConfigSources {
+  return { argv, env: process.env, readFile: readFileIfPresent, mayEnter, hostname: hostname() };
 }
 
 /** Reads the configuration of the master on this machine. `dataDir` is empty if that fails. */

@@ -17,6 +17,8 @@ import {
   type Listener,
   pathsOf,
 } from "../security/tls/certificate-files.js";
+import type { Caller } from "../security/access/callers.js";
+import { callerOfChain } from "../security/tls/client-chain.js";
 import { Dialer } from "../security/tls/dialer.js";
 import { DistrustedPeers } from "../security/tls/distrust.js";
 import { roles } from "../security/tls/identity.js";
@@ -91,6 +93,13 @@ export class DaemonTls {
    */
   isUnsecuredMember(address: string): boolean {
     return this.#raftGate?.hasPlainFrom(address) === true;
+  }
+
+  /** Checks the certificates that a data node has received from a client of its HTTP port. */
+  certifiedHttpClient(chain: string): Caller | undefined {
+    const material = this.#filesByPort.get("http")?.material;
+    const { clusterName: cluster } = this.#config;
+    return material && callerOfChain(chain, { material, cluster }, this.#deps.clock.wallMs());
   }
 
   /** Messages about other masters that are not connected because of a rejected certificate. */

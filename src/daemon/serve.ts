@@ -341,6 +341,7 @@ function depsOfServers(
     admission: new Admission({
       plainRoles: config.plainTextRoles,
       tokenOf: (secret) => tokens.tokenOf(controlPlane.local().state, secret),
+      certifiedClient: (chain) => tls.certifiedHttpClient(chain),
       isUnsecuredMember: (address) => tls.isUnsecuredMember(address),
       rates: new ChangeRates(clock),
       onDenied: refusals.onDenied,
@@ -382,6 +383,7 @@ function selfOf(config: MasterConfig, host: string, mode: Mode): SelfView {
     version: programVersion(),
     grpcAddress: hostPortText({ host, port: config.grpcPort }),
     httpAddress: hostPortText({ host, port: config.httpPort }),
+    hasHttpTls: config.tls.http.mode !== "off",
     dataDirectory: mode === "raft" ? config.dataDir : undefined,
   };
 }

@@ -82,7 +82,7 @@ export interface ShardStore {
   /** Returns the log records that have one of these request IDs, in any order. */
   findRequests(requestIds: readonly string[]): Promise<readonly LogRecord[]>;
   /** The engine defines the format of queries and results. It throws for an invalid query. */
-  search(query: Uint8Array): Promise<Uint8Array>;
+  search(query: Uint8Array, index: IndexIdentity): Promise<Uint8Array>;
   /** Lets running calls finish. */
   close(): Promise<void>;
 }

@@ -34,7 +34,7 @@ import {
   unregister,
 } from "./network/membership.js";
 import type { NodeSecurity } from "./network/node-tls.js";
-import { createNodeServer, type NodePort, openPort } from "./network/server.js";
+import { type Admit, createNodeServer, type NodePort, openPort } from "./network/server.js";
 import type { NodeHandle } from "./node-handle.js";
 import type { NodeOptions } from "./node-options.js";
 
@@ -60,10 +60,19 @@ export interface NodeKind<Peers, Behaviour> {
   readonly peerLinks: PeerLinksClass<Peers>;
   /** Throws if the data directory belongs to another program. Nothing was written there yet. */
   readonly checkDirectory?: () => Promise<void>;
+  /** Checks the caller of each call. If omitted, each caller that can connect may do everything. */
+  readonly admit?: Admit;
   readonly open: (surroundings: Surroundings<Peers>) => Promise<Behaviour>;
   readonly addServices: (server: Server, behaviour: Behaviour) => void;
   /** Replaces `keepMembership`. The node then unregisters even if it was never registered. */
   readonly register?: Registration | undefined;
+}
+
+export interface StartedNode<Peers, Behaviour> {
+  readonly handle: NodeHandle;
+  readonly surroundings: Surroundings<Peers>;
+  readonly behaviour: Behaviour;
+  readonly server: Server;
 }
 
 type Registration = (deps: MembershipDeps<GrpcMasterLink>, signal: AbortSignal) => Promise<unknown>;
@@ -78,9 +87,9 @@ export async function startNode<Peers extends { close(): void }, Behaviour exten
   options: NodeOptions,
   deps: NodeDeps,
   kind: NodeKind<Peers, Behaviour>,
-): Promise<{ readonly handle: NodeHandle; readonly surroundings: Surroundings<Peers> }> {
+): Promise<StartedNode<Peers, Behaviour>> {
   const { logger, security } = deps;
-  const server = createNodeServer(logger);
+  const server = createNodeServer(logger, kind.admit);
   const nodePort = await openPort(server, options, {
     security: security?.own?.server,
     log: logger,
@@ -105,7 +114,12 @@ export async function startNode<Peers extends { close(): void }, Behaviour exten
   }
   kind.addServices(server, behaviour);
   const parts = { options, deps, links, behaviour, lock, server, address, nodePort };
-  return { handle: new RunningNode({ ...parts, register: kind.register }), surroundings };
+  return {
+    handle: new RunningNode({ ...parts, register: kind.register }),
+    surroundings,
+    behaviour,
+    server,
+  };
 }
 
 interface Parts {

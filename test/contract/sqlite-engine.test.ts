@@ -1,5 +1,5 @@
 import { afterAll } from "vitest";
-import { createSqliteEngine } from "../../src/quidditch-node/sqlite/engine.js";
+import { createSqliteEngine } from "../../src/sqlite-node/sqlite/engine.js";
 import { engineSuite } from "./engine.suite.js";
 
 const engine = createSqliteEngine({ mappingOf: () => Promise.resolve({}) });

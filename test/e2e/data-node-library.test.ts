@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 import { afterEach, expect, it, onTestFinished } from "vitest";
 
 import { type DataNode, type Operation, startDataNode } from "../../src/node-library/data-node.js";
-import { createSqliteEngine } from "../../src/quidditch-node/sqlite/engine.js";
+import { createSqliteEngine } from "../../src/sqlite-node/sqlite/engine.js";
 import { silentLogger } from "../support/cluster/silent-logger.js";
 import { client, closeMasters, leaderOf, prepare } from "../support/masters.js";
 import { createManualProject } from "../support/node-library/manual.js";

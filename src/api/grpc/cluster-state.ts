@@ -26,7 +26,16 @@ import type { Reader, ReadMode } from "../read-policy.js";
 import { type Answer, type CallContext, staleTrailer } from "./call.js";
 import { fieldHead, type Fragments } from "./encoded-records.js";
 import { hasLongRouting } from "./encoded-routing.js";
-import { indexNotFound, requireText, toClusterStatus, toMasterNode } from "./convert.js";
+import {
+  indexNotFound,
+  requireText,
+  toClusterStatus,
+  toIndexMetadata,
+  toMasterNode,
+} from "./convert.js";
+import { assertDefined } from "../../base/assert.js";
+import type { Steps } from "../../base/steps.js";
+import { mappingTextSteps, mappingTreeSteps } from "../../state/mapping.js";
 import type { Clock } from "../../base/clock.js";
 import { counted } from "../../base/counted.js";
 import { clusterHealth } from "../../state/health.js";
@@ -65,15 +74,34 @@ export async function getIndexMetadata(
   const view = await read(request.consistency, context, deps);
   const record = view.state.indices.get(name);
   if (record === undefined) throw indexNotFound(name);
-  if (!deps.fragments.hasFullIndex(record)) {
-    // Fills the cache that `fullIndex` reads.
-    await runInSlicesIfLong(mappingBytesSteps(record.mappings), deps.clock);
-  }
+  const index =
+    request.mapping_as_json === true
+      ? await runInSlicesIfLong(indexWithJsonMapping(record), deps.clock)
+      : await fullIndex(record, deps);
   const rest = messages.IndexMetadataResponse.serialize({
     cluster_version: view.state.version,
     ...(view.stale ? { stale: true } : {}),
   });
-  return withStaleness(Buffer.concat([deps.fragments.fullIndex(record), rest]), view);
+  return withStaleness(Buffer.concat([index, rest]), view);
+}
+
+async function fullIndex(record: IndexRecord, { fragments, clock }: ReadDeps): Promise<Buffer> {
+  // Fills the cache that `fragments` reads.
+  if (!fragments.hasFullIndex(record)) {
+    await runInSlicesIfLong(mappingBytesSteps(record.mappings), clock);
+  }
+  return fragments.fullIndex(record);
+}
+
+function* indexWithJsonMapping(record: IndexRecord): Steps<Buffer> {
+  const { mappings } = record;
+  const text =
+    typeof mappings === "string"
+      ? mappings
+      : yield* mappingTextSteps(yield* mappingTreeSteps(mappings));
+  const metadata = toIndexMetadata(record, false);
+  const json = assertDefined(text, "a stored mapping is within the limits");
+  return messages.IndexMetadataResponse.serialize({ metadata, mapping_json: json });
 }
 
 function queryOf(request: GetClusterStateRequest__Output): StateQuery {

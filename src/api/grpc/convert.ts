@@ -6,6 +6,7 @@ import {
   type Capability,
   type CopyRole,
   type FieldMapping,
+  type AliasOptions,
   type IndexRecord,
   type IndexSettings,
   type NodeRecord,
@@ -20,6 +21,7 @@ import { type HealthStatus, whyUnassigned } from "../../state/health.js";
 import { toFieldMappings } from "../../state/mapping.js";
 import type { LeaderView } from "../../cluster/control-plane.js";
 import type { ClusterStatus__Output } from "../../net/protocol/gen/quidditch/master/ClusterStatus.js";
+import type { AliasOptions as AliasOptionsMessage } from "../../net/protocol/gen/quidditch/master/AliasOptions.js";
 import type { IndexMetadata } from "../../net/protocol/gen/quidditch/master/IndexMetadata.js";
 import type { IndexRoutingTable } from "../../net/protocol/gen/quidditch/master/IndexRoutingTable.js";
 import type { MasterNode } from "../../net/protocol/gen/quidditch/master/MasterNode.js";
@@ -90,6 +92,18 @@ export function primaryLocationOf(shard: ShardRecord): Published {
  * Responses that list many indices omit the mappings, because the size of a message is limited.
  * `settings` must always be present: existing clients fail without it.
  */
+function toAliasOptions(
+  all: Readonly<Record<string, AliasOptions>>,
+): Record<string, AliasOptionsMessage> {
+  const toMessage = (options: AliasOptions): AliasOptionsMessage => ({
+    index_routing: options.indexRouting ?? "",
+    search_routing: options.searchRouting ?? "",
+    is_hidden: options.isHidden === true,
+    ...(options.isWriteIndex !== undefined && { is_write_index: options.isWriteIndex }),
+  });
+  return Object.fromEntries(Object.entries(all).map(([name, one]) => [name, toMessage(one)]));
+}
+
 export function toIndexMetadata(record: IndexRecord, withMappings: boolean): IndexMetadata {
   const { settings } = record;
   return {
@@ -110,6 +124,7 @@ export function toIndexMetadata(record: IndexRecord, withMappings: boolean): Ind
     },
     mappings: withMappings ? toFieldMappings(record.mappings) : {},
     aliases: record.aliases,
+    ...(record.aliasOptions && { alias_options: toAliasOptions(record.aliasOptions) }),
     state: record.state === "open" ? "INDEX_STATE_OPEN" : "INDEX_STATE_CLOSED",
     created_at: toTimestamp(record.createdAtMs),
   };

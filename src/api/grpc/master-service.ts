@@ -5,8 +5,10 @@
 import type { ServiceDefinition, UntypedServiceImplementation } from "@grpc/grpc-js";
 
 import type { SharedAnswers } from "../../net/grpc/server.js";
+import type { GetAccessRequest__Output } from "../../net/protocol/gen/quidditch/master/GetAccessRequest.js";
 import { wire } from "../../net/protocol/load.js";
 import { fieldsOfNamesMax } from "../limits.js";
+import { type AccessDeps, getAccess } from "./client-access.js";
 import { firstFields, withBoundedRequests } from "./bounded-requests.js";
 import { type Gate, type Methods, unaryMethods, withReadyBytes } from "./call.js";
 import { createIndex, deleteIndex, updateIndexSettings, type WriteDeps } from "./indices.js";
@@ -16,7 +18,7 @@ import { getClusterState, getIndexMetadata, type ReadDeps } from "./cluster-stat
 import { allocateShard, rebalanceShards, reportShardFailed, reportShardStarted } from "./shards.js";
 import type { WatchCall, Watches } from "./watch.js";
 
-export interface ServiceDeps extends NodeDeps, ReadDeps {
+export interface ServiceDeps extends NodeDeps, ReadDeps, AccessDeps {
   readonly watches: Watches;
   readonly leaderCalls: LeaderCalls;
 }
@@ -51,6 +53,7 @@ export function masterServiceDefinition(): ServiceDefinition {
 export function masterService(deps: ServiceDeps, gate: Gate): UntypedServiceImplementation {
   const methods = {
     ...indexMethods(deps),
+    GetAccess: (request: GetAccessRequest__Output) => Promise.resolve(getAccess(request, deps)),
     ...memberMethods(
       {
         GetClusterState: getClusterState,

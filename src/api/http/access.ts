@@ -9,10 +9,11 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 
 import { MasterError } from "../../base/errors.js";
 import { isLoopback, splitAddress, peerNameOf } from "../../base/host-port.js";
-import type { Caller } from "../../security/access/callers.js";
+import { type Caller, connectionCaller } from "../../security/access/callers.js";
 import type { Audit } from "../../security/audit/audit-log.js";
 import type { ChangeFacts } from "../../security/audit/audited-change.js";
 import type { Admission } from "../admission.js";
+import { clientAddressField, trustedOriginalClient } from "../request-origin.js";
 import { RestError } from "./errors.js";
 
 declare module "fastify" {
@@ -152,6 +153,7 @@ export function auditChanges(app: FastifyInstance, audit: Audit | undefined): vo
     audit.write({
       caller,
       from: peerNameOf(raw.socket),
+      onBehalfOf: forwardedClientOf(request),
       requestId: request.id,
       call: `${method} ${routeOptions.url ?? ""}`,
       request: { ...(body as object | undefined), ...(params as object) },
@@ -160,6 +162,13 @@ export function auditChanges(app: FastifyInstance, audit: Audit | undefined): vo
       version: facts.version,
     });
   });
+}
+
+/** Returns the address of the client, if a data node has forwarded the request. */
+function forwardedClientOf({ raw, caller, headers }: FastifyRequest): string | undefined {
+  const address = headers[clientAddressField]?.toString().slice(0, 100);
+  const isFromNode = connectionCaller(raw.socket)?.nodeId !== undefined;
+  return isFromNode ? address : trustedOriginalClient(caller, address);
 }
 
 function isChange({ routeOptions: { config } }: FastifyRequest): boolean {

@@ -9,8 +9,8 @@ import type { RequestedAction } from "./alias-bodies.js";
 import { aliasMatcher, requireAliasName, requireNoIndexNamed } from "./alias-checks.js";
 import { resolveNames } from "./date-math.js";
 import { RestError } from "./errors.js";
+import { noSuchIndex } from "./index-expressions.js";
 import {
-  noSuchIndex,
   requireExplicitIndexNames,
   requireUnblocked,
   selectNamedIndices,

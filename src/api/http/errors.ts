@@ -44,7 +44,7 @@ interface Details {
   readonly root_cause?: readonly ErrorText[];
 }
 
-interface ErrorBody {
+export interface ErrorBody {
   readonly error: ErrorText & Details;
   readonly status: number;
 }
@@ -69,7 +69,7 @@ export function bodyTooLarge(when = ""): RestError {
 
 export const listOfPaths = "GET /_openapi.json lists the paths that masters serve";
 
-function errorBody(status: number, error: ErrorText, details: Details = {}): ErrorBody {
+export function errorBody(status: number, error: ErrorText, details: Details = {}): ErrorBody {
   const { caused_by: causedBy, ...otherDetails } = details;
   const cause = causedBy && { caused_by: causedBy };
   return {
@@ -106,8 +106,8 @@ export function respondToErrors(app: FastifyInstance, log: Logger): void {
 }
 
 /** An error can repeat a name or a list of the request several times. */
-function shortened<Value>(value: Value): Value;
-function shortened(value: unknown): unknown {
+export function shortened<Value>(value: Value): Value;
+export function shortened(value: unknown): unknown {
   if (typeof value === "string") {
     if (value.length <= errorTextLengthMax) return value;
     const half = errorTextLengthMax / 2;

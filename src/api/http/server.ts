@@ -1,13 +1,11 @@
 /** The HTTP server of a master: connections, the hooks that every request runs, and shutdown. */
 import type { IncomingMessage, Server } from "node:http";
-import type { DropArgument } from "node:net";
 import fastify from "fastify";
 import type { FastifyInstance } from "fastify";
 
 import { exitCode, FatalError } from "../../base/errors.js";
 import { hostPortText } from "../../base/host-port.js";
-import { HostLimit } from "../../net/protocol/bounded-listener.js";
-import type { Gate, IncomingSecurity } from "../../net/protocol/security.js";
+import type { IncomingSecurity } from "../../net/protocol/security.js";
 import type { Admission } from "../admission.js";
 import type { ServerDeps } from "../deps.js";
 import type { WithFindings } from "../findings/monitor.js";
@@ -30,6 +28,7 @@ import {
   type HttpAccessOptions,
 } from "./access.js";
 import { acceptBodies } from "./body.js";
+import { addTlsGate, limitConnectionsPerHost } from "./connections.js";
 import { addDashboard } from "./dashboard/routes.js";
 import { resolveNames } from "./date-math.js";
 import { respondToErrors, respondToMalformed } from "./errors.js";
@@ -94,7 +93,8 @@ export function createHttpServer(options: HttpServerOptions, deps: Deps): HttpSe
   });
   app.server.maxConnections = httpConnectionsMax;
   const gate = options.security && addTlsGate(app.server, options.security);
-  limitConnectionsPerHost(app.server, deps);
+  const bounds = { countMax: httpConnectionsMax, perHostCountMax: httpConnectionsPerHostMax };
+  limitConnectionsPerHost(app.server, bounds, deps);
   const connections = countConnections(app.server);
   const phase = { stopping: false };
   addResponseHeaders(app, phase);
@@ -186,40 +186,12 @@ function resolveDateMath(app: FastifyInstance, { clock }: Pick<ServerDeps, "cloc
   });
 }
 
-/** Closes a new connection, without reading from it, if its host has too many open ones. */
-function limitConnectionsPerHost(server: Server, deps: Pick<ServerDeps, "clock" | "log">): void {
-  const bounds = { countMax: httpConnectionsMax, perHostCountMax: httpConnectionsPerHostMax };
-  const hosts = new HostLimit(bounds, deps);
-  const listeners = server.listeners("connection");
-  server.removeAllListeners("connection");
-  server.on("connection", (socket) => {
-    if (!hosts.take(socket)) return;
-    for (const listener of listeners) listener.call(server, socket);
-  });
-  server.on("drop", (dropped?: DropArgument) => {
-    hosts.refused(dropped?.remoteAddress ?? "");
-  });
-}
-
 function countConnections(server: Server): HttpDeps["connections"] {
   let openedCount = 0;
   server.on("connection", () => {
     openedCount += 1;
   });
   return async () => ({ openCount: await connectionsCountOf(server), openedCount });
-}
-
-/** Makes each new connection complete the TLS handshake before the HTTP server reads from it. */
-function addTlsGate(server: Server, security: IncomingSecurity): Gate {
-  const listeners = server.listeners("connection");
-  server.removeAllListeners("connection");
-  const gate = security.gate((connection) => {
-    for (const listener of listeners) listener.call(server, connection);
-  });
-  server.on("connection", (socket) => {
-    gate.take(socket);
-  });
-  return gate;
 }
 
 /**

@@ -59,6 +59,7 @@ const table = {
   NodeHeartbeat: { permission: "node", runsOn: "member", retry: "by-master", audit: "denied" },
   ReportShardStarted: { permission: "node", runsOn: "member", retry: "by-master", audit: "denied" },
   ReportShardFailed: { permission: "node", runsOn: "member", retry: "by-master", audit: "denied" },
+  GetAccess: { permission: "node", runsOn: "receiver", retry: "by-client", audit: "denied" },
   // AllocationAdmin
   SetNodeIntent: { permission: "operate", runsOn: "leader", retry: "by-master", audit: "required" },
   ClearNodeIntent: { permission: "operate", runsOn: "member", retry: "never", audit: "required" },

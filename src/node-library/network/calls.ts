@@ -20,6 +20,12 @@ import type { ShardInfo } from "../../net/protocol/gen/quidditch/data/ShardInfo.
 import type { ShardStats } from "../../net/protocol/gen/quidditch/data/ShardStats.js";
 import type { UpdateShardRequest__Output } from "../../net/protocol/gen/quidditch/data/UpdateShardRequest.js";
 import type { UpdateShardResponse } from "../../net/protocol/gen/quidditch/data/UpdateShardResponse.js";
+import type { ClusterStateResponse__Output } from "../../net/protocol/gen/quidditch/master/ClusterStateResponse.js";
+import type { GetAccessRequest } from "../../net/protocol/gen/quidditch/master/GetAccessRequest.js";
+import type { GetAccessResponse__Output } from "../../net/protocol/gen/quidditch/master/GetAccessResponse.js";
+import type { GetClusterStateRequest } from "../../net/protocol/gen/quidditch/master/GetClusterStateRequest.js";
+import type { GetIndexMetadataRequest } from "../../net/protocol/gen/quidditch/master/GetIndexMetadataRequest.js";
+import type { IndexMetadataResponse__Output } from "../../net/protocol/gen/quidditch/master/IndexMetadataResponse.js";
 import type { NodeHeartbeatRequest } from "../../net/protocol/gen/quidditch/master/NodeHeartbeatRequest.js";
 import type { NodeHeartbeatResponse__Output } from "../../net/protocol/gen/quidditch/master/NodeHeartbeatResponse.js";
 import type { NodeStats } from "../../net/protocol/gen/quidditch/master/NodeStats.js";
@@ -52,6 +58,13 @@ export interface MasterCalls {
     ReportShardStartedResponse__Output
   >;
   readonly ReportShardFailed: Exchange<ReportShardFailedRequest, ReportShardFailedResponse__Output>;
+}
+
+/** The calls of a node that serves clients. */
+export interface MasterReads {
+  readonly GetClusterState: Exchange<GetClusterStateRequest, ClusterStateResponse__Output>;
+  readonly GetIndexMetadata: Exchange<GetIndexMetadataRequest, IndexMetadataResponse__Output>;
+  readonly GetAccess: Exchange<GetAccessRequest, GetAccessResponse__Output>;
 }
 
 /** Connects to one master when a call needs it, and again after a failure. */

@@ -23,7 +23,7 @@ import {
   requestBytesMax,
 } from "../limits.js";
 import type { NodeOptions } from "../node-options.js";
-import type { CallLimits, MasterCalls, MasterLink } from "./calls.js";
+import type { CallLimits, MasterCalls, MasterLink, MasterReads } from "./calls.js";
 import {
   ConnectionError,
   ConnectionProblems,
@@ -61,6 +61,8 @@ function recordFailure(thrown: unknown, target: Target, problems: ConnectionProb
   return explained;
 }
 
+type AllCalls = MasterCalls & MasterReads;
+
 export class GrpcMasterLink implements MasterLink {
   readonly #target: Target;
   readonly #problems: ConnectionProblems;
@@ -80,17 +82,21 @@ export class GrpcMasterLink implements MasterLink {
     );
   }
 
-  call<M extends keyof MasterCalls>(
+  get address(): string {
+    return this.#target.address;
+  }
+
+  call<M extends keyof AllCalls>(
     method: M,
-    request: MasterCalls[M]["request"],
+    request: AllCalls[M]["request"],
     limits: CallLimits,
-  ): Promise<MasterCalls[M]["response"]> {
+  ): Promise<AllCalls[M]["response"]> {
     const definition = wire.MasterService.service[method] as unknown as MethodDefinition<
-      MasterCalls[M]["request"],
-      MasterCalls[M]["response"]
+      AllCalls[M]["request"],
+      AllCalls[M]["response"]
     >;
     const { deadlineMs, signal } = limits;
-    const send = (client: MasterServiceClient): Promise<MasterCalls[M]["response"]> =>
+    const send = (client: MasterServiceClient): Promise<AllCalls[M]["response"]> =>
       unaryCall(client, definition, { request, deadline: Date.now() + deadlineMs, signal });
     return withProblemTracking(this.#target, this.#problems, () =>
       this.#connection.call(deadlineMs, send),

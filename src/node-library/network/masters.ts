@@ -37,6 +37,26 @@ export class Masters<Link extends MasterLink = MasterLink> {
     return this.#links.length;
   }
 
+  /**
+   * Tries each master once, beginning with the current one. It does not change the selection.
+   *
+   * @throws the first rejection, or the last error.
+   */
+  async tryEach<Result>(call: (link: Link) => Promise<Result>): Promise<Result> {
+    const links = [...this.#links.slice(this.#current), ...this.#links.slice(0, this.#current)];
+    let lastError: unknown;
+    for (const link of links) {
+      try {
+        return await call(link);
+      } catch (error) {
+        // A master of an older release lacks some methods.
+        if (isRejection(error) && statusOf(error) !== status.UNIMPLEMENTED) throw error;
+        lastError = error;
+      }
+    }
+    throw lastError;
+  }
+
   selectNext(): void {
     this.#current = (this.#current + 1) % this.#links.length;
   }

@@ -7,7 +7,7 @@ import type { Logger } from "../../base/log.js";
 import type { IncomingSecurity, OutgoingSecurity } from "../../net/protocol/security.js";
 import { CertificateFiles } from "../../security/tls/certificate-files.js";
 import { Dialer, dialerOfClient, type DialerOptions } from "../../security/tls/dialer.js";
-import { type Role, roles } from "../../security/tls/identity.js";
+import { roles } from "../../security/tls/identity.js";
 import type { TlsPaths } from "../../security/tls/material.js";
 import { type GateOptions, TlsGate } from "../../security/tls/tls-gate.js";
 import { nodeClock } from "../async.js";
@@ -25,7 +25,16 @@ export interface OwnSecurity {
   readonly peers: OutgoingSecurity;
   readonly server: IncomingSecurity;
   readonly plainText: PlainTextRule;
+  /** For an HTTP port: it requires TLS, and accepts clients without a certificate. */
+  readonly http: IncomingSecurity;
+  readonly files: CertificateFiles;
 }
+
+/**
+ * The callers that a node with TLS accepts in plain text: Go coordination nodes, and other data
+ * nodes while the masters accept plain text.
+ */
+export type PlainTextRole = "coordination" | "node";
 
 /**
  * Stores the masters' decision whether a node with TLS also accepts plain text, and connects in
@@ -62,13 +71,15 @@ export class PlainTextRule {
  * A certificate is valid for one node. So if a process runs several nodes (`nodeId` is undefined),
  * they use it only for calls to masters, and serve plain text.
  *
+ * @param plainRoles Given by a node that checks the caller of each call. Its server then accepts
+ * TLS clients without a certificate, which can send a token.
  * @throws FatalError with exit status 78 if a file cannot be used.
  */
 export async function openNodeSecurity(
   paths: TlsPaths,
   nodeId: string | undefined,
   log: Logger,
-  callerRoles: readonly Role[] = roles,
+  plainRoles?: readonly PlainTextRole[],
 ): Promise<NodeSecurity> {
   const clock = nodeClock;
   const namedBy = { ca: "--ca", cert: "--cert", key: "--key" };
@@ -83,11 +94,13 @@ export async function openNodeSecurity(
   const { cluster } = identity;
   const expected = { cluster, roles: ["node"] } as const;
   const plainText = new PlainTextRule();
+  const hasPlainPeers = (): boolean =>
+    plainText.isAllowed && (plainRoles?.includes("node") ?? true);
   const options: DialerOptions = {
     expected,
     trustsHostNames: false,
     get onPlain() {
-      return plainText.isAllowed ? (): void => undefined : undefined;
+      return hasPlainPeers() ? (): void => undefined : undefined;
     },
     clock,
   };
@@ -95,10 +108,10 @@ export async function openNodeSecurity(
   const gateOptions: GateOptions = {
     listener: "data node",
     get isRequired() {
-      return !plainText.isAllowed;
+      return !hasPlainPeers() && plainRoles?.includes("coordination") !== true;
     },
-    uncertified: undefined,
-    expected: { cluster, roles: callerRoles },
+    uncertified: plainRoles && "nobody",
+    expected: { cluster, roles },
     protocol: "h2",
   };
   const server: IncomingSecurity = {
@@ -112,5 +125,15 @@ export async function openNodeSecurity(
         },
       }),
   };
-  return { masters, own: { peers, server, plainText } };
+  const httpOptions: GateOptions = {
+    listener: "http",
+    isRequired: true,
+    uncertified: "nobody",
+    expected: { cluster, roles },
+    protocol: "http/1.1",
+  };
+  const http: IncomingSecurity = {
+    gate: (serve) => new TlsGate(httpOptions, files, { clock, log, serve }),
+  };
+  return { masters, own: { peers, server, plainText, http, files } };
 }

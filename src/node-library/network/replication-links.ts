@@ -1,6 +1,7 @@
-/** ReplicationService over gRPC: the connections to other nodes, and the handlers of this one. */
-import type { Client, MethodDefinition, Server } from "@grpc/grpc-js";
+/** proto/replication.proto over gRPC: connections to other nodes, and the handlers of this one. */
+import { type Client, type MethodDefinition, type Server, status } from "@grpc/grpc-js";
 
+import { CallError } from "../call-error.js";
 import {
   type Method,
   methods,
@@ -9,6 +10,8 @@ import {
   replicationService,
   type Request,
   type Response,
+  stateService,
+  type Target,
 } from "../replication/messages.js";
 import type { CallLimits, UnaryCall } from "./calls.js";
 import { PeerConnections } from "./connections.js";
@@ -27,6 +30,49 @@ export class GrpcReplicationLinks extends PeerConnections<Client> implements Rep
     const typed = definition as MethodDefinition<Request<Name>, Response<Name>>;
     return this.unary(address, typed, request, limits);
   }
+
+  async awaitVersion(address: string, version: number, limits: CallLimits): Promise<void> {
+    await this.unary(address, stateService.service.AwaitVersion, { version }, limits);
+  }
+}
+
+/** Calls the handlers of this node directly, and other nodes through `links`. */
+export function withLocalCalls(
+  links: ReplicationLinks,
+  nodeId: string,
+  calls: ReplicationCalls,
+): ReplicationLinks {
+  return {
+    call: (address, method, request, limits) =>
+      (request as { readonly target: Target | null }).target?.node_id === nodeId
+        ? untilAborted(calls[method](request), limits.signal)
+        : links.call(address, method, request, limits),
+    close: () => {
+      links.close();
+    },
+  };
+}
+
+/** Needs no deadline, because each handler limits its own waits. */
+function untilAborted<Result>(call: Promise<Result>, signal: AbortSignal): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    signal.addEventListener("abort", () => {
+      reject(new CallError(status.CANCELLED, "the call was cancelled"));
+    });
+    call.then(resolve, reject);
+  });
+}
+
+export function addStateService(
+  server: Server,
+  gate: Gate,
+  awaitVersion: (version: number) => Promise<unknown>,
+): void {
+  const handler = async ({ version }: { readonly version: number }): Promise<object> => {
+    await awaitVersion(version);
+    return {};
+  };
+  server.addService(stateService.service, { AwaitVersion: unaryHandler(gate, handler) });
 }
 
 export function addReplicationService(server: Server, gate: Gate, calls: ReplicationCalls): void {

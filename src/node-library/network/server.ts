@@ -8,7 +8,7 @@ import { exitCode, FatalError } from "../../base/errors.js";
 import { hostPortText } from "../../base/host-port.js";
 import type { Logger } from "../../base/log.js";
 import { statusText } from "../../base/status-text.js";
-import { NativeServer } from "../../net/grpc/server.js";
+import { NativeServer, type NativeServerOptions } from "../../net/grpc/server.js";
 import { BoundedListener } from "../../net/protocol/bounded-listener.js";
 import type { DataServiceHandlers } from "../../net/protocol/gen/quidditch/data/DataService.js";
 import { wire } from "../../net/protocol/load.js";
@@ -29,8 +29,10 @@ import {
 import type { NodeOptions } from "../node-options.js";
 import type { DataCalls, UnaryCall } from "./calls.js";
 
+export type Admit = NativeServerOptions["admit"];
+
 /** Despite its type, the result has only those methods of a grpc-js server that a node uses. */
-export function createNodeServer(logger: Logger): Server {
+export function createNodeServer(logger: Logger, admit: Admit = () => undefined): Server {
   const server = new NativeServer({
     clock: nodeClock,
     requestBytesMax,
@@ -45,7 +47,7 @@ export function createNodeServer(logger: Logger): Server {
       ageMsMax: connectionAgeMaxMs,
       ageGraceMs: connectionAgeGraceMs,
     },
-    admit: () => undefined,
+    admit,
     onMisbehaviour: (peer, why) => {
       logger.warn({ event: "client-disconnected", peer, why }, "A client broke the protocol");
     },

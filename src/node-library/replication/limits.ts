@@ -54,6 +54,10 @@ export const attemptPauseMsMin = 2;
 export const attemptPauseMsMax = 50;
 /** Time for which a request waits for an index, which the masters may just have created. */
 export const unknownIndexWaitMs = 1000;
+/** Time for which a write waits for a primary to learn that a block was removed. */
+export const unblockWaitMs = 1000;
+/** Deadline of the calls that bring the cluster state of nodes up to date. */
+export const catchUpMsMax = 3000;
 
 /** Pause before a copy is opened again after an error such as a full disk. */
 export const reopenPauseMs = 10_000;

@@ -19,6 +19,7 @@ type Message<Name extends keyof Package> = Package[Name] extends {
 const replication: Package = (loadProtos(["replication.proto"]) as ProtoGrpcType).quidditch
   .replication;
 export const replicationService: Package["ReplicationService"] = replication.ReplicationService;
+export const stateService: Package["StateService"] = replication.StateService;
 
 export const protocolVersion = 1;
 export const methods = ["Write", "Read", "Search", "Append", "Fetch", "Join"] as const;

@@ -73,7 +73,10 @@ export class Primary {
 
   async search({ query }: Request<"Search">): Promise<Response<"Search">> {
     await this.#requireActive();
-    const result = await this.#deps.stats.timeSearch(this.#copy, () => this.#log.search(query));
+    const { indexName: name, indexUuid: uuid } = this.#copy.record;
+    const result = await this.#deps.stats.timeSearch(this.#copy, () =>
+      this.#log.search(query, { name, uuid }),
+    );
     return { result: bufferOf(result) };
   }
 

@@ -9,7 +9,12 @@ import { status } from "@grpc/grpc-js";
 import { assert, assertDefined } from "../../base/assert.js";
 import { Mutex } from "../async.js";
 import { CallError, textOf } from "../call-error.js";
-import { DamagedStoreError, type ShardStore, type StoredDocument } from "../engine.js";
+import {
+  DamagedStoreError,
+  type IndexIdentity,
+  type ShardStore,
+  type StoredDocument,
+} from "../engine.js";
 import {
   contains,
   emptyHistory,
@@ -165,10 +170,10 @@ export class ShardLog {
   }
 
   /** Like {@link use}, but only damage fails the copy, because the query can be invalid. */
-  async search(query: Uint8Array): Promise<Uint8Array> {
+  async search(query: Uint8Array, index: IndexIdentity): Promise<Uint8Array> {
     this.#requireOpen();
     try {
-      return await this.#store.search(query);
+      return await this.#store.search(query, index);
     } catch (error) {
       const isDamage = error instanceof DamagedStoreError;
       if (isDamage) this.#hooks.onError(error);

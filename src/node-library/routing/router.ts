@@ -41,13 +41,14 @@ export class Router implements Documents {
     this.#writer = new ShardWriter(deps, processUuid, bytesTarget);
   }
 
-  write(index: string, operations: readonly Operation[]): Promise<Outcome[]> {
+  /** @param waitMs Time for which the operations wait for a primary. Default: 30 s. */
+  write(index: string, operations: readonly Operation[], waitMs?: number): Promise<Outcome[]> {
     return this.#byShard(index, operations.map(wireOperation), {
       resultOf: (operation) => {
         const rejection = rejectionOf(operation);
         return rejection === undefined ? undefined : outcomeOf(rejection);
       },
-      run: (name, items) => this.#writer.write(name, items),
+      run: (name, items) => this.#writer.write({ ...name, waitMs }, items),
     });
   }
 
@@ -66,12 +67,14 @@ export class Router implements Documents {
   async search(indexName: string, query: Uint8Array): Promise<SearchResult[]> {
     const route = await this.#routeOf(indexName);
     if ("reason" in route) return [route];
-    const searchShard = async (_: unknown, shard: number): Promise<SearchResult> => {
-      const name = { indexName, indexUuid: route.uuid, shard };
-      const response = await this.#ask(name, "Search", { query: bufferOf(query) });
-      return "reason" in response ? response : { result: "found", bytes: response.result };
-    };
-    return Promise.all(Array.from({ length: route.shardsCount }, searchShard));
+    const search = (_: unknown, shard: number): Promise<SearchResult> =>
+      this.searchShard({ indexName, indexUuid: route.uuid, shard }, query);
+    return Promise.all(Array.from({ length: route.shardsCount }, search));
+  }
+
+  async searchShard(name: ShardName, query: Uint8Array): Promise<SearchResult> {
+    const response = await this.#ask(name, "Search", { query: bufferOf(query) });
+    return "reason" in response ? response : { result: "found", bytes: response.result };
   }
 
   async #read(name: ShardName, ids: readonly string[]): Promise<ReadResult[]> {

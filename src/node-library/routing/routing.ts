@@ -10,6 +10,8 @@ export interface IndexRoute {
   readonly uuid: string;
   readonly shardsCount: number;
   readonly isClosed: boolean;
+  /** True if neither the index nor the cluster has a block. A primary learns this a moment later. */
+  readonly isWritable?: boolean;
   /** Undefined while the shard has no started primary. */
   primaryOf(shard: number): PrimaryPlace | undefined;
 }

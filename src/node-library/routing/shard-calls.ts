@@ -20,6 +20,8 @@ export interface ShardName {
   readonly indexName: string;
   readonly indexUuid: string;
   readonly shard: number;
+  /** Time for which the request is repeated, at most `requestMsMax`. */
+  readonly waitMs?: number | undefined;
 }
 
 export class ShardCalls {
@@ -27,13 +29,17 @@ export class ShardCalls {
   why = "it has no started primary";
   readonly #deps: RouterDeps;
   readonly #name: ShardName;
-  readonly #endMs: number;
+  readonly #startMs: number;
   #pauseMs = 0;
 
   constructor(deps: RouterDeps, name: ShardName) {
     this.#deps = deps;
     this.#name = name;
-    this.#endMs = deps.clock.monotonicMs() + requestMsMax;
+    this.#startMs = deps.clock.monotonicMs();
+  }
+
+  get elapsedMs(): number {
+    return this.#deps.clock.monotonicMs() - this.#startMs;
   }
 
   get failureText(): string {
@@ -43,10 +49,12 @@ export class ShardCalls {
   /** Waits for the next attempt. Returns undefined if there is none. */
   async nextPrimary(): Promise<PrimaryPlace | undefined> {
     const { clock, stopping, routing } = this.#deps;
+    const waitMs = Math.min(this.#name.waitMs ?? requestMsMax, requestMsMax);
     for (;;) {
-      if (this.#pauseMs > 0) await pause(clock, this.#pauseMs, stopping);
+      const isFirst = this.#pauseMs === 0;
+      if (!isFirst) await pause(clock, this.#pauseMs, stopping);
       this.#pauseMs = Math.min(Math.max(attemptPauseMsMin, 2 * this.#pauseMs), attemptPauseMsMax);
-      if (stopping.aborted || clock.monotonicMs() >= this.#endMs) return undefined;
+      if (stopping.aborted || (!isFirst && this.elapsedMs >= waitMs)) return undefined;
       if (routing.find(this.#name.indexName)?.uuid !== this.#name.indexUuid) {
         this.why = "the index was deleted";
         return undefined;
@@ -73,7 +81,7 @@ export class ShardCalls {
     };
     timer = clock.after(attemptPauseMsMax, check);
     const target = targetOf(this.#deps, this.#name, primary.nodeId);
-    const deadlineMs = Math.max(1, this.#endMs - clock.monotonicMs());
+    const deadlineMs = Math.max(1, requestMsMax - this.elapsedMs);
     try {
       const request = { ...fields, target } as Request<Name>;
       const limits = { deadlineMs, signal: cancelled.signal };

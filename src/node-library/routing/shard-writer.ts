@@ -5,7 +5,7 @@ import { status } from "@grpc/grpc-js";
 
 import { isRejection, statusOf, textOf } from "../call-error.js";
 import type { Failure, Outcome } from "../documents.js";
-import { positionAgeMsMax } from "../replication/limits.js";
+import { positionAgeMsMax, unblockWaitMs } from "../replication/limits.js";
 import type { WireOperation, WireOutcome } from "../replication/messages.js";
 import { requestBytes } from "../replication/write-batch.js";
 import { type RouterDeps, ShardCalls, type ShardName } from "./shard-calls.js";
@@ -65,7 +65,9 @@ export class ShardWriter {
         if (committed >= 0) this.#notePosition(name, committed);
         if (refusal === "REFUSAL_NONE") return response.outcomes;
         calls.why = refusalTexts[refusal];
-        if (refusal === "REFUSAL_BLOCKED") return failure("blocked");
+        if (refusal === "REFUSAL_BLOCKED" && !this.#mayBeUnblocked(name, calls)) {
+          return failure("blocked");
+        }
         if (refusal !== "REFUSAL_OLD_POSITION") continue;
         // With a newer position, the primary would apply the request even if it has done so before.
         if (request.is_retry) break;
@@ -80,6 +82,10 @@ export class ShardWriter {
       }
     }
     return failure("unavailable");
+  }
+
+  #mayBeUnblocked({ indexName }: ShardName, { elapsedMs }: ShardCalls): boolean {
+    return this.#deps.routing.find(indexName)?.isWritable === true && elapsedMs < unblockWaitMs;
   }
 
   /** Starts with the time, so that an engine's index of requests grows at its end. */

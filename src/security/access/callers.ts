@@ -5,6 +5,7 @@
 import type { Duplex } from "node:stream";
 
 import { type AccessRole, accessRoles } from "../../base/access-role.js";
+import { MasterError } from "../../base/errors.js";
 
 /** A caller without a certificate or token, on a listener that requires TLS. */
 export const nobody: Caller = { name: "nobody", via: "nobody", roles: [] };
@@ -53,6 +54,9 @@ export type Permission =
   | "read"
   /** Create, change and delete indices. */
   | "index"
+  /** These two apply on data nodes. */
+  | "read_documents"
+  | "write_documents"
   | "node"
   /** Manage nodes and shard copies, and choose the leader. */
   | "operate"
@@ -73,12 +77,15 @@ export interface Caller {
   readonly isMember?: true;
 }
 
+const reading = ["metrics", "read", "read_documents"] as const;
+const writing = [...reading, "index", "write_documents"] as const;
+
 const permissionsOf: Readonly<Record<AccessRole, ReadonlySet<Permission>>> = {
-  admin: new Set(["metrics", "read", "index", "node", "operate", "administer"]),
-  operator: new Set(["metrics", "read", "index", "operate"]),
-  coordination: new Set(["metrics", "read", "index"]),
+  admin: new Set([...writing, "node", "operate", "administer"]),
+  operator: new Set([...writing, "operate"]),
+  coordination: new Set(writing),
   node: new Set(["read", "node"]),
-  reader: new Set(["metrics", "read"]),
+  reader: new Set(reading),
   metrics: new Set(["metrics"]),
 };
 
@@ -93,6 +100,32 @@ export function isAllowed({ roles }: Caller, permission: Permission): boolean {
 /** Returns the least privileged role that has the permission. */
 export function leastRoleFor(permission: Exclude<Permission, "open">): AccessRole {
   return accessRoles.findLast((role) => permissionsOf[role].has(permission)) ?? "admin";
+}
+
+/** Returns the error for a caller that lacks the permission of the method or route `name`. */
+export function denialOf(
+  caller: Caller,
+  name: string,
+  permission: Exclude<Permission, "open">,
+): MasterError {
+  const role = leastRoleFor(permission);
+  if (caller.via === "nobody") {
+    const text = `${name} requires the role ${role}: use a certificate or token with this role`;
+    return new MasterError("unauthenticated", text);
+  }
+  const { roles } = caller;
+  const own = roles.length === 0 ? "no role" : `the role ${roles.join(" and ")}`;
+  const who = caller.via === "plain" ? "a client without TLS" : caller.name;
+  const text = `${who} has ${own}, but ${name} requires the role ${role}`;
+  return new MasterError("permission_denied", text);
+}
+
+/**
+ * Returns the token in the header `Authorization`. Other credentials are ignored, because
+ * OpenSearch clients and scrapers send theirs to every server.
+ */
+export function secretOf(header: string | undefined): string | undefined {
+  return /^Bearer +(qm_\S*) *$/i.exec(header ?? "")?.[1];
 }
 
 const callerKey = Symbol("caller");

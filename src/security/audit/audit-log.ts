@@ -42,7 +42,7 @@ export interface AuditEntry {
     readonly roles: readonly string[];
   };
   readonly from: string;
-  /** The original caller, if another master has forwarded the request. */
+  /** The original caller, if another master or a data node has forwarded the request. */
   readonly onBehalfOf?: string | undefined;
   /** ID of the request, which also appears in its response and in other log lines. */
   readonly requestId?: string | undefined;

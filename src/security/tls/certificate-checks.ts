@@ -207,6 +207,18 @@ function pathToCa(
   return { certificates: path, isTrusted };
 }
 
+/** True if each certificate on the path to a trusted CA is valid, and each issuer is a CA. */
+export function isTrustedAt(
+  chain: readonly [X509Certificate, ...X509Certificate[]],
+  cas: readonly X509Certificate[],
+  nowMs: number,
+): boolean {
+  const { certificates, isTrusted } = pathToCa(chain, cas, nowMs);
+  return (
+    isTrusted && certificates.every((one, at) => isValidAt(one, nowMs) && (at === 0 || one.ca))
+  );
+}
+
 function isSelfSigned(certificate: X509Certificate): boolean {
   return hasSigned(certificate, certificate);
 }

@@ -20,7 +20,8 @@ import {
   runtimeFiles,
 } from "./production-packages.js";
 import type { Manifest, StagedFile } from "./stage.js";
-import { type FlagHelp, flagHelps as daemonFlags } from "../../config/args.js";
+import { flagHelps as daemonFlags } from "../../config/args.js";
+import type { FlagHelp } from "../../config/command-line.js";
 import { flagHelps as devnodeFlags } from "../../devnode/options.js";
 
 const program = "usr/lib/quidditch-master";

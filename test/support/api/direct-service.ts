@@ -3,6 +3,7 @@
  * surrounds them, called as functions in virtual time. Simulated clients and data nodes speak the
  * API's own semantics through it. Watches are not served: they are streams.
  */
+import { Admission } from "../../../src/api/admission.js";
 import type { CancelSignal } from "../../../src/base/cancel-signal.js";
 import { EventEmitter } from "node:events";
 
@@ -95,6 +96,7 @@ export function createDirectService(given: DirectServiceDeps): DirectCall {
     forwarder,
     lateCapabilities: new LateCapabilities(),
     watches: new Watches(deps, gate),
+    admission: new Admission({ plainRoles: ["admin"] }),
     answers: new StateAnswers({ ...deps, fragments }),
   };
   const asking = {

@@ -1,5 +1,5 @@
 /** Replaces all documents in the folder of the first argument, and prints each finished round. */
-import { createSqliteEngine } from "../../../src/quidditch-node/sqlite/engine.js";
+import { createSqliteEngine } from "../../../src/sqlite-node/sqlite/engine.js";
 
 const engine = createSqliteEngine({ mappingOf: async () => ({}) });
 const prepare = await engine.preparerOf({ name: "books", uuid: "books" });

@@ -4,20 +4,23 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import type { JsonObject } from "../../../src/base/canonical-json.js";
-import type { StoredDocument } from "../../../src/node-library/engine.js";
-import { Mapping } from "../../../src/quidditch-node/documents/mapping.js";
-import { preparerFor } from "../../../src/quidditch-node/documents/prepare.js";
-import { decodeResult, encodeRequest } from "../../../src/quidditch-node/queries/messages.js";
-import type { ShardRequest, ShardResult } from "../../../src/quidditch-node/queries/messages.js";
-import { createSqliteEngine } from "../../../src/quidditch-node/sqlite/engine.js";
-import type {
-  SqliteEngine,
-  SqliteEngineOptions,
-} from "../../../src/quidditch-node/sqlite/engine.js";
-import type { SqliteStore } from "../../../src/quidditch-node/sqlite/store.js";
+import { parseJson } from "../../../src/base/exact-number.js";
+import type { IndexIdentity, StoredDocument } from "../../../src/node-library/engine.js";
+import { Mapping } from "../../../src/sqlite-node/documents/mapping.js";
+import { preparerFor } from "../../../src/sqlite-node/documents/prepare.js";
+import { decodeResult, encodeRequest } from "../../../src/sqlite-node/queries/messages.js";
+import type { ShardRequest, ShardResult } from "../../../src/sqlite-node/queries/messages.js";
+import { createSqliteEngine } from "../../../src/sqlite-node/sqlite/engine.js";
+import type { SqliteEngine, SqliteEngineOptions } from "../../../src/sqlite-node/sqlite/engine.js";
+import type { SqliteStore } from "../../../src/sqlite-node/sqlite/store.js";
+
+/** Searches of a {@link TestShard} pass its mapping in place of a UUID. */
+function mappingOf({ uuid }: IndexIdentity): Promise<JsonObject> {
+  return Promise.resolve(uuid.startsWith("{") ? (parseJson(uuid) as JsonObject) : {});
+}
 
 export function testEngine(options: Partial<SqliteEngineOptions> = {}): SqliteEngine {
-  return createSqliteEngine({ mappingOf: () => Promise.resolve({}), ...options });
+  return createSqliteEngine({ mappingOf, ...options });
 }
 
 /** Returns a folder that is deleted after the test. */
@@ -72,8 +75,9 @@ export class TestShard {
   }
 
   async search(request: Partial<ShardRequest>): Promise<ShardResult> {
-    const defaults = { mapping: this.mapping, size: 100, includesSources: false };
-    return decodeResult(await this.store.search(encodeRequest({ ...defaults, ...request })));
+    const query = encodeRequest({ size: 100, includesSources: false, ...request });
+    const index = { name: "test", uuid: JSON.stringify(this.mapping) };
+    return decodeResult(await this.store.search(query, index));
   }
 
   /** Returns the IDs of the hits in their order, or the error. */

@@ -3,7 +3,7 @@ import { createServer, type RequestListener } from "node:http";
 import { once } from "node:events";
 import { expect, it, onTestFinished } from "vitest";
 
-import { probeHealth } from "../../../src/daemon/health-probe.js";
+import { probeHealth } from "../../../src/host/health-probe.js";
 
 async function listening(answer: RequestListener): Promise<number> {
   const server = createServer(answer).listen(0, "127.0.0.1");

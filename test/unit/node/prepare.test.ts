@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
 import type { JsonObject } from "../../../src/base/canonical-json.js";
 import type { Prepared } from "../../../src/node-library/engine.js";
-import { fieldValuesOfBody, sourceOf, textOf } from "../../../src/quidditch-node/documents/body.js";
-import { Mapping } from "../../../src/quidditch-node/documents/mapping.js";
-import { preparerFor } from "../../../src/quidditch-node/documents/prepare.js";
-import { sourceBytesMax } from "../../../src/quidditch-node/limits.js";
+import { fieldValuesOfBody, sourceOf, textOf } from "../../../src/sqlite-node/documents/body.js";
+import { Mapping } from "../../../src/sqlite-node/documents/mapping.js";
+import { preparerFor } from "../../../src/sqlite-node/documents/prepare.js";
+import { sourceBytesMax } from "../../../src/sqlite-node/limits.js";
 
 function prepare(
   source: string | Buffer,

@@ -9,12 +9,12 @@ import { fileURLToPath } from "node:url";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { createRandom } from "../../../src/base/random.js";
 import { DamagedStoreError, type ShardStore } from "../../../src/node-library/engine.js";
-import { encodeRequest } from "../../../src/quidditch-node/queries/messages.js";
-import { Connection } from "../../../src/quidditch-node/sqlite/connection.js";
-import { failureOf } from "../../../src/quidditch-node/sqlite/failures.js";
-import { readState } from "../../../src/quidditch-node/sqlite/reading.js";
-import { databaseName } from "../../../src/quidditch-node/sqlite/schema.js";
-import { applyBatch } from "../../../src/quidditch-node/sqlite/writing.js";
+import { encodeRequest } from "../../../src/sqlite-node/queries/messages.js";
+import { Connection } from "../../../src/sqlite-node/sqlite/connection.js";
+import { failureOf } from "../../../src/sqlite-node/sqlite/failures.js";
+import { readState } from "../../../src/sqlite-node/sqlite/reading.js";
+import { databaseName } from "../../../src/sqlite-node/sqlite/schema.js";
+import { applyBatch } from "../../../src/sqlite-node/sqlite/writing.js";
 import { testEngine, testFolder, TestShard } from "../../support/node/test-shard.js";
 
 const engine = testEngine();
@@ -37,9 +37,10 @@ async function filledStore(): Promise<{ folder: string; path: string }> {
 
 describe("a damaged store", () => {
   const search = (store: ShardStore, query: unknown): Promise<unknown> =>
-    store.search(
-      encodeRequest({ mapping: {}, query, sort: "size", size: 50, includesSources: true }),
-    );
+    store.search(encodeRequest({ query, sort: "size", size: 50, includesSources: true }), {
+      name: "test",
+      uuid: "test",
+    });
 
   it("returns right data or reports the damage after a random bit is flipped", async () => {
     const { folder, path } = await filledStore();

@@ -7,7 +7,8 @@ import { writeOptions } from "../../grpc/indices.js";
 import { resolveActions } from "../alias-actions.js";
 import { actionsOf, addActionOf, type RequestedAction, shownAlias } from "../alias-bodies.js";
 import { aliasConflictOf, aliasMatcher, aliasNamesIn, missingAliasNames } from "../alias-checks.js";
-import { eachIndexInSteps, selectedIndices, selectionParameters } from "../index-selection.js";
+import { selectionParameters } from "../index-expressions.js";
+import { eachIndexInSteps, selectedIndices } from "../index-selection.js";
 import { LazyJson, type Member, type Step } from "../lazy-json.js";
 import {
   changeRoute,

@@ -16,7 +16,8 @@ import {
   type Table,
 } from "../cat-table.js";
 import { RestError } from "../errors.js";
-import { selectedIndices, selectedOpenIndices, selectionParameters } from "../index-selection.js";
+import { selectionParameters } from "../index-expressions.js";
+import { selectedIndices, selectedOpenIndices } from "../index-selection.js";
 import { flagOf } from "../parameters.js";
 import { readRoute, type ApiRoute } from "../route.js";
 import { object, open, optionalBody } from "../schema.js";

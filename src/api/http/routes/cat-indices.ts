@@ -24,7 +24,8 @@ import {
   type IndexTotals,
   type ShardFiguresByIndex,
 } from "../figures.js";
-import { selectedIndices, selectedOpenIndices, selectionParameters } from "../index-selection.js";
+import { selectionParameters } from "../index-expressions.js";
+import { selectedIndices, selectedOpenIndices } from "../index-selection.js";
 import type { ApiRoute, HttpDeps, ReadRequest } from "../route.js";
 
 interface IndexRow {

@@ -1,7 +1,8 @@
 /** `/_cat/recovery`: running and completed recoveries. */
 import { left, Quantity, tableRoute } from "../cat-table.js";
 import { recoveryKey } from "../figures.js";
-import { selectedIndices, selectionParameters } from "../index-selection.js";
+import { selectionParameters } from "../index-expressions.js";
+import { selectedIndices } from "../index-selection.js";
 import { flagOf } from "../parameters.js";
 import { recoveriesOf, type Recovery } from "../recoveries.js";
 import type { ApiRoute } from "../route.js";

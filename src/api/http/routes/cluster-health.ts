@@ -29,13 +29,8 @@ import {
   healthWaitersMax,
   healthWaitMaxMs,
 } from "../../limits.js";
-import {
-  expandWildcardsOf,
-  matcherOf,
-  plainNames,
-  selectIndices,
-  selectionParameters,
-} from "../index-selection.js";
+import { expandWildcardsOf, selectionParameters } from "../index-expressions.js";
+import { matcherOf, plainNames, selectIndices } from "../index-selection.js";
 import { RestError } from "../errors.js";
 import { LazyJson, type Member } from "../lazy-json.js";
 import { choiceOf, durationMsOf, flagOf, type Query } from "../parameters.js";

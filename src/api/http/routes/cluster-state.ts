@@ -12,7 +12,8 @@ import { protectiveSettings } from "../../../state/settings-table.js";
 import { awaitState } from "../../await-state.js";
 import { healthWaitDefaultMs, healthWaitMaxMs } from "../../limits.js";
 import { RestError } from "../errors.js";
-import { expandWildcardsOf, selectIndices, selectionParameters } from "../index-selection.js";
+import { expandWildcardsOf, selectionParameters } from "../index-expressions.js";
+import { selectIndices } from "../index-selection.js";
 import {
   lazyIfLarge,
   membersInSteps,

@@ -3,7 +3,8 @@
  * Clients call them anyway, so the responses are empty.
  */
 import { RestError } from "../errors.js";
-import { plainNames, selectionParameters } from "../index-selection.js";
+import { selectionParameters } from "../index-expressions.js";
+import { plainNames } from "../index-selection.js";
 import { readRoute, type ApiRoute } from "../route.js";
 import {
   flag,

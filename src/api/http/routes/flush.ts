@@ -4,7 +4,8 @@
  */
 import { indexHealth } from "../../../state/health.js";
 import { RestError } from "../errors.js";
-import { selectedIndices, selectionParameters, withDefaultWildcards } from "../index-selection.js";
+import { selectionParameters } from "../index-expressions.js";
+import { selectedIndices, withDefaultWildcards } from "../index-selection.js";
 import { flagOf } from "../parameters.js";
 import { readRoute, type ApiRoute, type ReadRequest, type RouteResponse } from "../route.js";
 import { object, outcomeCountsSchema, responseBody } from "../schema.js";

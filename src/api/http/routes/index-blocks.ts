@@ -1,11 +1,11 @@
 /** `/{index}/_block`: blocks requests to indices. `PUT /{index}/_settings` removes the block. */
 import { MasterError } from "../../../base/errors.js";
 import { RestError } from "../errors.js";
+import { selectionParameters } from "../index-expressions.js";
 import {
   changeEach,
   requireExplicitIndexNames,
   selectedIndices,
-  selectionParameters,
   withDefaultWildcards,
 } from "../index-selection.js";
 import { changeRoute, type ApiRoute, type ChangeRequest, type HttpDeps } from "../route.js";

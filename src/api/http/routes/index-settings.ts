@@ -10,13 +10,13 @@ import {
 } from "../../../state/setting-values.js";
 import type { IndexRecord } from "../../../state/model.js";
 import { parseError } from "../body.js";
+import { selectionParameters } from "../index-expressions.js";
 import {
   changeEach,
   eachIndexInSteps,
   matcherOf,
   requireUnblocked,
   selectedIndices,
-  selectionParameters,
   withDefaultWildcards,
 } from "../index-selection.js";
 import { flagOf, type Query } from "../parameters.js";

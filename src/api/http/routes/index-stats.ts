@@ -12,7 +12,8 @@ import {
   type IndexTotals,
   type ShardFiguresByIndex,
 } from "../figures.js";
-import { selectedIndices, selectionParameters } from "../index-selection.js";
+import { selectionParameters } from "../index-expressions.js";
+import { selectedIndices } from "../index-selection.js";
 import {
   hasFields,
   indexMetrics,

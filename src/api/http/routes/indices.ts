@@ -25,13 +25,13 @@ import { activeShardsWaitMaxMs } from "../../limits.js";
 import { aliasConflictOf, requireNewAliases } from "../alias-checks.js";
 import { objectAt, requireKnown } from "../body.js";
 import { RestError } from "../errors.js";
+import { selectionParameters } from "../index-expressions.js";
 import {
   changeEach,
   eachIndexInSteps,
   requireExplicitIndexNames,
   requireUnblocked,
   selectedIndices,
-  selectionParameters,
   selectNamedIndices,
   withDefaultWildcards,
 } from "../index-selection.js";

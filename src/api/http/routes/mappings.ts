@@ -18,13 +18,13 @@ import type { IndexRecord } from "../../../state/model.js";
 import { writeOptions } from "../../grpc/indices.js";
 import { parseError } from "../body.js";
 import { RestError } from "../errors.js";
+import { selectionParameters } from "../index-expressions.js";
 import {
   changeEach,
   eachIndexInSteps,
   matcherOf,
   requireUnblocked,
   selectedIndices,
-  selectionParameters,
   withDefaultWildcards,
   writeIndexNameOf,
 } from "../index-selection.js";

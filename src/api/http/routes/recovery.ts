@@ -1,6 +1,7 @@
 /** `/_recovery`: running and completed recoveries of copies. */
 import { recoveryKey, type RecoveredBytes } from "../figures.js";
-import { selectedIndices, selectionParameters } from "../index-selection.js";
+import { selectionParameters } from "../index-expressions.js";
+import { selectedIndices } from "../index-selection.js";
 import { LazyJson, type Step } from "../lazy-json.js";
 import { flagOf } from "../parameters.js";
 import { recoveriesOf, type Recovery, type RecoveryNode } from "../recoveries.js";

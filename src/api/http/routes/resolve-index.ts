@@ -7,11 +7,11 @@ import { resolveNames } from "../date-math.js";
 import { RestError } from "../errors.js";
 import {
   isHidden,
-  isHiddenAlias,
   isVisibleTo,
   expandWildcardsOf,
   selectionParameters,
-} from "../index-selection.js";
+} from "../index-expressions.js";
+import { isHiddenAlias } from "../index-selection.js";
 import { LazyJson, type Member, type Step } from "../lazy-json.js";
 import { readRoute, type ApiRoute } from "../route.js";
 import { listOf, object, open, responseBody, text } from "../schema.js";

@@ -9,7 +9,8 @@ import {
   type ShardRecord,
 } from "../../../state/model.js";
 import { addressOf } from "../../../state/node-attributes.js";
-import { selectedIndices, selectionParameters } from "../index-selection.js";
+import { selectionParameters } from "../index-expressions.js";
+import { selectedIndices } from "../index-selection.js";
 import { LazyJson, type Step } from "../lazy-json.js";
 import { attributesOf } from "../node-list.js";
 import type { Query } from "../parameters.js";

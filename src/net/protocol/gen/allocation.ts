@@ -6,6 +6,7 @@ import type { AdoptIndexRequest as _quidditch_master_AdoptIndexRequest, AdoptInd
 import type { AdoptIndexResponse as _quidditch_master_AdoptIndexResponse, AdoptIndexResponse__Output as _quidditch_master_AdoptIndexResponse__Output } from './quidditch/master/AdoptIndexResponse.js';
 import type { AdoptedShard as _quidditch_master_AdoptedShard, AdoptedShard__Output as _quidditch_master_AdoptedShard__Output } from './quidditch/master/AdoptedShard.js';
 import type { AdvisedChange as _quidditch_master_AdvisedChange, AdvisedChange__Output as _quidditch_master_AdvisedChange__Output } from './quidditch/master/AdvisedChange.js';
+import type { AliasOptions as _quidditch_master_AliasOptions, AliasOptions__Output as _quidditch_master_AliasOptions__Output } from './quidditch/master/AliasOptions.js';
 import type { AllocatePrimaryCommand as _quidditch_master_AllocatePrimaryCommand, AllocatePrimaryCommand__Output as _quidditch_master_AllocatePrimaryCommand__Output } from './quidditch/master/AllocatePrimaryCommand.js';
 import type { AllocateReplicaCommand as _quidditch_master_AllocateReplicaCommand, AllocateReplicaCommand__Output as _quidditch_master_AllocateReplicaCommand__Output } from './quidditch/master/AllocateReplicaCommand.js';
 import type { AllocateShardRequest as _quidditch_master_AllocateShardRequest, AllocateShardRequest__Output as _quidditch_master_AllocateShardRequest__Output } from './quidditch/master/AllocateShardRequest.js';
@@ -43,6 +44,8 @@ import type { DrainProgress as _quidditch_master_DrainProgress, DrainProgress__O
 import type { ExplainShardRequest as _quidditch_master_ExplainShardRequest, ExplainShardRequest__Output as _quidditch_master_ExplainShardRequest__Output } from './quidditch/master/ExplainShardRequest.js';
 import type { ExplainShardResponse as _quidditch_master_ExplainShardResponse, ExplainShardResponse__Output as _quidditch_master_ExplainShardResponse__Output } from './quidditch/master/ExplainShardResponse.js';
 import type { FieldMapping as _quidditch_master_FieldMapping, FieldMapping__Output as _quidditch_master_FieldMapping__Output } from './quidditch/master/FieldMapping.js';
+import type { GetAccessRequest as _quidditch_master_GetAccessRequest, GetAccessRequest__Output as _quidditch_master_GetAccessRequest__Output } from './quidditch/master/GetAccessRequest.js';
+import type { GetAccessResponse as _quidditch_master_GetAccessResponse, GetAccessResponse__Output as _quidditch_master_GetAccessResponse__Output } from './quidditch/master/GetAccessResponse.js';
 import type { GetClusterSettingsRequest as _quidditch_master_GetClusterSettingsRequest, GetClusterSettingsRequest__Output as _quidditch_master_GetClusterSettingsRequest__Output } from './quidditch/master/GetClusterSettingsRequest.js';
 import type { GetClusterSettingsResponse as _quidditch_master_GetClusterSettingsResponse, GetClusterSettingsResponse__Output as _quidditch_master_GetClusterSettingsResponse__Output } from './quidditch/master/GetClusterSettingsResponse.js';
 import type { GetClusterStateRequest as _quidditch_master_GetClusterStateRequest, GetClusterStateRequest__Output as _quidditch_master_GetClusterStateRequest__Output } from './quidditch/master/GetClusterStateRequest.js';
@@ -167,6 +170,7 @@ export interface ProtoGrpcType {
       AdoptIndexResponse: MessageTypeDefinition<_quidditch_master_AdoptIndexResponse, _quidditch_master_AdoptIndexResponse__Output>
       AdoptedShard: MessageTypeDefinition<_quidditch_master_AdoptedShard, _quidditch_master_AdoptedShard__Output>
       AdvisedChange: MessageTypeDefinition<_quidditch_master_AdvisedChange, _quidditch_master_AdvisedChange__Output>
+      AliasOptions: MessageTypeDefinition<_quidditch_master_AliasOptions, _quidditch_master_AliasOptions__Output>
       AllocatePrimaryCommand: MessageTypeDefinition<_quidditch_master_AllocatePrimaryCommand, _quidditch_master_AllocatePrimaryCommand__Output>
       AllocateReplicaCommand: MessageTypeDefinition<_quidditch_master_AllocateReplicaCommand, _quidditch_master_AllocateReplicaCommand__Output>
       AllocateShardRequest: MessageTypeDefinition<_quidditch_master_AllocateShardRequest, _quidditch_master_AllocateShardRequest__Output>
@@ -207,6 +211,8 @@ export interface ProtoGrpcType {
       ExplainShardRequest: MessageTypeDefinition<_quidditch_master_ExplainShardRequest, _quidditch_master_ExplainShardRequest__Output>
       ExplainShardResponse: MessageTypeDefinition<_quidditch_master_ExplainShardResponse, _quidditch_master_ExplainShardResponse__Output>
       FieldMapping: MessageTypeDefinition<_quidditch_master_FieldMapping, _quidditch_master_FieldMapping__Output>
+      GetAccessRequest: MessageTypeDefinition<_quidditch_master_GetAccessRequest, _quidditch_master_GetAccessRequest__Output>
+      GetAccessResponse: MessageTypeDefinition<_quidditch_master_GetAccessResponse, _quidditch_master_GetAccessResponse__Output>
       GetClusterSettingsRequest: MessageTypeDefinition<_quidditch_master_GetClusterSettingsRequest, _quidditch_master_GetClusterSettingsRequest__Output>
       GetClusterSettingsResponse: MessageTypeDefinition<_quidditch_master_GetClusterSettingsResponse, _quidditch_master_GetClusterSettingsResponse__Output>
       GetClusterStateRequest: MessageTypeDefinition<_quidditch_master_GetClusterStateRequest, _quidditch_master_GetClusterStateRequest__Output>

@@ -2,6 +2,7 @@ import type * as grpc from '@grpc/grpc-js';
 import type { EnumTypeDefinition, MessageTypeDefinition } from '@grpc/proto-loader';
 
 import type { Timestamp as _google_protobuf_Timestamp, Timestamp__Output as _google_protobuf_Timestamp__Output } from './google/protobuf/Timestamp.js';
+import type { AliasOptions as _quidditch_master_AliasOptions, AliasOptions__Output as _quidditch_master_AliasOptions__Output } from './quidditch/master/AliasOptions.js';
 import type { AllocateShardRequest as _quidditch_master_AllocateShardRequest, AllocateShardRequest__Output as _quidditch_master_AllocateShardRequest__Output } from './quidditch/master/AllocateShardRequest.js';
 import type { AllocateShardResponse as _quidditch_master_AllocateShardResponse, AllocateShardResponse__Output as _quidditch_master_AllocateShardResponse__Output } from './quidditch/master/AllocateShardResponse.js';
 import type { ClusterStateChange as _quidditch_master_ClusterStateChange, ClusterStateChange__Output as _quidditch_master_ClusterStateChange__Output } from './quidditch/master/ClusterStateChange.js';
@@ -14,6 +15,8 @@ import type { DanglingShard as _quidditch_master_DanglingShard, DanglingShard__O
 import type { DeleteIndexRequest as _quidditch_master_DeleteIndexRequest, DeleteIndexRequest__Output as _quidditch_master_DeleteIndexRequest__Output } from './quidditch/master/DeleteIndexRequest.js';
 import type { DeleteIndexResponse as _quidditch_master_DeleteIndexResponse, DeleteIndexResponse__Output as _quidditch_master_DeleteIndexResponse__Output } from './quidditch/master/DeleteIndexResponse.js';
 import type { FieldMapping as _quidditch_master_FieldMapping, FieldMapping__Output as _quidditch_master_FieldMapping__Output } from './quidditch/master/FieldMapping.js';
+import type { GetAccessRequest as _quidditch_master_GetAccessRequest, GetAccessRequest__Output as _quidditch_master_GetAccessRequest__Output } from './quidditch/master/GetAccessRequest.js';
+import type { GetAccessResponse as _quidditch_master_GetAccessResponse, GetAccessResponse__Output as _quidditch_master_GetAccessResponse__Output } from './quidditch/master/GetAccessResponse.js';
 import type { GetClusterStateRequest as _quidditch_master_GetClusterStateRequest, GetClusterStateRequest__Output as _quidditch_master_GetClusterStateRequest__Output } from './quidditch/master/GetClusterStateRequest.js';
 import type { GetIndexMetadataRequest as _quidditch_master_GetIndexMetadataRequest, GetIndexMetadataRequest__Output as _quidditch_master_GetIndexMetadataRequest__Output } from './quidditch/master/GetIndexMetadataRequest.js';
 import type { IndexMetadata as _quidditch_master_IndexMetadata, IndexMetadata__Output as _quidditch_master_IndexMetadata__Output } from './quidditch/master/IndexMetadata.js';
@@ -60,6 +63,7 @@ export interface ProtoGrpcType {
   }
   quidditch: {
     master: {
+      AliasOptions: MessageTypeDefinition<_quidditch_master_AliasOptions, _quidditch_master_AliasOptions__Output>
       AllocateShardRequest: MessageTypeDefinition<_quidditch_master_AllocateShardRequest, _quidditch_master_AllocateShardRequest__Output>
       AllocateShardResponse: MessageTypeDefinition<_quidditch_master_AllocateShardResponse, _quidditch_master_AllocateShardResponse__Output>
       ClusterStateChange: MessageTypeDefinition<_quidditch_master_ClusterStateChange, _quidditch_master_ClusterStateChange__Output>
@@ -74,6 +78,8 @@ export interface ProtoGrpcType {
       DeleteIndexRequest: MessageTypeDefinition<_quidditch_master_DeleteIndexRequest, _quidditch_master_DeleteIndexRequest__Output>
       DeleteIndexResponse: MessageTypeDefinition<_quidditch_master_DeleteIndexResponse, _quidditch_master_DeleteIndexResponse__Output>
       FieldMapping: MessageTypeDefinition<_quidditch_master_FieldMapping, _quidditch_master_FieldMapping__Output>
+      GetAccessRequest: MessageTypeDefinition<_quidditch_master_GetAccessRequest, _quidditch_master_GetAccessRequest__Output>
+      GetAccessResponse: MessageTypeDefinition<_quidditch_master_GetAccessResponse, _quidditch_master_GetAccessResponse__Output>
       GetClusterStateRequest: MessageTypeDefinition<_quidditch_master_GetClusterStateRequest, _quidditch_master_GetClusterStateRequest__Output>
       GetIndexMetadataRequest: MessageTypeDefinition<_quidditch_master_GetIndexMetadataRequest, _quidditch_master_GetIndexMetadataRequest__Output>
       IndexMetadata: MessageTypeDefinition<_quidditch_master_IndexMetadata, _quidditch_master_IndexMetadata__Output>

@@ -3,6 +3,8 @@ import type { MessageTypeDefinition } from '@grpc/proto-loader';
 
 import type { AppendRequest as _quidditch_replication_AppendRequest, AppendRequest__Output as _quidditch_replication_AppendRequest__Output } from './quidditch/replication/AppendRequest.js';
 import type { AppendResponse as _quidditch_replication_AppendResponse, AppendResponse__Output as _quidditch_replication_AppendResponse__Output } from './quidditch/replication/AppendResponse.js';
+import type { AwaitVersionRequest as _quidditch_replication_AwaitVersionRequest, AwaitVersionRequest__Output as _quidditch_replication_AwaitVersionRequest__Output } from './quidditch/replication/AwaitVersionRequest.js';
+import type { AwaitVersionResponse as _quidditch_replication_AwaitVersionResponse, AwaitVersionResponse__Output as _quidditch_replication_AwaitVersionResponse__Output } from './quidditch/replication/AwaitVersionResponse.js';
 import type { Document as _quidditch_replication_Document, Document__Output as _quidditch_replication_Document__Output } from './quidditch/replication/Document.js';
 import type { FetchRequest as _quidditch_replication_FetchRequest, FetchRequest__Output as _quidditch_replication_FetchRequest__Output } from './quidditch/replication/FetchRequest.js';
 import type { FetchResponse as _quidditch_replication_FetchResponse, FetchResponse__Output as _quidditch_replication_FetchResponse__Output } from './quidditch/replication/FetchResponse.js';
@@ -20,6 +22,7 @@ import type { ReplicationServiceClient as _quidditch_replication_ReplicationServ
 import type { Run as _quidditch_replication_Run, Run__Output as _quidditch_replication_Run__Output } from './quidditch/replication/Run.js';
 import type { SearchRequest as _quidditch_replication_SearchRequest, SearchRequest__Output as _quidditch_replication_SearchRequest__Output } from './quidditch/replication/SearchRequest.js';
 import type { SearchResponse as _quidditch_replication_SearchResponse, SearchResponse__Output as _quidditch_replication_SearchResponse__Output } from './quidditch/replication/SearchResponse.js';
+import type { StateServiceClient as _quidditch_replication_StateServiceClient, StateServiceDefinition as _quidditch_replication_StateServiceDefinition } from './quidditch/replication/StateService.js';
 import type { Target as _quidditch_replication_Target, Target__Output as _quidditch_replication_Target__Output } from './quidditch/replication/Target.js';
 import type { WriteRequest as _quidditch_replication_WriteRequest, WriteRequest__Output as _quidditch_replication_WriteRequest__Output } from './quidditch/replication/WriteRequest.js';
 import type { WriteResponse as _quidditch_replication_WriteResponse, WriteResponse__Output as _quidditch_replication_WriteResponse__Output } from './quidditch/replication/WriteResponse.js';
@@ -33,6 +36,8 @@ export interface ProtoGrpcType {
     replication: {
       AppendRequest: MessageTypeDefinition<_quidditch_replication_AppendRequest, _quidditch_replication_AppendRequest__Output>
       AppendResponse: MessageTypeDefinition<_quidditch_replication_AppendResponse, _quidditch_replication_AppendResponse__Output>
+      AwaitVersionRequest: MessageTypeDefinition<_quidditch_replication_AwaitVersionRequest, _quidditch_replication_AwaitVersionRequest__Output>
+      AwaitVersionResponse: MessageTypeDefinition<_quidditch_replication_AwaitVersionResponse, _quidditch_replication_AwaitVersionResponse__Output>
       Document: MessageTypeDefinition<_quidditch_replication_Document, _quidditch_replication_Document__Output>
       FetchRequest: MessageTypeDefinition<_quidditch_replication_FetchRequest, _quidditch_replication_FetchRequest__Output>
       FetchResponse: MessageTypeDefinition<_quidditch_replication_FetchResponse, _quidditch_replication_FetchResponse__Output>
@@ -50,6 +55,7 @@ export interface ProtoGrpcType {
       Run: MessageTypeDefinition<_quidditch_replication_Run, _quidditch_replication_Run__Output>
       SearchRequest: MessageTypeDefinition<_quidditch_replication_SearchRequest, _quidditch_replication_SearchRequest__Output>
       SearchResponse: MessageTypeDefinition<_quidditch_replication_SearchResponse, _quidditch_replication_SearchResponse__Output>
+      StateService: SubtypeConstructor<typeof grpc.Client, _quidditch_replication_StateServiceClient> & { service: _quidditch_replication_StateServiceDefinition }
       Target: MessageTypeDefinition<_quidditch_replication_Target, _quidditch_replication_Target__Output>
       WriteRequest: MessageTypeDefinition<_quidditch_replication_WriteRequest, _quidditch_replication_WriteRequest__Output>
       WriteResponse: MessageTypeDefinition<_quidditch_replication_WriteResponse, _quidditch_replication_WriteResponse__Output>

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { afterAll, afterEach, describe, expect, it } from "vitest";
 
 import type { TlsMode } from "../../../../src/config/model.js";
-import { probeHealth } from "../../../../src/daemon/health-probe.js";
+import { probeHealth } from "../../../../src/host/health-probe.js";
 import { systemClock } from "../../../../src/host/system-clock.js";
 import type { DaemonTls } from "../../../../src/daemon/daemon-tls.js";
 import { eventually, freePorts } from "../../../support/processes.js";

@@ -5,11 +5,15 @@ import type { Consistency as _quidditch_master_Consistency, Consistency__Output 
 export interface GetIndexMetadataRequest {
   'index_name'?: (string);
   'consistency'?: (_quidditch_master_Consistency);
+  'mapping_as_json'?: (boolean);
   '_consistency'?: "consistency";
+  '_mapping_as_json'?: "mapping_as_json";
 }
 
 export interface GetIndexMetadataRequest__Output {
   'index_name': (string);
   'consistency'?: (_quidditch_master_Consistency__Output);
+  'mapping_as_json'?: (boolean);
   '_consistency'?: "consistency";
+  '_mapping_as_json'?: "mapping_as_json";
 }

@@ -3,6 +3,7 @@
 import type { IndexSettings as _quidditch_master_IndexSettings, IndexSettings__Output as _quidditch_master_IndexSettings__Output } from '../../quidditch/master/IndexSettings.js';
 import type { FieldMapping as _quidditch_master_FieldMapping, FieldMapping__Output as _quidditch_master_FieldMapping__Output } from '../../quidditch/master/FieldMapping.js';
 import type { Timestamp as _google_protobuf_Timestamp, Timestamp__Output as _google_protobuf_Timestamp__Output } from '../../google/protobuf/Timestamp.js';
+import type { AliasOptions as _quidditch_master_AliasOptions, AliasOptions__Output as _quidditch_master_AliasOptions__Output } from '../../quidditch/master/AliasOptions.js';
 import type { Long } from '@grpc/proto-loader';
 
 // Original file: proto/master.proto
@@ -38,6 +39,7 @@ export interface IndexMetadata {
   'aliases'?: ({[key: string]: string});
   'state'?: (_quidditch_master_IndexMetadata_IndexState);
   'created_at'?: (_google_protobuf_Timestamp | null);
+  'alias_options'?: ({[key: string]: _quidditch_master_AliasOptions});
 }
 
 export interface IndexMetadata__Output {
@@ -49,4 +51,5 @@ export interface IndexMetadata__Output {
   'aliases': ({[key: string]: string});
   'state': (_quidditch_master_IndexMetadata_IndexState__Output);
   'created_at': (_google_protobuf_Timestamp__Output | null);
+  'alias_options': ({[key: string]: _quidditch_master_AliasOptions__Output});
 }

@@ -7,14 +7,18 @@ export interface IndexMetadataResponse {
   'metadata'?: (_quidditch_master_IndexMetadata | null);
   'stale'?: (boolean);
   'cluster_version'?: (number | string | Long);
+  'mapping_json'?: (string);
   '_stale'?: "stale";
   '_cluster_version'?: "cluster_version";
+  '_mapping_json'?: "mapping_json";
 }
 
 export interface IndexMetadataResponse__Output {
   'metadata': (_quidditch_master_IndexMetadata__Output | null);
   'stale'?: (boolean);
   'cluster_version'?: (number);
+  'mapping_json'?: (string);
   '_stale'?: "stale";
   '_cluster_version'?: "cluster_version";
+  '_mapping_json'?: "mapping_json";
 }

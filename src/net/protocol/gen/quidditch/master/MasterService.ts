@@ -10,6 +10,8 @@ import type { CreateIndexRequest as _quidditch_master_CreateIndexRequest, Create
 import type { CreateIndexResponse as _quidditch_master_CreateIndexResponse, CreateIndexResponse__Output as _quidditch_master_CreateIndexResponse__Output } from '../../quidditch/master/CreateIndexResponse.js';
 import type { DeleteIndexRequest as _quidditch_master_DeleteIndexRequest, DeleteIndexRequest__Output as _quidditch_master_DeleteIndexRequest__Output } from '../../quidditch/master/DeleteIndexRequest.js';
 import type { DeleteIndexResponse as _quidditch_master_DeleteIndexResponse, DeleteIndexResponse__Output as _quidditch_master_DeleteIndexResponse__Output } from '../../quidditch/master/DeleteIndexResponse.js';
+import type { GetAccessRequest as _quidditch_master_GetAccessRequest, GetAccessRequest__Output as _quidditch_master_GetAccessRequest__Output } from '../../quidditch/master/GetAccessRequest.js';
+import type { GetAccessResponse as _quidditch_master_GetAccessResponse, GetAccessResponse__Output as _quidditch_master_GetAccessResponse__Output } from '../../quidditch/master/GetAccessResponse.js';
 import type { GetClusterStateRequest as _quidditch_master_GetClusterStateRequest, GetClusterStateRequest__Output as _quidditch_master_GetClusterStateRequest__Output } from '../../quidditch/master/GetClusterStateRequest.js';
 import type { GetIndexMetadataRequest as _quidditch_master_GetIndexMetadataRequest, GetIndexMetadataRequest__Output as _quidditch_master_GetIndexMetadataRequest__Output } from '../../quidditch/master/GetIndexMetadataRequest.js';
 import type { IndexMetadataResponse as _quidditch_master_IndexMetadataResponse, IndexMetadataResponse__Output as _quidditch_master_IndexMetadataResponse__Output } from '../../quidditch/master/IndexMetadataResponse.js';
@@ -56,6 +58,15 @@ export interface MasterServiceClient extends grpc.Client {
   deleteIndex(argument: _quidditch_master_DeleteIndexRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_master_DeleteIndexResponse__Output>): grpc.ClientUnaryCall;
   deleteIndex(argument: _quidditch_master_DeleteIndexRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_DeleteIndexResponse__Output>): grpc.ClientUnaryCall;
   deleteIndex(argument: _quidditch_master_DeleteIndexRequest, callback: grpc.requestCallback<_quidditch_master_DeleteIndexResponse__Output>): grpc.ClientUnaryCall;
+  
+  GetAccess(argument: _quidditch_master_GetAccessRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_GetAccessResponse__Output>): grpc.ClientUnaryCall;
+  GetAccess(argument: _quidditch_master_GetAccessRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_master_GetAccessResponse__Output>): grpc.ClientUnaryCall;
+  GetAccess(argument: _quidditch_master_GetAccessRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_GetAccessResponse__Output>): grpc.ClientUnaryCall;
+  GetAccess(argument: _quidditch_master_GetAccessRequest, callback: grpc.requestCallback<_quidditch_master_GetAccessResponse__Output>): grpc.ClientUnaryCall;
+  getAccess(argument: _quidditch_master_GetAccessRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_GetAccessResponse__Output>): grpc.ClientUnaryCall;
+  getAccess(argument: _quidditch_master_GetAccessRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_master_GetAccessResponse__Output>): grpc.ClientUnaryCall;
+  getAccess(argument: _quidditch_master_GetAccessRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_GetAccessResponse__Output>): grpc.ClientUnaryCall;
+  getAccess(argument: _quidditch_master_GetAccessRequest, callback: grpc.requestCallback<_quidditch_master_GetAccessResponse__Output>): grpc.ClientUnaryCall;
   
   GetClusterState(argument: _quidditch_master_GetClusterStateRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_ClusterStateResponse__Output>): grpc.ClientUnaryCall;
   GetClusterState(argument: _quidditch_master_GetClusterStateRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_master_ClusterStateResponse__Output>): grpc.ClientUnaryCall;
@@ -152,6 +163,8 @@ export interface MasterServiceHandlers extends grpc.UntypedServiceImplementation
   
   DeleteIndex: grpc.handleUnaryCall<_quidditch_master_DeleteIndexRequest__Output, _quidditch_master_DeleteIndexResponse>;
   
+  GetAccess: grpc.handleUnaryCall<_quidditch_master_GetAccessRequest__Output, _quidditch_master_GetAccessResponse>;
+  
   GetClusterState: grpc.handleUnaryCall<_quidditch_master_GetClusterStateRequest__Output, _quidditch_master_ClusterStateResponse>;
   
   GetIndexMetadata: grpc.handleUnaryCall<_quidditch_master_GetIndexMetadataRequest__Output, _quidditch_master_IndexMetadataResponse>;
@@ -178,6 +191,7 @@ export interface MasterServiceDefinition extends grpc.ServiceDefinition {
   AllocateShard: MethodDefinition<_quidditch_master_AllocateShardRequest, _quidditch_master_AllocateShardResponse, _quidditch_master_AllocateShardRequest__Output, _quidditch_master_AllocateShardResponse__Output>
   CreateIndex: MethodDefinition<_quidditch_master_CreateIndexRequest, _quidditch_master_CreateIndexResponse, _quidditch_master_CreateIndexRequest__Output, _quidditch_master_CreateIndexResponse__Output>
   DeleteIndex: MethodDefinition<_quidditch_master_DeleteIndexRequest, _quidditch_master_DeleteIndexResponse, _quidditch_master_DeleteIndexRequest__Output, _quidditch_master_DeleteIndexResponse__Output>
+  GetAccess: MethodDefinition<_quidditch_master_GetAccessRequest, _quidditch_master_GetAccessResponse, _quidditch_master_GetAccessRequest__Output, _quidditch_master_GetAccessResponse__Output>
   GetClusterState: MethodDefinition<_quidditch_master_GetClusterStateRequest, _quidditch_master_ClusterStateResponse, _quidditch_master_GetClusterStateRequest__Output, _quidditch_master_ClusterStateResponse__Output>
   GetIndexMetadata: MethodDefinition<_quidditch_master_GetIndexMetadataRequest, _quidditch_master_IndexMetadataResponse, _quidditch_master_GetIndexMetadataRequest__Output, _quidditch_master_IndexMetadataResponse__Output>
   NodeHeartbeat: MethodDefinition<_quidditch_master_NodeHeartbeatRequest, _quidditch_master_NodeHeartbeatResponse, _quidditch_master_NodeHeartbeatRequest__Output, _quidditch_master_NodeHeartbeatResponse__Output>

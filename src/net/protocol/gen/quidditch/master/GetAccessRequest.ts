@@ -1,0 +1,10 @@
+// Original file: proto/master.proto
+
+
+export interface GetAccessRequest {
+  'token'?: (string);
+}
+
+export interface GetAccessRequest__Output {
+  'token': (string);
+}

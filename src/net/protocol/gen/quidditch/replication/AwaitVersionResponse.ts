@@ -1,0 +1,8 @@
+// Original file: proto/replication.proto
+
+
+export interface AwaitVersionResponse {
+}
+
+export interface AwaitVersionResponse__Output {
+}

@@ -1,0 +1,146 @@
+/** Connects the parts of a node: its copies, its gRPC port, its cluster state and its router. */
+import { setMaxListeners } from "node:events";
+
+import type { Server } from "@grpc/grpc-js";
+
+import { exitCode, FatalError } from "../base/errors.js";
+import { nodeClock } from "./async.js";
+import { checkDataDirectory, markDataDirectory } from "./data-directory.js";
+import type { DataNodeOptions } from "./data-node-options.js";
+import { diskFiles } from "./files.js";
+import { admissionOf } from "./network/call-access.js";
+import type { DataCalls } from "./network/calls.js";
+import type { GrpcMasterLink } from "./network/connections.js";
+import type { Masters } from "./network/masters.js";
+import { type NodeSecurity, openNodeSecurity, type PlainTextRole } from "./network/node-tls.js";
+import {
+  addReplicationService,
+  addStateService,
+  GrpcReplicationLinks,
+  withLocalCalls,
+} from "./network/replication-links.js";
+import { addDataService } from "./network/server.js";
+import type { NodeHandle } from "./node-handle.js";
+import { defaultTuning, type Tuning } from "./replication/limits.js";
+import { ReplicatingNode } from "./replication/replicating-node.js";
+import type { StoredCopies } from "./replication/stored-copies.js";
+import type { ClusterView } from "./routing/cluster-view.js";
+import { Router } from "./routing/router.js";
+import { StateBarrier } from "./routing/state-barrier.js";
+import { StateWatch, type Watch } from "./routing/state-watch.js";
+import { startNode } from "./running-node.js";
+
+/** The additions of a program that serves clients. */
+export interface Extension {
+  readonly plainRoles?: readonly PlainTextRole[];
+  /** Can replace the handlers of DataService. */
+  readonly dataCalls?: (calls: DataCalls) => DataCalls;
+}
+
+export interface AssembledNode {
+  readonly handle: NodeHandle;
+  readonly router: Router;
+  readonly view: ClusterView;
+  readonly barrier: StateBarrier;
+  readonly masters: Masters<GrpcMasterLink>;
+  readonly security: NodeSecurity | undefined;
+  readonly copies: StoredCopies;
+  /** Has accepted no call yet, so the caller can add services. */
+  readonly server: Server;
+  readonly stopping: AbortSignal;
+}
+
+const defaults = {
+  bindAddr: "127.0.0.1",
+  grpcPort: 9303,
+  tier: "",
+  maxShards: 0,
+  labels: {},
+  version: "",
+};
+
+const noGate = { pass: (): Promise<void> => Promise.resolve() };
+
+/** @throws FatalError if the port, the directory or a certificate cannot be used. */
+export async function assembleNode(
+  given: DataNodeOptions,
+  { plainRoles = ["node"], dataCalls = (calls) => calls }: Extension = {},
+): Promise<AssembledNode> {
+  const options = { ...defaults, ...given };
+  const { nodeId, dataDir, engine, logger, tls } = options;
+  if (options.masters.length === 0) {
+    throw new FatalError(exitCode.config, "masters is empty; list the gRPC address of each master");
+  }
+  const tuning = tuningOf(given.tuning);
+  const security = tls && (await openNodeSecurity(tls, nodeId, logger, plainRoles));
+  const deps = { logger, security, onFatal: options.onFatal };
+  const parts = { options, engine, tuning, logger, files: diskFiles, clock: nodeClock };
+  const watch = new StateWatch(nodeClock);
+  const { handle, surroundings, behaviour, server } = await startNode(options, deps, {
+    peerLinks: GrpcReplicationLinks,
+    admit: admissionOf(security?.own, plainRoles),
+    checkDirectory: () => checkDataDirectory(diskFiles, dataDir, engine.kind),
+    open: async (around) => {
+      await markDataDirectory(diskFiles, dataDir, engine.kind);
+      return ReplicatingNode.open({ ...parts, ...around });
+    },
+    addServices: (grpc, node) => {
+      addDataService(grpc, { gate: noGate, logger }, dataCalls(node.data));
+      addReplicationService(grpc, noGate, node.replication);
+      addStateService(grpc, noGate, (version) => watch.awaitVersion(version));
+    },
+  });
+  const { masters, peers, processUuid } = surroundings;
+  const aborter = new AbortController();
+  const stopping = aborter.signal;
+  // Each waiting request listens to this signal.
+  setMaxListeners(0, stopping);
+  const watching = watch.follow(watchOf(masters), logger, stopping);
+  const endRouting = (): Promise<void> => {
+    aborter.abort();
+    return watching;
+  };
+  const { view } = watch;
+  const links = withLocalCalls(peers, nodeId, behaviour.replication);
+  const routerDeps = { ...parts, routing: view, links, stopping };
+  return {
+    handle: withEnd(handle, endRouting),
+    router: new Router(routerDeps, processUuid, tuning.batchBytesTarget),
+    barrier: new StateBarrier({ nodeId, watch, masters, peers, stopping }),
+    ...{ view, masters, security, server, stopping, copies: behaviour.copies },
+  };
+}
+
+function withEnd(handle: NodeHandle, end: () => Promise<void>): NodeHandle {
+  const { nodeId, address, port } = handle;
+  return {
+    ...{ nodeId, address, port },
+    registered: () => handle.registered(),
+    // Running calls of clients still need the router.
+    stop: () => handle.stop().finally(end),
+    kill: async () => {
+      await Promise.all([handle.kill(), end()]);
+    },
+  };
+}
+
+function tuningOf(given: Partial<Tuning> = {}): Tuning {
+  const tuning = { ...defaultTuning, ...given };
+  for (const [name, value] of Object.entries(tuning)) {
+    // These two determine the size of a message.
+    const isBounded = name === "batchBytesTarget" || name === "repairBytesMax";
+    const [min, max] = isBounded ? [1, defaultTuning[name]] : [0, Infinity];
+    if (value >= min && value <= max) continue;
+    const text = `tuning.${name} is ${value}; use a number from ${min} to ${max}`;
+    throw new FatalError(exitCode.config, text);
+  }
+  return tuning;
+}
+
+/** Heartbeats notice a master that hangs, so a watch uses the master that they have selected. */
+function watchOf(masters: Masters<GrpcMasterLink>): Watch {
+  return (request, signal) => {
+    const link = masters.current;
+    return link.watch(request, signal, () => masters.current === link);
+  };
+}

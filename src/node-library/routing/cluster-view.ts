@@ -1,0 +1,187 @@
+/** The part of the cluster state that a data node needs, built from the changes of a watch. */
+import { hostPortText } from "../../base/host-port.js";
+import type { AliasOptions__Output as AliasOptions } from "../../net/protocol/gen/quidditch/master/AliasOptions.js";
+import type { ClusterStateChange__Output as Change } from "../../net/protocol/gen/quidditch/master/ClusterStateChange.js";
+import type { IndexMetadata__Output as IndexMetadata } from "../../net/protocol/gen/quidditch/master/IndexMetadata.js";
+import type { ShardRouting__Output as ShardRouting } from "../../net/protocol/gen/quidditch/master/ShardRouting.js";
+import type { IndexRoute, Routing } from "./routing.js";
+
+type Settings = Readonly<Record<string, string>>;
+
+export interface IndexView {
+  readonly name: string;
+  readonly uuid: string;
+  /** Cluster version of the last change of the index, apart from its shards. */
+  readonly version: number;
+  readonly state: "open" | "closed";
+  readonly shardsCount: number;
+  readonly replicasCount: number;
+  readonly settings: { readonly custom: Settings };
+  readonly aliases: ReadonlyMap<string, AliasView>;
+}
+
+export interface AliasView extends Partial<AliasOptions> {
+  /** A query as JSON, or empty. */
+  readonly filter: string;
+}
+
+interface ShardView {
+  /** Undefined while the primary is not started. */
+  readonly primaryNodeId: string | undefined;
+  readonly activeCopiesCount: number;
+}
+
+interface NodeView {
+  readonly address: string;
+  readonly isHealthy: boolean;
+}
+
+const writeBlocks = ["write", "read_only", "read_only_allow_delete"].map(
+  (name) => `index.blocks.${name}`,
+);
+const clusterBlocks = ["cluster.blocks.read_only", "cluster.blocks.read_only_allow_delete"];
+
+export class ClusterView implements Routing {
+  readonly #indices = new Map<string, IndexView>();
+  readonly #shards = new Map<string, ShardView[]>();
+  /** The names of the indices of each alias. */
+  readonly #aliases = new Map<string, Set<string>>();
+  readonly #nodes = new Map<string, NodeView>();
+  #settings: Settings = {};
+  #clusterUuid = "";
+
+  get isKnown(): boolean {
+    return this.#clusterUuid !== "";
+  }
+
+  get clusterUuid(): string {
+    return this.#clusterUuid;
+  }
+
+  get settings(): Settings {
+    return this.#settings;
+  }
+
+  get indices(): ReadonlyMap<string, IndexView> {
+    return this.#indices;
+  }
+
+  get nodes(): ReadonlyMap<string, NodeView> {
+    return this.#nodes;
+  }
+
+  aliasNames(): Iterable<string> {
+    return this.#aliases.keys();
+  }
+
+  indexNamesOf(alias: string): readonly string[] {
+    return [...(this.#aliases.get(alias) ?? [])];
+  }
+
+  isHiddenAlias(alias: string): boolean {
+    const [name = ""] = this.#aliases.get(alias) ?? [];
+    return this.#indices.get(name)?.aliases.get(alias)?.is_hidden === true;
+  }
+
+  activeCopiesCount(indexName: string, shard: number): number {
+    return this.#shards.get(indexName)?.[shard]?.activeCopiesCount ?? 0;
+  }
+
+  find(indexName: string): IndexRoute | undefined {
+    const index = this.#indices.get(indexName);
+    if (index === undefined) return undefined;
+    const isBlocked =
+      writeBlocks.some((key) => index.settings.custom[key] === "true") ||
+      clusterBlocks.some((key) => this.#settings[key] === "true");
+    return {
+      uuid: index.uuid,
+      shardsCount: index.shardsCount,
+      isClosed: index.state === "closed",
+      isWritable: !isBlocked,
+      primaryOf: (shard) => {
+        const nodeId = this.#shards.get(indexName)?.[shard]?.primaryNodeId ?? "";
+        const address = this.#nodes.get(nodeId)?.address;
+        return address === undefined ? undefined : { nodeId, address };
+      },
+    };
+  }
+
+  /** Applies all changes of one version. */
+  apply(changes: readonly Change[], isSnapshot: boolean): void {
+    if (isSnapshot) {
+      for (const map of [this.#indices, this.#shards, this.#aliases, this.#nodes]) map.clear();
+    }
+    // One version can delete an index, and restore another one with the same name.
+    for (const change of changes) this.#remove(change);
+    for (const change of changes) this.#add(change);
+  }
+
+  #remove(change: Change): void {
+    for (const nodeId of change.left_nodes) this.#nodes.delete(nodeId);
+    for (const name of change.deleted_indices) {
+      this.#removeIndex(name);
+      this.#shards.delete(name);
+    }
+  }
+
+  #removeIndex(name: string): void {
+    for (const alias of this.#indices.get(name)?.aliases.keys() ?? []) {
+      const names = this.#aliases.get(alias);
+      names?.delete(name);
+      if (names?.size === 0) this.#aliases.delete(alias);
+    }
+    this.#indices.delete(name);
+  }
+
+  #add(change: Change): void {
+    if (change.cluster_uuid !== "") this.#clusterUuid = change.cluster_uuid;
+    if (change.has_settings) this.#settings = change.settings;
+    for (const { node_id: nodeId, bind_addr: host, grpc_port: port, status } of change.nodes) {
+      const isHealthy = status === "NODE_STATUS_HEALTHY";
+      this.#nodes.set(nodeId, { address: hostPortText({ host, port }), isHealthy });
+    }
+    for (const index of change.indices.map(indexViewOf)) {
+      this.#removeIndex(index.name);
+      this.#indices.set(index.name, index);
+      for (const alias of index.aliases.keys()) {
+        this.#aliases.set(alias, (this.#aliases.get(alias) ?? new Set<string>()).add(index.name));
+      }
+    }
+    for (const { index_name: name, shards } of change.routing) {
+      for (const shard of Object.values(shards)) this.#setShard(name, shard);
+    }
+    for (const { index_name: name, routing } of change.shards) {
+      if (routing !== null) this.#setShard(name, routing);
+    }
+  }
+
+  #setShard(indexName: string, { shard_id: shard, allocation, copies }: ShardRouting): void {
+    const shards = this.#shards.get(indexName) ?? [];
+    this.#shards.set(indexName, shards);
+    shards[shard] = {
+      primaryNodeId: allocation !== null && isActive(allocation) ? allocation.node_id : undefined,
+      activeCopiesCount: copies.filter(isActive).length,
+    };
+  }
+}
+
+function isActive({ state }: { readonly state: string }): boolean {
+  return state === "SHARD_STATE_STARTED" || state === "SHARD_STATE_RELOCATING";
+}
+
+function indexViewOf(metadata: IndexMetadata): IndexView {
+  const { settings, aliases } = metadata;
+  const options = new Map(Object.entries(metadata.alias_options));
+  return {
+    name: metadata.index_name,
+    uuid: metadata.index_uuid,
+    version: metadata.version,
+    state: metadata.state === "INDEX_STATE_CLOSED" ? "closed" : "open",
+    shardsCount: settings?.number_of_shards ?? 1,
+    replicasCount: settings?.number_of_replicas ?? 0,
+    settings: { custom: settings?.custom ?? {} },
+    aliases: new Map(
+      Object.entries(aliases).map(([name, filter]) => [name, { ...options.get(name), filter }]),
+    ),
+  };
+}

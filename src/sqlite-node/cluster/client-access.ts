@@ -1,0 +1,73 @@
+/** Identifies the clients of this node with the help of a master, and checks their permissions. */
+import { accessRoles } from "../../base/access-role.js";
+import { Cache } from "../../base/cache.js";
+import type { Clock } from "../../base/clock.js";
+import { MasterError } from "../../base/errors.js";
+import type { GetAccessResponse__Output as Access } from "../../net/protocol/gen/quidditch/master/GetAccessResponse.js";
+import { textOf } from "../../node-library/call-error.js";
+import type { Credentials, NodePermission } from "../../node-library/network/call-access.js";
+import { type Caller, denialOf, isAllowed, plainCaller } from "../../security/access/callers.js";
+import { accessCacheCountMax, accessCacheMs, accessCacheMsMax } from "../limits.js";
+
+interface Verified {
+  readonly access: Pick<Access, "name" | "roles" | "rejection">;
+  /** Time at which the node has asked for it. */
+  readonly atMs: number;
+}
+
+/** Longer secrets are invalid. The limit keeps the cache small. */
+const secretLengthMax = 100;
+
+export class ClientAccess {
+  readonly #ask: (secret: string) => Promise<Verified["access"]>;
+  readonly #clock: Clock;
+  /** By secret. */
+  readonly #tokens: Cache<Verified>;
+  #plain: Verified | undefined;
+
+  /** @param ask Calls GetAccess. */
+  constructor(ask: (secret: string) => Promise<Verified["access"]>, clock: Clock) {
+    this.#ask = ask;
+    this.#clock = clock;
+    this.#tokens = new Cache(clock, { ttlMs: accessCacheMs, countMax: accessCacheCountMax });
+  }
+
+  /** @throws MasterError if the client lacks the permission for the method or route `name`. */
+  async require(credentials: Credentials, name: string, permission: NodePermission): Promise<void> {
+    const caller = await this.callerOf(credentials);
+    if (!isAllowed(caller, permission)) throw denialOf(caller, name, permission);
+  }
+
+  /** A token has priority over a certificate. @throws MasterError */
+  async callerOf({ connected, secret }: Credentials): Promise<Caller> {
+    if (secret === undefined) return connected ?? plainCaller(rolesOf(await this.#plainAccess()));
+    const { access } = await this.#verified(secret.slice(0, secretLengthMax));
+    if (access.rejection !== "") throw new MasterError("unauthenticated", access.rejection);
+    return { name: access.name, via: "token", roles: rolesOf(access) };
+  }
+
+  /** These roles come from the configuration of the masters, so no request waits for newer ones. */
+  async #plainAccess(): Promise<Verified["access"]> {
+    const update = this.#verified("").then((verified) => (this.#plain = verified));
+    if (this.#plain === undefined) return (await update).access;
+    update.catch(() => undefined);
+    return this.#plain.access;
+  }
+
+  #verified(secret: string): Promise<Verified> {
+    return this.#tokens.get(secret, async (last) => {
+      const atMs = this.#clock.monotonicMs();
+      try {
+        return { access: await this.#ask(secret), atMs };
+      } catch (error) {
+        if (last !== undefined && atMs - last.atMs < accessCacheMsMax) return last;
+        const text = `no master has confirmed the roles of this client: ${textOf(error)}`;
+        throw new MasterError("no_leader", text);
+      }
+    });
+  }
+}
+
+function rolesOf({ roles }: Pick<Access, "roles">): Caller["roles"] {
+  return accessRoles.filter((role) => roles.includes(role));
+}

@@ -1,0 +1,106 @@
+/**
+ * Fetches the mappings of the indices that have a copy on this node. It fetches them in advance, so
+ * that writes and searches continue while the masters are down.
+ */
+import type { JsonObject } from "../../base/canonical-json.js";
+import { parseJson } from "../../base/exact-number.js";
+import { pause } from "../../host/pause.js";
+import type { AssembledNode } from "../../node-library/assembly.js";
+import { nodeClock } from "../../node-library/async.js";
+import { textOf } from "../../node-library/call-error.js";
+import type { IndexIdentity } from "../../node-library/engine.js";
+import type { IndexView } from "../../node-library/routing/cluster-view.js";
+import { defaultAnalyzerKey } from "../documents/mapping.js";
+import { mappingsIntervalMs, masterCallMs } from "../limits.js";
+
+type Node = Pick<AssembledNode, "view" | "barrier" | "masters" | "copies" | "stopping">;
+
+interface Entry {
+  readonly version: number;
+  readonly mapping: Promise<JsonObject>;
+}
+
+export class Mappings {
+  readonly #node: Node;
+  /** By index UUID. */
+  readonly #entries = new Map<string, Entry>();
+  /** By JSON text, so that the indices of one template share their mapping. */
+  readonly #shared = new Map<string, WeakRef<JsonObject>>();
+
+  constructor(node: Node) {
+    this.#node = node;
+  }
+
+  /** Returns the mapping that is current in this node's cluster state, or a newer one. */
+  async of({ name, uuid }: IndexIdentity): Promise<JsonObject> {
+    const { view, barrier } = this.#node;
+    if (view.indices.get(name)?.uuid !== uuid) await barrier.onThisNode();
+    const index = view.indices.get(name);
+    if (index?.uuid !== uuid) throw new Error(`index [${name}] is not in the cluster state`);
+    return this.#entryOf(index).mapping;
+  }
+
+  /** Runs until the node stops. */
+  async keepCurrent(): Promise<void> {
+    const { copies, view, stopping } = this.#node;
+    while (!stopping.aborted) {
+      const names = new Map(copies.all().map(({ record }) => [record.indexUuid, record.indexName]));
+      for (const uuid of this.#entries.keys()) if (!names.has(uuid)) this.#entries.delete(uuid);
+      for (const [text, one] of this.#shared) if (!one.deref()) this.#shared.delete(text);
+      for (const [uuid, name] of names) {
+        const index = view.indices.get(name);
+        if (index?.uuid === uuid) await this.#entryOf(index).mapping.catch(() => undefined);
+      }
+      await pause(nodeClock, mappingsIntervalMs, stopping);
+    }
+  }
+
+  #entryOf(index: IndexView): Entry {
+    const known = this.#entries.get(index.uuid);
+    if (known?.version === index.version) return known;
+    const entry = { version: index.version, mapping: this.#fetch(index) };
+    this.#entries.set(index.uuid, entry);
+    entry.mapping.catch(() => {
+      if (this.#entries.get(index.uuid) === entry) this.#entries.delete(index.uuid);
+    });
+    return entry;
+  }
+
+  async #fetch({ name, uuid, version, settings }: IndexView): Promise<JsonObject> {
+    const { masters, stopping } = this.#node;
+    const request = { index_name: name, mapping_as_json: true };
+    const limits = { deadlineMs: masterCallMs, signal: stopping };
+    const text = await masters
+      .tryEach(async (link) => {
+        const { metadata, mapping_json: json } = await link.call(
+          "GetIndexMetadata",
+          request,
+          limits,
+        );
+        const isCurrent = metadata?.index_uuid === uuid && metadata.version >= version;
+        if (isCurrent && json !== undefined) return json;
+        throw new Error(`${link.address} has another version of the index`);
+      })
+      .catch((error: unknown) => {
+        throw new Error(`no master has sent the mapping of [${name}]: ${textOf(error)}`);
+      });
+    return this.#share(text, hasDefaultAnalyzer(settings.custom));
+  }
+
+  #share(text: string, hasAnalyzer: boolean): JsonObject {
+    const key = `${hasAnalyzer} ${text}`;
+    const known = this.#shared.get(key)?.deref();
+    if (known !== undefined) return known;
+    const mapping = { ...(parseJson(text) as JsonObject), [defaultAnalyzerKey]: hasAnalyzer };
+    this.#shared.set(key, new WeakRef(mapping));
+    return mapping;
+  }
+}
+
+function hasDefaultAnalyzer(settings: Readonly<Record<string, string>>): boolean {
+  return Object.entries(settings).some(
+    ([key, value]) =>
+      /^index\.analysis\.analyzer\.default(_search|_search_quoted)?\./.test(key) &&
+      !(key.endsWith(".type") && value === "standard"),
+  );
+}

@@ -1,0 +1,112 @@
+/** Validates documents against a mapping, and merges partial updates. */
+import { isUtf8 } from "node:buffer";
+import { isDeepStrictEqual } from "node:util";
+import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
+import { parseJson } from "../../base/exact-number.js";
+import { faultText, findJsonFault } from "../../base/json-fault.js";
+import { ownValue } from "../../base/own-value.js";
+import type { Prepare, Prepared, Proposal } from "../../node-library/engine.js";
+import { documentFieldsMax, sourceBytesMax, sourceLevelsMax } from "../limits.js";
+import { RequestError } from "../request-error.js";
+import { bodyOf, sourceOf, textOf } from "./body.js";
+import { fieldValuesOf, type Treatment } from "./fields.js";
+import type { Field, Mapping } from "./mapping.js";
+import { isScalar } from "./values.js";
+
+const metadataFields: ReadonlySet<string> = new Set(
+  "_id _index _source _routing _version _seq_no _field_names _ignored _nested_path".split(" "),
+);
+
+export function preparerFor(mapping: Mapping): Prepare {
+  return (proposal) => {
+    try {
+      return prepare(proposal, mapping);
+    } catch (error) {
+      if (!(error instanceof RequestError)) throw error;
+      return { kind: "invalid", type: error.type, reason: error.message };
+    }
+  };
+}
+
+function prepare({ source, mergeInto }: Proposal, mapping: Mapping): Prepared {
+  if (mapping.writeProblem !== undefined) {
+    const reason = `the mapping has ${mapping.writeProblem}, which is not supported; create the index without it`;
+    throw new RequestError("illegal_argument_exception", reason);
+  }
+  const given = parseSource(source);
+  if (mergeInto === undefined) {
+    return { kind: "body", body: bodyOf(treatmentsOf(given, mapping), source) };
+  }
+  const present = parseJson(textOf(sourceOf(mergeInto))) as JsonObject;
+  const merged = merge(present, given);
+  if (isDeepStrictEqual(merged, present)) return { kind: "unchanged" };
+  const mergedSource = Buffer.from(JSON.stringify(merged));
+  checkSize(mergedSource);
+  return { kind: "body", body: bodyOf(treatmentsOf(merged, mapping), mergedSource) };
+}
+
+function checkSize({ length }: Uint8Array): void {
+  if (length <= sourceBytesMax) return;
+  const reason = `the document has ${length} bytes, and the maximum is ${sourceBytesMax}`;
+  throw new RequestError("illegal_argument_exception", reason);
+}
+
+function parseSource(source: Uint8Array): JsonObject {
+  checkSize(source);
+  if (!isUtf8(source)) throw parsingError("failed to parse: the document is not valid UTF-8");
+  const text = textOf(source);
+  const fault = findJsonFault(text, sourceLevelsMax);
+  if (fault !== undefined) throw parsingError(`failed to parse: ${faultText(fault)}`);
+  const value = parseJson(text);
+  if (!isJsonObject(value)) throw parsingError("failed to parse: a document must be a JSON object");
+  const metadata = Object.keys(value).find((key) => metadataFields.has(key));
+  if (metadata === undefined) return value;
+  throw parsingError(
+    `Field [${metadata}] is a metadata field and cannot be added inside a document`,
+  );
+}
+
+/** Objects are merged recursively. All other values are replaced, including arrays. */
+function merge(present: JsonObject, changes: JsonObject): JsonObject {
+  const changed = Object.entries(changes).map(([key, value]) => {
+    const old = ownValue(present, key);
+    return [key, isJsonObject(old) && isJsonObject(value) ? merge(old, value) : value] as const;
+  });
+  return { ...present, ...Object.fromEntries(changed) };
+}
+
+/** Validates all values, and returns the treatments of the mapped fields. */
+function treatmentsOf(source: JsonObject, mapping: Mapping): Map<string, Treatment> {
+  const treatments = new Map<string, Treatment>();
+  const names = new Set<string>();
+  fieldValuesOf(source, (name, value) => {
+    if (names.add(name).size > documentFieldsMax) {
+      const reason = `the document has more than ${documentFieldsMax} fields`;
+      throw new RequestError("illegal_argument_exception", reason);
+    }
+    const treatment = treatmentOf(name, value, mapping.sourceField(name));
+    if (treatment !== undefined) treatments.set(name, treatment);
+    return treatment;
+  });
+  return treatments;
+}
+
+function treatmentOf(name: string, value: unknown, field: Field): Treatment | undefined {
+  if (field.is === "indexed") return field.rule;
+  if (field.is === "stored") return "stored";
+  if (field.is === "object" && isScalar(value)) {
+    throw parsingError(`field [${name}] is mapped as an object, but has a concrete value`);
+  }
+  if (field.is !== "forbidden") return undefined;
+  const { parent, isStrict } = field;
+  if (!isStrict) throw parsingError(`cannot add field [${name}]: [${parent}] is not an object`);
+  const [key, within] = parent === "" ? [name, "_doc"] : [name.slice(parent.length + 1), parent];
+  throw new RequestError(
+    "strict_dynamic_mapping_exception",
+    `mapping set to strict, dynamic introduction of [${key}] within [${within}] is not allowed`,
+  );
+}
+
+function parsingError(reason: string): RequestError {
+  return new RequestError("mapper_parsing_exception", reason);
+}

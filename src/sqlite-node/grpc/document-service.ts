@@ -1,0 +1,94 @@
+/** Adds the calls for documents to the gRPC port: their permissions, and their errors. */
+import { type sendUnaryData, type Server, status } from "@grpc/grpc-js";
+
+import type { Logger } from "../../base/log.js";
+import { statusText } from "../../base/status-text.js";
+import { wire } from "../../net/protocol/load.js";
+import {
+  coordinationMethods,
+  type Credentials,
+  type NodePermission,
+} from "../../node-library/network/call-access.js";
+import type { ClientAccess } from "../cluster/client-access.js";
+import type { NodeMetrics } from "../metrics.js";
+import { restErrorOf } from "../requests/errors.js";
+import type { WriteDeps } from "../requests/writes.js";
+import { bulkIndex, deleteDocument, getDocument, indexDocument } from "./document-calls.js";
+import { count, search } from "./search-calls.js";
+
+export interface ServiceDeps extends WriteDeps {
+  readonly access: ClientAccess;
+  readonly metrics: NodeMetrics;
+  readonly log: Logger;
+  /** Called for each allowed call that a Go coordination node may have sent. */
+  readonly onCoordinationCall: () => void;
+}
+
+type Handler = (request: never, deps: WriteDeps) => Promise<object>;
+
+const methods: Readonly<Record<string, readonly [NodePermission, Handler]>> = {
+  IndexDocument: ["write_documents", indexDocument],
+  DeleteDocument: ["write_documents", deleteDocument],
+  BulkIndex: ["write_documents", bulkIndex],
+  GetDocument: ["read_documents", getDocument],
+  Search: ["read_documents", search],
+  Count: ["read_documents", count],
+};
+
+/** By HTTP status. */
+const codes: Readonly<Record<number, status>> = {
+  400: status.INVALID_ARGUMENT,
+  401: status.UNAUTHENTICATED,
+  403: status.PERMISSION_DENIED,
+  404: status.NOT_FOUND,
+  429: status.RESOURCE_EXHAUSTED,
+  504: status.DEADLINE_EXCEEDED,
+};
+
+interface Call {
+  readonly request: never;
+  readonly caller: Credentials;
+}
+
+export function addDocumentService(server: Server, deps: ServiceDeps): void {
+  const handlers = Object.entries(methods).map(([name, [permission, handler]]) => {
+    const run = async ({ request, caller }: Call): Promise<object> => {
+      await deps.access.require(caller, name, permission);
+      if (coordinationMethods.includes(name)) deps.onCoordinationCall();
+      return handler(request, deps);
+    };
+    const serve = (call: unknown, reply: sendUnaryData<object>): void => {
+      run(call as Call).then(
+        (response) => {
+          deps.metrics.grpcCall(name, "OK");
+          reply(null, response);
+        },
+        (thrown: unknown) => {
+          const failure = failureOf(thrown, name, deps.log);
+          deps.metrics.grpcCall(name, status[failure.code]);
+          reply(failure);
+        },
+      );
+    };
+    return [name, serve] as const;
+  });
+  server.addService(wire.DataService.service, Object.fromEntries(handlers));
+}
+
+function failureOf(
+  thrown: unknown,
+  method: string,
+  log: Logger,
+): { code: status; details: string } {
+  const error = restErrorOf(thrown);
+  if (error === undefined) {
+    log.error(
+      { event: "grpc-call-failed", method, error: thrown },
+      "gRPC call failed: internal error",
+    );
+    return { code: status.INTERNAL, details: "internal error: see the log of this node" };
+  }
+  // With these words, a Go coordination node would tell its client that the document is missing.
+  const text = `${error.type}: ${error.message}`.replaceAll(/not found/gi, "missing");
+  return { code: codes[error.statusCode] ?? status.UNAVAILABLE, details: statusText(text) };
+}

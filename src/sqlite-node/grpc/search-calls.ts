@@ -1,0 +1,76 @@
+/** The calls of DataService that search one shard. */
+import { RestError } from "../../api/http/errors.js";
+import type { CountRequest__Output as CountRequest } from "../../net/protocol/gen/quidditch/data/CountRequest.js";
+import type { CountResponse } from "../../net/protocol/gen/quidditch/data/CountResponse.js";
+import type { SearchRequest__Output as SearchRequest } from "../../net/protocol/gen/quidditch/data/SearchRequest.js";
+import type { SearchResponse } from "../../net/protocol/gen/quidditch/data/SearchResponse.js";
+import type { SearchHit } from "../../net/protocol/gen/quidditch/data/SearchHit.js";
+import { wire } from "../../net/protocol/load.js";
+import { coordinationMessageBytesMax, hitsMax } from "../limits.js";
+import { encodeRequest, type Hit, type ShardRequest } from "../queries/messages.js";
+import { illegalArgument, unsupported } from "../requests/errors.js";
+import { objectOf, sortOfTexts } from "../requests/options.js";
+import { searchShard } from "../requests/searches.js";
+import type { WriteDeps } from "../requests/writes.js";
+import { structOfSource } from "./struct.js";
+
+export async function count(request: CountRequest, deps: WriteDeps): Promise<CountResponse> {
+  const { total } = await run(request, { size: 0, includesSources: false }, deps);
+  return { count: total };
+}
+
+/** Go coordination nodes send no size. They sort, filter and page the hits of all shards. */
+export async function search(request: SearchRequest, deps: WriteDeps): Promise<SearchResponse> {
+  const startMs = performance.now();
+  const { from, size } = request;
+  if (from < 0 || size < 0) throw illegalArgument("from and size must not be negative");
+  const limits =
+    size === 0
+      ? { size: hitsMax, hitsBytesMax: coordinationMessageBytesMax }
+      : { size: from + size };
+  const options = { ...limits, sort: sortOfTexts(request.sort), includesSources: true };
+  const found = await run(request, options, deps);
+  const hits = found.hits.slice(from).map(hitOf);
+  return {
+    took_millis: Math.round(performance.now() - startMs),
+    shards: { total: 1, successful: 1, failed: 0 },
+    hits: {
+      total: { value: found.total, relation: "eq" },
+      max_score: found.hits.reduce((max, { score }) => Math.max(max, score ?? 0), 0),
+      hits: size === 0 ? fitting(hits) : hits,
+    },
+  };
+}
+
+async function run(
+  { index_name: name, shard_id: number, query: bytes, filter_expression: filter }: CountRequest,
+  options: ShardRequest,
+  deps: WriteDeps,
+): Promise<{ readonly total: number; readonly hits: readonly Hit[] }> {
+  if (filter.length > 0) throw unsupported("filter_expression", "use a query without [expr]");
+  const body = objectOf(bytes);
+  const query = "query" in body || Object.keys(body).length === 0 ? body["query"] : body;
+  const index = await deps.names.forRead(name);
+  if (index.name !== name) throw unsupported("an alias as index_name", "use the name of the index");
+  if (number < 0 || number >= index.shardsCount) {
+    throw illegalArgument(`[${name}] has no shard ${number}; use 0 to ${index.shardsCount - 1}`);
+  }
+  const result = await searchShard(deps, { index, number }, encodeRequest({ ...options, query }));
+  if (result instanceof RestError) throw result;
+  return result;
+}
+
+function hitOf({ id, score, source = "{}", sort }: Hit): SearchHit {
+  const numbers = sort.map((value) => Number(String(value)));
+  return { id, score: score ?? 0, source: structOfSource(source), sort: numbers };
+}
+
+/** A larger response would fail in the client, which would then omit the whole shard. */
+function fitting(hits: readonly SearchHit[]): SearchHit[] {
+  const encode = wire.DataService.service.Search.responseSerialize;
+  let bytes = 0;
+  return hits.filter((hit) => {
+    bytes += encode({ hits: { hits: [hit] } }).length;
+    return bytes <= coordinationMessageBytesMax;
+  });
+}

@@ -1,0 +1,53 @@
+/** Converts between JSON and google.protobuf.Struct, whose numbers are doubles. */
+import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
+import type { Struct, Struct__Output } from "../../net/protocol/gen/google/protobuf/Struct.js";
+import type { Value, Value__Output } from "../../net/protocol/gen/google/protobuf/Value.js";
+import { sourceLevelsMax } from "../limits.js";
+import { illegalArgument } from "../requests/errors.js";
+
+/** @throws RestError if JSON cannot represent the document. */
+export function sourceOfStruct(struct: Struct__Output | null): Buffer {
+  if (struct === null) throw illegalArgument("the request has no document");
+  return Buffer.from(JSON.stringify(jsonOf({ structValue: struct }, 0)));
+}
+
+function jsonOf(value: Value__Output, level: number): unknown {
+  if (level > sourceLevelsMax) {
+    throw illegalArgument(`the document has more than ${sourceLevelsMax} levels`);
+  }
+  const { structValue: struct, listValue: list, numberValue: number } = value;
+  if (struct) {
+    // Go sends the fields of a map in random order.
+    const members = Object.entries(struct.fields).sort(([one], [other]) => (one < other ? -1 : 1));
+    return Object.fromEntries(members.map(([key, one]) => [key, jsonOf(one, level + 1)]));
+  }
+  if (list) return list.values.map((one) => jsonOf(one, level + 1));
+  if (!Number.isFinite(number ?? 0))
+    throw illegalArgument(`${number} is not a valid number in JSON`);
+  return number ?? value.stringValue ?? value.boolValue ?? null;
+}
+
+export function structOfSource(source: string): Struct {
+  return structOf(JSON.parse(source) as JsonObject);
+}
+
+function structOf(object: JsonObject): Struct {
+  return {
+    fields: Object.fromEntries(
+      Object.entries(object).map(([key, one]) => [wellFormed(key), valueOf(one)]),
+    ),
+  };
+}
+
+function valueOf(json: unknown): Value {
+  if (typeof json === "string") return { stringValue: wellFormed(json) };
+  if (typeof json === "number") return { numberValue: json };
+  if (typeof json === "boolean") return { boolValue: json };
+  if (Array.isArray(json)) return { listValue: { values: json.map(valueOf) } };
+  return isJsonObject(json) ? { structValue: structOf(json) } : { nullValue: "NULL_VALUE" };
+}
+
+/** JSON can contain half of a surrogate pair. Go rejects a message with such a string. */
+function wellFormed(text: string): string {
+  return text.replaceAll(/\p{Surrogate}/gu, "\ufffd");
+}

@@ -1,0 +1,87 @@
+/** Connects the routes for documents with fastify: access, parameters, bodies and responses. */
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+
+import { RestError } from "../../api/http/errors.js";
+import { filtered } from "../../api/http/filter-path.js";
+import { flagOf, type Query, queryOf } from "../../api/http/parameters.js";
+import { parseJson } from "../../base/exact-number.js";
+import { illegalArgument, unsupported } from "../requests/errors.js";
+import { readText } from "./bodies.js";
+import { creatorFor } from "./forwarding.js";
+import { credentialsOf, type HttpDeps } from "./http-deps.js";
+import { wordOf } from "../requests/options.js";
+import type { Route } from "./route.js";
+import { routes, unsupportedPaths } from "./routes.js";
+
+/** Parameters of OpenSearch for features that are missing. Other unknown ones may be misspelt. */
+const unsupportedParameters: ReadonlyMap<string, string> = new Map([
+  ["routing", "documents are placed by their IDs"],
+  ["scroll", "page through the hits with [sort] and [search_after]"],
+  ["q", "send a [query] in the body"],
+  ["pipeline", "change the documents before you send them"],
+  ["version", "use [if_seq_no] and [if_primary_term]"],
+  ["version_type", "use [if_seq_no] and [if_primary_term]"],
+]);
+
+export function addDocumentRoutes(app: FastifyInstance, deps: HttpDeps): void {
+  for (const route of routes) {
+    for (const url of route.paths) {
+      const handler = (request: FastifyRequest, reply: FastifyReply): Promise<string> =>
+        respond(route, { request, reply }, deps);
+      app.route({ method: [...route.methods], url, handler });
+    }
+  }
+  for (const [path, advice] of unsupportedPaths) {
+    const reject = (): never => {
+      const text = `[${path}] is not supported by quidditch-node; ${advice}`;
+      throw new RestError(501, "unsupported_operation_exception", text);
+    };
+    for (const url of [`/${path}`, `/:index/${path}`]) app.all(url, reject).all(`${url}/*`, reject);
+  }
+}
+
+async function respond(
+  route: Route,
+  { request, reply }: { readonly request: FastifyRequest; readonly reply: FastifyReply },
+  deps: HttpDeps,
+): Promise<string> {
+  const { method, routeOptions, raw, params } = request;
+  const startMs = deps.clock.monotonicMs();
+  const tookMs = (): number => Math.round(deps.clock.monotonicMs() - startMs);
+  await deps.access.require(credentialsOf(raw), `${method} ${routeOptions.url}`, route.permission);
+  const query = parametersOf(route, request);
+  const { index = "", id = "" } = params as Readonly<Record<string, string>>;
+  const response = await deps.budget.holding(async (hold) => {
+    if (route.bodyBytesMax === undefined && Number(raw.headers["content-length"] ?? 0) > 0) {
+      throw illegalArgument(
+        `request [${method} ${routeOptions.url}] does not support having a body`,
+      );
+    }
+    const body = await readText(raw, { bytesMax: route.bodyBytesMax ?? 0, hold });
+    const create = creatorFor(raw, deps);
+    return route.respond({ index, id, query, body, create, tookMs }, deps);
+  });
+  if (response.location !== undefined) reply.header("location", response.location);
+  reply.code(response.status ?? 200).type("application/json; charset=UTF-8");
+  return formatted(response.text, query);
+}
+
+function parametersOf({ parameters }: Route, { query: given, url }: FastifyRequest): Query {
+  if (!url.includes("?")) return {};
+  for (const name of Object.keys(given as object)) {
+    const advice = parameters.includes(name) ? undefined : unsupportedParameters.get(name);
+    if (advice !== undefined) throw unsupported(`the parameter [${name}]`, advice);
+  }
+  const query = queryOf(given, parameters, url);
+  wordOf("format", query["format"], ["json"]);
+  // An invalid filter must be rejected before the request has an effect.
+  filtered({}, query);
+  return query;
+}
+
+function formatted(text: string, query: Query): string {
+  const isPretty = flagOf(query, "pretty");
+  if (!isPretty && query["filter_path"] === undefined) return text;
+  const value = filtered(parseJson(text), query);
+  return isPretty ? `${JSON.stringify(value, undefined, 2)}\n` : JSON.stringify(value);
+}

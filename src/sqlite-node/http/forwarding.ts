@@ -1,0 +1,84 @@
+/** Lets a master answer all requests that are not for documents, so clients need one address. */
+import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
+import { text } from "node:stream/consumers";
+
+import type { FastifyReply, FastifyRequest } from "fastify";
+
+import { RestError } from "../../api/http/errors.js";
+import { httpBodyBytesMax } from "../../api/limits.js";
+import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
+import { denialOf } from "../../security/access/callers.js";
+import type { CreateIndex } from "../requests/index-names.js";
+import { readBytes } from "./bodies.js";
+import { credentialsOf, type HttpDeps } from "./http-deps.js";
+
+/** No other header of a client reaches a master, because some of them name a caller. */
+const requestHeaders = [
+  ...["accept", "accept-encoding", "content-type", "content-encoding", "if-none-match"],
+  ...["x-opaque-id", "x-request-id"],
+];
+/** These describe the connection to the master. */
+const connectionHeaders = ["connection", "keep-alive", "transfer-encoding", "date"];
+
+export async function forward(
+  { raw: client, method, url: path }: FastifyRequest,
+  reply: FastifyReply,
+  deps: HttpDeps,
+): Promise<unknown> {
+  const { connected, secret } = credentialsOf(client);
+  // On this node's TLS connection, the master could not treat the client as an anonymous one.
+  if (connected?.via === "nobody" && secret === undefined) {
+    throw denialOf(connected, `${method} ${path.slice(0, 100)}`, "read");
+  }
+  const aborter = new AbortController();
+  reply.raw.once("close", () => {
+    aborter.abort();
+  });
+  const headers = selected(client.headers, (name) => requestHeaders.includes(name));
+  const response = await deps.budget.holding(async (hold) => {
+    const body = await readBytes(client, { bytesMax: httpBodyBytesMax, hold });
+    return deps.forwarder.send({ client, method, path, headers, body, signal: aborter.signal });
+  });
+  // The stream can fail before fastify reads it.
+  response.on("error", () => undefined);
+  const { statusCode = 502 } = response;
+  const isChange = !["GET", "HEAD", "OPTIONS"].includes(method) && statusCode < 300;
+  if (isChange) await deps.barrier.onAllNodes();
+  reply.headers(selected(response.headers, (name) => !connectionHeaders.includes(name)));
+  return reply.code(statusCode).send(response);
+}
+
+function selected(
+  headers: IncomingHttpHeaders,
+  isWanted: (name: string) => boolean,
+): IncomingHttpHeaders {
+  return Object.fromEntries(Object.entries(headers).filter(([name]) => isWanted(name)));
+}
+
+/** The master applies the templates, and checks the permissions of the client. */
+export function creatorFor(client: IncomingMessage, { forwarder }: HttpDeps): CreateIndex {
+  return async (name) => {
+    // For a master, the paths of such names would have another meaning.
+    if (/^_|^\.{1,2}$|\p{Surrogate}/u.test(name)) {
+      const reason = `Invalid index name [${name}], must be valid Unicode, not '.' or '..', and not start with '_'`;
+      throw new RestError(400, "invalid_index_name_exception", reason, { index: name });
+    }
+    const path = `/${encodeURIComponent(name)}`;
+    const response = await forwarder.send({ client, method: "PUT", path });
+    const error = errorIn(await text(response).catch(() => ""));
+    const { statusCode = 502 } = response;
+    if (statusCode === 200 || error["type"] === "resource_already_exists_exception") return;
+    const { type = "illegal_argument_exception", reason = `status ${statusCode}` } = error;
+    const why = `cannot create the missing index [${name}]: ${String(reason)}`;
+    throw new RestError(statusCode, String(type), why, { index: name, index_uuid: "_na_" });
+  };
+}
+
+function errorIn(body: string): JsonObject {
+  try {
+    const { error } = JSON.parse(body) as JsonObject;
+    return isJsonObject(error) ? error : { reason: error };
+  } catch {
+    return {};
+  }
+}

@@ -1,0 +1,28 @@
+/** The parts of a node that its HTTP server uses. */
+import type { IncomingMessage } from "node:http";
+
+import type { Clock } from "../../base/clock.js";
+import type { Logger } from "../../base/log.js";
+import type { AssembledNode } from "../../node-library/assembly.js";
+import type { Credentials } from "../../node-library/network/call-access.js";
+import { connectionCaller, secretOf } from "../../security/access/callers.js";
+import type { ClientAccess } from "../cluster/client-access.js";
+import type { Forwarder } from "../cluster/forwarder.js";
+import type { NodeMetrics } from "../metrics.js";
+import type { BodyBudget } from "./bodies.js";
+import type { RouteDeps } from "./route.js";
+
+export interface HttpDeps extends RouteDeps, Pick<AssembledNode, "barrier"> {
+  readonly access: ClientAccess;
+  readonly forwarder: Forwarder;
+  readonly budget: BodyBudget;
+  readonly metrics: NodeMetrics;
+  /** Returns the reason why clients should use another node, if there is one. */
+  readonly notReady: () => string | undefined;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+export function credentialsOf({ socket, headers }: IncomingMessage): Credentials {
+  return { connected: connectionCaller(socket), secret: secretOf(headers.authorization) };
+}

@@ -1,0 +1,157 @@
+/** The routes that read documents by their IDs. */
+import { RestError } from "../../api/http/errors.js";
+import { assertDefined } from "../../base/assert.js";
+import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
+import { isJsonNumber } from "../../base/exact-number.js";
+import type { ReadResult } from "../../node-library/documents.js";
+import type { IndexView } from "../../node-library/routing/cluster-view.js";
+import { sourceOf, textOf } from "../documents/body.js";
+import { bodyBytesMax, multiGetItemsMax, multiGetPartCount, responseBytesMax } from "../limits.js";
+import { errorOfFailure, illegalArgument, invalidRequest, itemError } from "../requests/errors.js";
+import { errorBodyOf } from "./errors.js";
+import { objectOf, parsingError, requireKeys } from "../requests/options.js";
+import {
+  type Route,
+  type RouteDeps,
+  type RouteRequest,
+  type RouteResponse,
+  withRawMember,
+} from "./route.js";
+import {
+  filterOfBody,
+  filterOfQuery,
+  type SourceFilter,
+  sourceParameters,
+  wholeSource,
+} from "./source-filter.js";
+
+/** Each read is current and uses the primary, so the last three have nothing to change. */
+const parameters = [...sourceParameters, "realtime", "refresh", "preference"];
+
+export const readRoutes: readonly Route[] = [
+  {
+    methods: ["GET"],
+    paths: ["/:index/_doc/:id"],
+    permission: "read_documents",
+    parameters,
+    respond: get,
+  },
+  {
+    methods: ["GET", "POST"],
+    paths: ["/_mget", "/:index/_mget"],
+    permission: "read_documents",
+    parameters,
+    bodyBytesMax,
+    respond: multiGet,
+  },
+];
+
+interface Wanted {
+  /** An index or an alias. */
+  readonly name: string;
+  readonly id: string;
+  readonly filter: SourceFilter;
+}
+
+async function get(
+  { index: name, id, query }: RouteRequest,
+  deps: RouteDeps,
+): Promise<RouteResponse> {
+  const filter = filterOfQuery(query) ?? wholeSource;
+  const index = await deps.names.forRead(name);
+  const [first] = await deps.router.read(index.name, [id]);
+  const result = assertDefined(first, "the read has a result");
+  if ("reason" in result) throw errorOfFailure(result, index);
+  const status = result.result === "found" ? 200 : 404;
+  return { status, text: documentText(index, { name, id, filter }, result) };
+}
+
+async function multiGet(request: RouteRequest, deps: RouteDeps): Promise<RouteResponse> {
+  const all = wantedOf(request);
+  const texts = new Map<Wanted, string>();
+  let length = 0;
+  for (const [name, group] of groupsOf(all)) {
+    let index = await deps.names.forRead(name).catch(itemError);
+    // The parts limit the memory that large documents need before the size is checked.
+    for (let from = 0; from < group.length; from += multiGetPartCount) {
+      const part = group.slice(from, from + multiGetPartCount);
+      const read = await readPart(deps, index, part);
+      for (const [at, wanted] of part.entries()) texts.set(wanted, read.texts[at] ?? "");
+      length += read.texts.reduce((sum, text) => sum + text.length, 0);
+      // Each further part would wait for the unavailable shard again.
+      index = read.error ?? index;
+      if (length <= responseBytesMax) continue;
+      throw illegalArgument(`the documents have more than ${responseBytesMax} bytes; get fewer`);
+    }
+  }
+  return { text: `{"docs":[${all.map((wanted) => texts.get(wanted)).join()}]}` };
+}
+
+function groupsOf(all: readonly Wanted[]): Map<string, Wanted[]> {
+  const groups = new Map<string, Wanted[]>();
+  for (const wanted of all) {
+    const group = groups.get(wanted.name) ?? [];
+    groups.set(wanted.name, group);
+    group.push(wanted);
+  }
+  return groups;
+}
+
+async function readPart(
+  { router }: RouteDeps,
+  index: IndexView | RestError,
+  part: readonly Wanted[],
+): Promise<{ readonly texts: string[]; readonly error?: RestError | undefined }> {
+  if (index instanceof RestError) return { texts: part.map((one) => errorText(one, index)) };
+  const ids = part.map(({ id }) => id);
+  const results = await router.read(index.name, ids);
+  let error: RestError | undefined;
+  const texts = part.map((wanted, at) => {
+    const result = assertDefined(results[at], "each read has a result");
+    if (!("reason" in result)) return documentText(index, wanted, result);
+    error = errorOfFailure(result, index);
+    return errorText(wanted, error);
+  });
+  return { texts, error };
+}
+
+function documentText(index: IndexView, { id, filter }: Wanted, result: ReadResult): string {
+  const names = { _index: index.name, _id: id };
+  if (result.result !== "found") return JSON.stringify({ ...names, found: false });
+  const { version, sequence, term, body } = result;
+  const fields = { ...names, _version: version, _seq_no: sequence, _primary_term: term };
+  const source = filter === false ? undefined : filter(textOf(sourceOf(body)));
+  return withRawMember({ ...fields, found: true }, "_source", source);
+}
+
+function errorText({ name, id }: Wanted, error: RestError): string {
+  return JSON.stringify({ _index: name, _id: id, error: errorBodyOf(error).error });
+}
+
+function wantedOf({ body, index, query }: RouteRequest): Wanted[] {
+  const fields = objectOf(body);
+  requireKeys(fields, ["docs", "ids"]);
+  const documents = Object.entries(fields).flatMap(([key, list]): unknown[] => {
+    if (!Array.isArray(list)) throw parsingError(`[${key}] must be an array`);
+    return key === "docs" ? list : list.map((id: unknown) => ({ _id: id }));
+  });
+  if (documents.length === 0) throw invalidRequest("no documents to get");
+  if (documents.length > multiGetItemsMax) {
+    throw illegalArgument(`[_mget] gets at most ${multiGetItemsMax} documents; split the request`);
+  }
+  const common = filterOfQuery(query) ?? wholeSource;
+  return documents.map((document, at) => {
+    if (!isJsonObject(document)) throw illegalArgument("[docs] must contain objects");
+    requireKeys(document, ["_index", "_id", "_source"]);
+    const name = textIn(document, "_index") ?? index;
+    const id = textIn(document, "_id");
+    if (name === "") throw invalidRequest(`index is missing for doc ${at}`);
+    if (id === undefined) throw invalidRequest(`id is missing for doc ${at}`);
+    return { name, id, filter: filterOfBody(document["_source"]) ?? common };
+  });
+}
+
+function textIn(document: JsonObject, key: string): string | undefined {
+  const value = document[key];
+  return typeof value === "string" || isJsonNumber(value) ? String(value) : undefined;
+}

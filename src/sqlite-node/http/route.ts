@@ -1,0 +1,48 @@
+/** The type of the routes for documents and searches. */
+import type { HTTPMethods } from "fastify";
+
+import type { Query } from "../../api/http/parameters.js";
+import type { NodePermission } from "../../node-library/network/call-access.js";
+import type { CreateIndex } from "../requests/index-names.js";
+import type { SearchDeps } from "../requests/searches.js";
+import type { WriteDeps } from "../requests/writes.js";
+
+export type RouteDeps = WriteDeps & SearchDeps;
+
+export interface RouteRequest {
+  /** From the path, or empty. */
+  readonly index: string;
+  readonly id: string;
+  readonly query: Query;
+  /** Uncompressed UTF-8. Empty if the request has none. */
+  readonly body: Buffer;
+  readonly create: CreateIndex;
+  /** Time since the request has arrived, in whole milliseconds. */
+  readonly tookMs: () => number;
+}
+
+export interface RouteResponse {
+  /** Default: 200. */
+  readonly status?: number;
+  /** JSON. It is built as text, so that documents keep their exact form. */
+  readonly text: string;
+  readonly location?: string;
+}
+
+export interface Route {
+  /** A `GET` route also serves `HEAD`. */
+  readonly methods: readonly HTTPMethods[];
+  readonly paths: readonly string[];
+  readonly permission: NodePermission;
+  readonly parameters: readonly string[];
+  /** Omitted if the route takes no body. */
+  readonly bodyBytesMax?: number;
+  /** @throws RestError or MasterError */
+  readonly respond: (request: RouteRequest, deps: RouteDeps) => Promise<RouteResponse>;
+}
+
+/** Returns `fields` as JSON, with one more member whose value is JSON already. */
+export function withRawMember(fields: object, key: string, json: string | undefined): string {
+  const text = JSON.stringify(fields);
+  return json === undefined ? text : `${text.slice(0, -1)},"${key}":${json}}`;
+}

@@ -1,0 +1,122 @@
+/** The HTTP server of a node, on port 9200. */
+import fastify, { type FastifyInstance } from "fastify";
+
+import { checkOrigins } from "../../api/http/access.js";
+import { addTlsGate, limitConnectionsPerHost } from "../../api/http/connections.js";
+import { respondToMalformed } from "../../api/http/errors.js";
+import { respondToInvalidHttp } from "../../api/http/invalid-http.js";
+import { httpPathPartLengthMax } from "../../api/limits.js";
+import { opaqueIdField } from "../../api/request-origin.js";
+import { exitCode, FatalError } from "../../base/errors.js";
+import { hostPortText } from "../../base/host-port.js";
+import type { IncomingSecurity } from "../../net/protocol/security.js";
+import { textOf } from "../../node-library/call-error.js";
+import { httpConnectionsMax, httpRequestMs, httpStopGraceMs } from "../limits.js";
+import { addDocumentRoutes } from "./document-handlers.js";
+import { respondToErrors } from "./errors.js";
+import { forward } from "./forwarding.js";
+import { credentialsOf, type HttpDeps } from "./http-deps.js";
+
+export interface HttpOptions {
+  readonly host: string;
+  /** 0 selects a free port. */
+  readonly port: number;
+  readonly advertiseHost: string;
+  readonly corsOrigins: readonly string[];
+  readonly security: IncomingSecurity | undefined;
+}
+
+export interface HttpServer {
+  readonly port: number;
+  /** Lets running requests finish for a limited time. */
+  stop(): Promise<void>;
+}
+
+/** @throws FatalError if the port cannot be used. */
+export async function startHttpServer(options: HttpOptions, deps: HttpDeps): Promise<HttpServer> {
+  const app = createApp();
+  const gate = options.security && addTlsGate(app.server, options.security);
+  const bounds = { countMax: httpConnectionsMax, perHostCountMax: httpConnectionsMax };
+  limitConnectionsPerHost(app.server, bounds, deps);
+  let isStopping = false;
+  respondToErrors(app, deps.log);
+  checkOrigins(app, { ...options, takesWrites: true });
+  app.addHook("onSend", (request, reply, _payload, done) => {
+    const opaqueId = request.headers[opaqueIdField];
+    if (opaqueId !== undefined) reply.header(opaqueIdField, opaqueId);
+    if (isStopping) reply.header("connection", "close");
+    done();
+  });
+  app.addHook("onResponse", ({ method, routeOptions }, { statusCode, elapsedTime }, done) => {
+    deps.metrics.httpRequest(method, routeOptions.url ?? "unknown", statusCode, elapsedTime / 1000);
+    done();
+  });
+  addProbes(app, deps);
+  addDocumentRoutes(app, deps);
+  app.all("/*", (request, reply) => forward(request, reply, deps));
+  return {
+    port: await listen(app, options),
+    stop: async () => {
+      isStopping = true;
+      gate?.close();
+      const timer = deps.clock.after(httpStopGraceMs, () => {
+        app.server.closeAllConnections();
+      });
+      await app.close();
+      timer.cancel();
+    },
+  };
+}
+
+function createApp(): FastifyInstance {
+  const rejectSchemas = (): never => {
+    throw new Error("routes must not have fastify schemas");
+  };
+  const app = fastify({
+    logger: false,
+    requestTimeout: httpRequestMs,
+    forceCloseConnections: "idle",
+    // A request that has reached a stopping node is still served.
+    return503OnClosing: false,
+    frameworkErrors: respondToMalformed,
+    clientErrorHandler: respondToInvalidHttp,
+    schemaController: {
+      compilersFactory: { buildValidator: rejectSchemas, buildSerializer: rejectSchemas },
+    },
+    routerOptions: { ignoreTrailingSlash: true, maxParamLength: httpPathPartLengthMax },
+  });
+  app.server.maxConnections = httpConnectionsMax;
+  // A handler reads its body itself, after it has checked the client.
+  for (const method of ["POST", "PUT", "DELETE", "PATCH", "OPTIONS"]) {
+    app.addHttpMethod(method, { hasBody: false, overrideExisting: true });
+  }
+  return app;
+}
+
+function addProbes(app: FastifyInstance, { access, metrics, notReady }: HttpDeps): void {
+  for (const path of ["/livez", "/health"]) app.get(path, () => ({ status: "alive" }));
+  app.get("/ready", (_request, reply) => {
+    const reason = notReady();
+    if (reason === undefined) return { status: "ready" };
+    return reply.code(503).send({ status: "not ready", reason });
+  });
+  app.get("/metrics", async ({ raw }, reply) => {
+    await access.require(credentialsOf(raw), "GET /metrics", "metrics");
+    reply.type(metrics.registry.contentType);
+    return metrics.registry.metrics();
+  });
+}
+
+async function listen(app: FastifyInstance, { host, port }: HttpOptions): Promise<number> {
+  await app.ready();
+  try {
+    await app.listen({ host, port });
+  } catch (thrown) {
+    const text =
+      `cannot listen on ${hostPortText({ host, port })} for HTTP: ${textOf(thrown)}; free this ` +
+      "port, or choose another http_port (Go coordination nodes use 9200, too)";
+    throw new FatalError(exitCode.temporary, text, { host, port }, thrown);
+  }
+  const address = app.server.address();
+  return typeof address === "object" && address !== null ? address.port : port;
+}

@@ -1,0 +1,82 @@
+/** The options and results that single writes and bulk requests share. */
+import { RestError } from "../../api/http/errors.js";
+import { durationMsOf, type Query } from "../../api/http/parameters.js";
+import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
+import type { Operation } from "../../node-library/documents.js";
+import { idBytesMax } from "../../node-library/replication/limits.js";
+import { invalidRequest } from "../requests/errors.js";
+import type { WriteOptions, Written } from "../requests/writes.js";
+import { countOf, objectOf, requireKeys, switchOf, wordOf } from "../requests/options.js";
+import type { RouteRequest } from "./route.js";
+
+export const writeParameters: readonly string[] = ["refresh", "timeout", "wait_for_active_shards"];
+
+/** `refresh` needs no work, because an acknowledged document is searchable. @throws RestError */
+export function writeOptionsOf({ query, create }: RouteRequest): WriteOptions {
+  wordOf("refresh", query["refresh"], ["true", "false", "wait_for", ""]);
+  wordOf("wait_for_active_shards", query["wait_for_active_shards"], ["1", "0"]);
+  return { create, waitMs: durationMsOf(query, "timeout") };
+}
+
+/** Reads `if_seq_no` and `if_primary_term`. @throws RestError */
+export function conditionOf(
+  action: Operation["action"],
+  options: JsonObject,
+): Pick<Operation, "expected"> {
+  const sequence = countOf("if_seq_no", options["if_seq_no"]);
+  const term = countOf("if_primary_term", options["if_primary_term"]) ?? 0;
+  if (sequence === undefined) {
+    if (term === 0) return {};
+    throw invalidRequest(`ifSeqNo is unassigned, but primary term is [${term}]`);
+  }
+  if (term === 0) throw invalidRequest("ifSeqNo is set, but primary term is [0]");
+  if (action === "create") {
+    throw invalidRequest("create operations do not support compare and set. use index instead");
+  }
+  if (action === "upsert")
+    throw invalidRequest("compare and write operations can not be used with upsert");
+  return { expected: { sequence, term } };
+}
+
+/** @throws RestError */
+export function requireShortId(id: string): void {
+  const bytes = Buffer.byteLength(id);
+  if (bytes <= idBytesMax) return;
+  throw invalidRequest(
+    `id is too long, must be no longer than ${idBytesMax} bytes but was: ${bytes}`,
+  );
+}
+
+/** Parses the body of an update. @throws RestError */
+export function updateOf(body: Buffer): Pick<Operation, "action" | "source"> {
+  const fields = objectOf(body);
+  const errorOf = (reason: string): RestError =>
+    new RestError(400, "x_content_parse_exception", reason);
+  requireKeys(fields, ["doc", "doc_as_upsert"], errorOf);
+  const { doc } = fields;
+  if (doc === undefined) throw invalidRequest("script or doc is missing");
+  if (!isJsonObject(doc)) throw errorOf("[doc] must be an object");
+  const isUpsert = switchOf("doc_as_upsert", fields["doc_as_upsert"]) === true;
+  return { action: isUpsert ? "upsert" : "update", source: Buffer.from(JSON.stringify(doc)) };
+}
+
+export function statusOf({ result }: Written): number {
+  if (result === "created") return 201;
+  return result === "not_found" ? 404 : 200;
+}
+
+export function fieldsOf(id: string, written: Written, { refresh }: Query): object {
+  const { index, result, copiesCount } = written;
+  const isNoop = result === "noop";
+  const total = isNoop ? 0 : index.replicasCount + 1;
+  return {
+    _index: index.name,
+    _id: id,
+    _version: written.version,
+    result,
+    forced_refresh: (refresh === "true" || refresh === "") && !isNoop ? true : undefined,
+    _shards: { total, successful: Math.min(total, copiesCount), failed: 0 },
+    _seq_no: written.sequence,
+    _primary_term: written.term,
+  };
+}

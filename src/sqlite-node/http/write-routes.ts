@@ -1,0 +1,89 @@
+/** The routes that write one document. */
+import { RestError } from "../../api/http/errors.js";
+import { assertDefined } from "../../base/assert.js";
+import type { Operation } from "../../node-library/documents.js";
+import { bodyBytesMax } from "../limits.js";
+import { invalidRequest } from "../requests/errors.js";
+import { applyWrites, newDocumentId } from "../requests/writes.js";
+import { countOf, wordOf } from "../requests/options.js";
+import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
+import { conditionOf, fieldsOf, requireShortId, statusOf, updateOf } from "./write-format.js";
+import { writeOptionsOf, writeParameters } from "./write-format.js";
+
+const parameters = [...writeParameters, "if_seq_no", "if_primary_term"];
+const withBody = { permission: "write_documents", bodyBytesMax } as const;
+
+export const writeRoutes: readonly Route[] = [
+  {
+    ...withBody,
+    methods: ["PUT", "POST"],
+    paths: ["/:index/_doc/:id"],
+    parameters: [...parameters, "op_type"],
+    respond: (request, deps) => {
+      const action = wordOf("op_type", request.query["op_type"], ["index", "create"]) ?? "index";
+      return write(request, deps, { action, source: requiredBody(request) });
+    },
+  },
+  {
+    ...withBody,
+    methods: ["POST"],
+    paths: ["/:index/_doc"],
+    parameters: [...writeParameters, "op_type"],
+    respond: (request, deps) => {
+      wordOf("op_type", request.query["op_type"], ["index", "create"]);
+      const operation = { action: "create", source: requiredBody(request) } as const;
+      return write({ ...request, id: newDocumentId() }, deps, operation);
+    },
+  },
+  {
+    ...withBody,
+    methods: ["PUT", "POST"],
+    paths: ["/:index/_create/:id"],
+    parameters: [...parameters, "op_type"],
+    respond: (request, deps) => {
+      wordOf("op_type", request.query["op_type"], ["create"]);
+      return write(request, deps, { action: "create", source: requiredBody(request) });
+    },
+  },
+  {
+    ...withBody,
+    methods: ["POST"],
+    paths: ["/:index/_update/:id"],
+    parameters: [...parameters, "retry_on_conflict"],
+    respond: (request, deps) => {
+      // The primary merges an update in one step, so it never conflicts with another write.
+      countOf("retry_on_conflict", request.query["retry_on_conflict"]);
+      return write(request, deps, updateOf(request.body));
+    },
+  },
+  {
+    methods: ["DELETE"],
+    paths: ["/:index/_doc/:id"],
+    permission: "write_documents",
+    parameters,
+    respond: (request, deps) => write(request, deps, { action: "delete" }),
+  },
+];
+
+function requiredBody({ body }: RouteRequest): Buffer {
+  if (body.length > 0) return body;
+  throw new RestError(400, "parse_exception", "request body is required");
+}
+
+async function write(
+  request: RouteRequest,
+  deps: RouteDeps,
+  operation: Pick<Operation, "action" | "source">,
+): Promise<RouteResponse> {
+  const { index, id, query } = request;
+  if (id === "") throw invalidRequest("id is missing");
+  if (operation.action !== "delete") requireShortId(id);
+  const one = { ...operation, ...conditionOf(operation.action, query), index, id };
+  const [first] = await applyWrites(deps, [one], writeOptionsOf(request));
+  const result = assertDefined(first, "the write has a result");
+  if ("error" in result) throw result.error;
+  const response = { status: statusOf(result), text: JSON.stringify(fieldsOf(id, result, query)) };
+  if (result.result !== "created") return response;
+  const location = `/${encodeURIComponent(result.index.name)}/_doc/${encodeURIComponent(id)}`;
+  return { ...response, location };
+}

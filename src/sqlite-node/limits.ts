@@ -1,0 +1,69 @@
+/** Limits of `quidditch-node`. */
+
+export const sourceBytesMax: number = 4 * 2 ** 20;
+/** Maximum nesting of objects and arrays in a source. */
+export const sourceLevelsMax = 100;
+/** Maximum number of different fields in one document. */
+export const documentFieldsMax = 10_000;
+/** Maximum length of a field name, including the names of the objects around it. */
+export const fieldNameLengthMax = 1000;
+/** Lucene has the same limit. */
+export const keywordBytesMax = 32_766;
+
+export const hitsMax = 10_000;
+/** Maximum total size of the sources in the result of one shard. */
+export const resultBytesMax: number = 15 * 2 ** 20;
+export const queryLevelsMax = 20;
+/** Maximum number of clauses and of words in a query. */
+export const clausesMax = 1024;
+/** SQLite allows 32,766 parameters in a statement. */
+export const queryValuesMax = 30_000;
+export const sortKeysMax = 16;
+/** Number of parsed mappings that a search thread keeps. */
+export const searchedMappingsCountMax = 32;
+/** Below the time after which the node that sent the search gives up. */
+export const searchMsMax = 25_000;
+/** Time for which a search waits for a primary. Many clients give up after 10 s. */
+export const searchWaitMs = 8000;
+/** Number of shards that one search uses at the same time. */
+export const searchedShardsCountMax = 32;
+/** OpenSearch reports a larger total only as a lower bound, unless the client wants more. */
+export const trackedHitsCount = 10_000;
+/** gRPC clients accept messages of 4 MiB by default. */
+export const coordinationMessageBytesMax: number = 4 * 2 ** 20 - 1024;
+
+/** Maximum size of the body of a bulk request, also after decompression. */
+export const bulkBytesMax: number = 100 * 2 ** 20;
+/** Maximum size of other bodies. */
+export const bodyBytesMax: number = 8 * 2 ** 20;
+/** Maximum size of the bodies of all running requests. */
+export const heldBytesMax: number = 256 * 2 ** 20;
+export const bulkItemsMax = 200_000;
+export const multiGetItemsMax = 10_000;
+/** Maximum size of the documents in the response to `_mget` or `_search`. */
+export const responseBytesMax: number = 100 * 2 ** 20;
+/** Maximum number of missing indices that one request creates at the same time. */
+export const createdIndicesCountMax = 8;
+export const httpConnectionsMax = 4096;
+export const httpRequestMs = 120_000;
+/** When the node stops: time for running HTTP requests. */
+export const httpStopGraceMs = 10_000;
+
+/** Deadline of a call that reads from one master. */
+export const masterCallMs = 3000;
+/** Interval at which a node fetches the changed mappings of its copies. */
+export const mappingsIntervalMs = 1000;
+/** Time for which a node uses the roles of a token without asking a master again. */
+export const accessCacheMs = 10_000;
+/** The same while no master responds. */
+export const accessCacheMsMax = 600_000;
+export const accessCacheCountMax = 10_000;
+/** Time without data after which a forwarded request is given up. */
+export const forwardIdleMs = 600_000;
+/** Maximum number of names and patterns in `_source`. */
+export const sourcePatternsMax = 1000;
+/** Number of lines or items after which a request lets other work run. */
+export const itemsPerSliceCount = 2000;
+/** Number of documents that `_mget` reads at the same time. */
+export const multiGetPartCount = 100;
+export const healthTimeoutMs = 3000;

@@ -1,0 +1,120 @@
+/** Starts and stops `quidditch-node`: the library, the SQLite engine, and the ports for clients. */
+import type { Logger } from "../base/log.js";
+import { type AssembledNode, assembleNode } from "../node-library/assembly.js";
+import { createDeferred, nodeClock as clock } from "../node-library/async.js";
+import type { DataCalls } from "../node-library/network/calls.js";
+import { ClientAccess } from "./cluster/client-access.js";
+import { Forwarder } from "./cluster/forwarder.js";
+import { Mappings } from "./cluster/mappings.js";
+import type { NodeConfig } from "./config/node-config.js";
+import { addDocumentService } from "./grpc/document-service.js";
+import { BodyBudget } from "./http/bodies.js";
+import type { HttpDeps } from "./http/http-deps.js";
+import { startHttpServer } from "./http/server.js";
+import { masterCallMs, searchMsMax } from "./limits.js";
+import { createMetrics } from "./metrics.js";
+import { IndexNames } from "./requests/index-names.js";
+import { createSqliteEngine } from "./sqlite/engine.js";
+
+export interface RunningNode {
+  /** gRPC address, as `host:port`. */
+  readonly address: string;
+  readonly httpPort: number;
+  /** See {@link NodeHandle.registered}. */
+  registered(): Promise<boolean>;
+  reloadCertificates(): Promise<void>;
+  /** Lets running requests finish, unregisters the node, and closes its files. */
+  stop(): Promise<void>;
+}
+
+export interface NodeDeps {
+  readonly log: Logger;
+  readonly onFatal: (error: unknown) => void;
+}
+
+interface Phase {
+  isRegistered: boolean;
+  isStopping: boolean;
+  coordinationCallMs: number | undefined;
+}
+
+/** Does not wait for a master. @throws FatalError if a port, the directory or a file is unusable. */
+export async function startQuidditchNode(config: NodeConfig, deps: NodeDeps): Promise<RunningNode> {
+  const { log, onFatal } = deps;
+  const phase: Phase = { isRegistered: false, isStopping: false, coordinationCallMs: undefined };
+  const mappings = createDeferred<Mappings>();
+  const engine = createSqliteEngine({
+    mappingOf: async (index) => (await mappings.promise).of(index),
+    searchMsMax,
+  });
+  const node = await assembleNode(
+    { ...config.node, engine, logger: log, onFatal },
+    { plainRoles: config.plainRoles, dataCalls: (calls) => withCoordinationAge(calls, phase) },
+  );
+  const clientDeps = clientDepsOf(node, { log, phase, version: config.node.version ?? "" });
+  const onCoordinationCall = (): void => {
+    phase.coordinationCallMs = clock.monotonicMs();
+  };
+  addDocumentService(node.server, { ...clientDeps, onCoordinationCall });
+  mappings.resolve(new Mappings(node));
+  mappings.promise.then((one) => one.keepCurrent()).catch(onFatal);
+  const registered = node.handle.registered().then((is) => (phase.isRegistered = is));
+  const stopNode = (): Promise<void> => node.handle.stop().then(() => engine.stop());
+  const httpOptions = { ...config.http, security: node.security?.own?.http };
+  const http = await startHttpServer(httpOptions, clientDeps).catch(async (error: unknown) => {
+    await stopNode();
+    throw error;
+  });
+  return {
+    address: node.handle.address,
+    httpPort: http.port,
+    registered: () => registered,
+    reloadCertificates: async () => node.security?.own?.files.reload(),
+    stop: async () => {
+      phase.isStopping = true;
+      await http.stop();
+      await stopNode();
+    },
+  };
+}
+
+function withCoordinationAge(calls: DataCalls, phase: Phase): DataCalls {
+  return {
+    ...calls,
+    GetNodeStats: async (request) => {
+      const stats = await calls.GetNodeStats(request);
+      if (phase.coordinationCallMs === undefined) return stats;
+      const ageMs = Math.round(clock.monotonicMs() - phase.coordinationCallMs);
+      return { ...stats, coordination_call_age_ms: ageMs };
+    },
+  };
+}
+
+function clientDepsOf(
+  node: AssembledNode,
+  {
+    log,
+    phase,
+    version,
+  }: { readonly log: Logger; readonly phase: Phase; readonly version: string },
+): HttpDeps {
+  const { router, view, barrier, masters } = node;
+  const notReady = (): string | undefined => {
+    if (phase.isStopping) return "the node is stopping";
+    if (!phase.isRegistered) return "no master has registered this node yet; see its log";
+    return view.isKnown ? undefined : "no master has sent the cluster state yet";
+  };
+  const limits = { deadlineMs: masterCallMs, signal: node.stopping };
+  const access = new ClientAccess(
+    (token) => masters.tryEach((link) => link.call("GetAccess", { token }, limits)),
+    clock,
+  );
+  const budget = new BodyBudget();
+  const isReady = (): boolean => notReady() === undefined;
+  const metrics = createMetrics({ ...node, version, isReady, heldBytes: () => budget.heldBytes });
+  return {
+    ...{ router, view, barrier, access, budget, metrics, notReady, clock, log },
+    names: new IndexNames(node),
+    forwarder: new Forwarder(node),
+  };
+}

@@ -1,0 +1,70 @@
+/** The request and the result of a search on one shard. Both are JSON that keeps all digits. */
+import { parseJson, type ExactNumber } from "../../base/exact-number.js";
+import { textOf } from "../documents/body.js";
+
+/** `query`, `sort` and `searchAfter` are in OpenSearch's format. The shard validates them. */
+export interface ShardRequest {
+  /** Default: `match_all`. */
+  readonly query?: unknown;
+  readonly sort?: unknown;
+  readonly searchAfter?: unknown;
+  /** The sum of the client's `from` and `size`. With 0, the shard only counts. */
+  readonly size: number;
+  readonly includesSources: boolean;
+  /** If given, the hits end before their sources exceed this size. */
+  readonly hitsBytesMax?: number;
+  readonly timeoutMs?: number | undefined;
+}
+
+/**
+ * As in OpenSearch, a missing keyword is null, and a missing number is the highest or lowest value
+ * of its type, which can be the string `Infinity` or `-Infinity`. Keywords sort by UTF-8 bytes.
+ */
+export type SortValue = string | number | ExactNumber | null;
+
+export interface Hit {
+  readonly id: string;
+  /** Null if the sort order does not use scores. */
+  readonly score: number | null;
+  /** Empty if the request has no `sort`. */
+  readonly sort: readonly SortValue[];
+  readonly sequence: number;
+  readonly term: number;
+  readonly version: number;
+  /** The JSON text that the client sent. */
+  readonly source?: string;
+}
+
+/** The meaning of one position in {@link Hit.sort}. */
+export interface SortOrder {
+  readonly isKeyword: boolean;
+  readonly isDescending: boolean;
+  readonly isMissingFirst: boolean;
+}
+
+export type ShardResult =
+  | {
+      readonly kind: "hits";
+      readonly total: number;
+      readonly hits: readonly Hit[];
+      /** Omitted if the request only counts. */
+      readonly order?: readonly SortOrder[];
+    }
+  /** The request is invalid, or it took too long. Then the type is `timeout_exception`. */
+  | { readonly kind: "rejected"; readonly type: string; readonly reason: string };
+
+export function encodeRequest(request: ShardRequest): Uint8Array {
+  return Buffer.from(JSON.stringify(request));
+}
+
+export function decodeRequest(bytes: Uint8Array): ShardRequest {
+  return parseJson(textOf(bytes)) as ShardRequest;
+}
+
+export function encodeResult(result: ShardResult): Uint8Array {
+  return new TextEncoder().encode(JSON.stringify(result));
+}
+
+export function decodeResult(bytes: Uint8Array): ShardResult {
+  return parseJson(textOf(bytes)) as ShardResult;
+}

@@ -1,0 +1,57 @@
+/** The errors of requests for documents, with OpenSearch's types and statuses. */
+import { RestError } from "../../api/http/errors.js";
+import { noSuchIndex } from "../../api/http/index-expressions.js";
+import { errorTable, MasterError } from "../../base/errors.js";
+import type { Failure } from "../../node-library/documents.js";
+import type { IndexView } from "../../node-library/routing/cluster-view.js";
+
+export function illegalArgument(reason: string): RestError {
+  return new RestError(400, "illegal_argument_exception", reason);
+}
+
+export function invalidRequest(problem: string): RestError {
+  const reason = `Validation Failed: 1: ${problem};`;
+  return new RestError(400, "action_request_validation_exception", reason);
+}
+
+export function unsupported(what: string, advice = "remove it from the request"): RestError {
+  return illegalArgument(`${what} is not supported by quidditch-node; ${advice}`);
+}
+
+export function closedIndex({ name, uuid }: IndexView): RestError {
+  return new RestError(400, "index_closed_exception", "closed", { index: name, index_uuid: uuid });
+}
+
+export function errorOfFailure({ result, reason }: Failure, index: IndexView): RestError {
+  switch (result) {
+    case "no_index":
+      return noSuchIndex(index.name);
+    case "closed":
+      return closedIndex(index);
+    case "blocked":
+      return new RestError(403, "cluster_block_exception", reason);
+    case "rejected":
+      return new RestError(503, "shard_search_exception", reason);
+    case "unavailable":
+      return new RestError(503, "unavailable_shards_exception", reason);
+    case "unknown": {
+      const text = `${reason}; the write may have been applied`;
+      return new RestError(503, "unavailable_shards_exception", text);
+    }
+  }
+}
+
+/** Returns undefined for an error that is a bug. */
+export function restErrorOf(thrown: unknown): RestError | undefined {
+  if (thrown instanceof RestError) return thrown;
+  if (!(thrown instanceof MasterError)) return undefined;
+  const { http, type } = errorTable[thrown.code];
+  return new RestError(http, type, thrown.message);
+}
+
+/** For the `catch` of work on one item of a request. @throws an error that is a bug. */
+export function itemError(thrown: unknown): RestError {
+  const error = restErrorOf(thrown);
+  if (error === undefined) throw thrown;
+  return error;
+}

@@ -1,0 +1,170 @@
+/** Finds the indices that a request names, and checks that the request may use them. */
+import { resolveNames } from "../../api/http/date-math.js";
+import { RestError } from "../../api/http/errors.js";
+import { noSuchIndex, selectNames } from "../../api/http/index-expressions.js";
+import type { Query } from "../../api/http/parameters.js";
+import { MasterError } from "../../base/errors.js";
+import { parseJson } from "../../base/exact-number.js";
+import { globOf } from "../../base/glob.js";
+import { runToEnd } from "../../base/steps.js";
+import type { AssembledNode } from "../../node-library/assembly.js";
+import type { ClusterView, IndexView } from "../../node-library/routing/cluster-view.js";
+import { closedIndex, illegalArgument, unsupported } from "./errors.js";
+
+export interface SearchedIndex {
+  readonly index: IndexView;
+  /** A document must match one of these queries. Empty if the index is not filtered. */
+  readonly filters: readonly unknown[];
+}
+
+/** Creates an index with the permissions of a client. @throws RestError or MasterError */
+export type CreateIndex = (name: string) => Promise<void>;
+
+const blocks = {
+  read: [["read", 403, "FORBIDDEN/7/index read (api)"]],
+  write: [
+    ["read_only", 403, "FORBIDDEN/5/index read-only (api)"],
+    ["write", 403, "FORBIDDEN/8/index write (api)"],
+    ["read_only_allow_delete", 429, "TOO_MANY_REQUESTS/12/index read-only-allow-delete"],
+  ],
+} as const;
+
+/** Each method throws a RestError or MasterError. */
+export class IndexNames {
+  readonly #node: Pick<AssembledNode, "view" | "barrier">;
+
+  constructor(node: Pick<AssembledNode, "view" | "barrier">) {
+    this.#node = node;
+  }
+
+  async forRead(given: string): Promise<IndexView> {
+    const name = withoutDateMath(given);
+    const [index, ...others] = await this.#indicesOf(name);
+    if (index === undefined) throw noSuchIndex(name, "index_expression");
+    if (others.length > 0) {
+      const names = [index, ...others].map((one) => one.name).join(", ");
+      throw illegalArgument(
+        `alias [${name}] has more than one index associated with it [${names}], ` +
+          "can't execute a single index op",
+      );
+    }
+    requireNoRouting(name, index.aliases.get(name)?.index_routing);
+    return usable(index, "read");
+  }
+
+  /** Without `create`, a missing index is an error. */
+  async forWrite(given: string, create?: CreateIndex): Promise<IndexView> {
+    const name = withoutDateMath(given);
+    let indices = await this.#indicesOf(name);
+    if (indices.length === 0 && create !== undefined) {
+      requireAutoCreation(name, this.#node.view.settings["action.auto_create_index"]);
+      await create(name);
+      indices = await this.#indicesOf(name);
+    }
+    if (indices.length === 0) throw noSuchIndex(name, "index_expression");
+    const index = indices.find(
+      ({ aliases }) => aliases.get(name)?.is_write_index ?? indices.length === 1,
+    );
+    if (index === undefined) {
+      throw illegalArgument(
+        `no write index is defined for alias [${name}]; set is_write_index on one of its indices`,
+      );
+    }
+    requireNoRouting(name, index.aliases.get(name)?.index_routing);
+    requireNoPipeline(index);
+    return usable(index, "write");
+  }
+
+  /** `query` has `ignore_unavailable`, `allow_no_indices` and `expand_wildcards`. */
+  async forSearch(given: string, query: Query): Promise<SearchedIndex[]> {
+    const expression = withoutDateMath(given) || "_all";
+    const indices = await this.select(expression, query);
+    const isNamed = matcherOf(expression);
+    return indices.map((index) => {
+      const aliases = isNamed(index.name) ? [] : [...index.aliases].filter(([one]) => isNamed(one));
+      for (const [alias, { search_routing: routing }] of aliases) requireNoRouting(alias, routing);
+      const texts = aliases.map(([, { filter }]) => filter);
+      const filters = texts.includes("") ? [] : texts.map(parseJson);
+      return { index: usable(index, "read"), filters };
+    });
+  }
+
+  /** Returns open indices. */
+  async select(expression: string, query: Query): Promise<IndexView[]> {
+    const { view } = this.#node;
+    const isUnknown = (part: string): boolean => !/^-|\*|^_all$/.test(part) && !exists(part, view);
+    if (!view.isKnown || expression.split(",").some(isUnknown)) await this.#catchUp();
+    const scope = { catalog: view, hasAliases: true };
+    const names = runToEnd(selectNames(expression, { expand_wildcards: "open", ...query }, scope));
+    const indices = names.flatMap((name) => view.indices.get(name) ?? []);
+    const closed = indices.find(({ state }) => state === "closed");
+    if (closed === undefined) return indices;
+    if (!["", "true"].includes(query["ignore_unavailable"] ?? "false")) throw closedIndex(closed);
+    return indices.filter(({ state }) => state === "open");
+  }
+
+  async #indicesOf(name: string): Promise<IndexView[]> {
+    const { view } = this.#node;
+    if (!exists(name, view)) await this.#catchUp();
+    const names = view.indices.has(name) ? [name] : view.indexNamesOf(name);
+    return names.flatMap((one) => view.indices.get(one) ?? []);
+  }
+
+  /** The masters may just have created the name. */
+  async #catchUp(): Promise<void> {
+    await this.#node.barrier.onThisNode();
+    if (this.#node.view.isKnown) return;
+    throw new MasterError("no_leader", "no master has sent the cluster state to this node yet");
+  }
+}
+
+function exists(name: string, view: ClusterView): boolean {
+  return view.indices.has(name) || view.indexNamesOf(name).length > 0;
+}
+
+function withoutDateMath(expression: string): string {
+  return expression.includes("<") ? resolveNames(expression, Date.now()) : expression;
+}
+
+/** The last part of the expression that matches a name decides. */
+function matcherOf(expression: string): (name: string) => boolean {
+  if (expression === "_all") return () => true;
+  const parts = expression.split(",").map((part) => {
+    const isExcluded = part.startsWith("-");
+    return { isExcluded, matches: globOf(isExcluded ? part.slice(1) : part) };
+  });
+  return (name) => parts.findLast(({ matches }) => matches(name))?.isExcluded === false;
+}
+
+function usable(index: IndexView, access: keyof typeof blocks): IndexView {
+  if (index.state === "closed") throw closedIndex(index);
+  for (const [name, status, description] of blocks[access]) {
+    const key = `index.blocks.${name}`;
+    if (index.settings.custom[key] !== "true") continue;
+    const text = `index [${index.name}] blocked by: [${description}]; to remove the block, set [${key}] to null`;
+    throw new RestError(status, "cluster_block_exception", text);
+  }
+  return index;
+}
+
+function requireNoRouting(alias: string, routing = ""): void {
+  if (routing === "") return;
+  throw unsupported(`the routing of alias [${alias}]`, "create the alias without it");
+}
+
+function requireNoPipeline({ name, settings }: IndexView): void {
+  for (const key of ["index.default_pipeline", "index.final_pipeline"]) {
+    if ((settings.custom[key] ?? "_none") === "_none") continue;
+    throw unsupported(`the pipeline of index [${name}]`, `set [${key}] to null`);
+  }
+}
+
+/** The setting is `true`, `false`, or a list of patterns in which the first match decides. */
+function requireAutoCreation(name: string, setting = "true"): void {
+  if (setting === "true") return;
+  const patterns = setting === "false" ? [] : setting.split(",").map((one) => one.trim());
+  const match = patterns.find((one) => globOf(one.replace(/^[-+]/, ""))(name));
+  if (match !== undefined && !match.startsWith("-")) return;
+  const text = `no such index [${name}], and [action.auto_create_index] is [${setting}]`;
+  throw new RestError(404, "index_not_found_exception", text, { index: name, index_uuid: "_na_" });
+}

@@ -1,0 +1,148 @@
+/** Applies the writes of one request, which can be for several indices. */
+import { randomFillSync } from "node:crypto";
+
+import { RestError } from "../../api/http/errors.js";
+import { assertDefined } from "../../base/assert.js";
+import type { AssembledNode } from "../../node-library/assembly.js";
+import type { Operation, Outcome } from "../../node-library/documents.js";
+import type { IndexView } from "../../node-library/routing/cluster-view.js";
+import { shardOf } from "../../node-library/routing/routing.js";
+import { createdIndicesCountMax } from "../limits.js";
+import { errorOfFailure, itemError } from "./errors.js";
+import type { CreateIndex, IndexNames } from "./index-names.js";
+import { forEachLimited } from "./limited.js";
+
+export interface Write extends Operation {
+  /** An index or an alias. */
+  readonly index: string;
+  /** Set if the request is invalid for this write alone. */
+  readonly error?: RestError;
+}
+
+export interface Written {
+  readonly index: IndexView;
+  readonly result: "created" | "updated" | "deleted" | "not_found" | "noop";
+  readonly sequence: number;
+  readonly term: number;
+  readonly version: number;
+  /** Number of the active copies of the shard, as far as this node knows. */
+  readonly copiesCount: number;
+}
+
+export interface NotWritten {
+  readonly indexName: string;
+  readonly error: RestError;
+}
+
+export interface WriteDeps extends Pick<AssembledNode, "router" | "view"> {
+  readonly names: IndexNames;
+}
+
+export interface WriteOptions {
+  /** If omitted, a missing index is an error. */
+  readonly create?: CreateIndex;
+  readonly waitMs?: number | undefined;
+}
+
+/** Returns one result for each write. Writes of one ID to one index apply in their order. */
+export async function applyWrites(
+  deps: WriteDeps,
+  writes: readonly Write[],
+  { create, waitMs }: WriteOptions,
+): Promise<(Written | NotWritten)[]> {
+  const targets = await targetsOf(deps.names, writes, create);
+  const results = new Array<Written | NotWritten>(writes.length);
+  const groups = new Map<string, { index: IndexView; positions: number[]; writes: Write[] }>();
+  for (const [position, write] of writes.entries()) {
+    const index = write.error ?? assertDefined(targets.get(write.index), "each name has a target");
+    if (index instanceof RestError) {
+      results[position] = { indexName: write.index, error: index };
+      continue;
+    }
+    const group = groups.get(index.name) ?? { index, positions: [], writes: [] };
+    groups.set(index.name, group);
+    group.positions.push(position);
+    group.writes.push(write);
+  }
+  const runs = [...groups.values()].map(async (group) => {
+    const outcomes = await deps.router.write(group.index.name, group.writes, waitMs);
+    for (const [at, write] of group.writes.entries()) {
+      const outcome = assertDefined(outcomes[at], "each write has an outcome");
+      results[group.positions[at] ?? 0] = resultOf(deps, group.index, write, outcome);
+    }
+  });
+  await Promise.all(runs);
+  return results;
+}
+
+async function targetsOf(
+  names: IndexNames,
+  writes: readonly Write[],
+  create: CreateIndex | undefined,
+): Promise<ReadonlyMap<string, IndexView | RestError>> {
+  // As in OpenSearch, deletions alone create no index.
+  const creates = new Map<string, boolean>();
+  for (const { index, action, error } of writes) {
+    if (error === undefined) creates.set(index, creates.get(index) === true || action !== "delete");
+  }
+  const targets = new Map<string, IndexView | RestError>();
+  await forEachLimited(creates, createdIndicesCountMax, async ([name, mayCreate]) => {
+    targets.set(name, await names.forWrite(name, mayCreate ? create : undefined).catch(itemError));
+  });
+  return targets;
+}
+
+function resultOf(
+  { view }: WriteDeps,
+  index: IndexView,
+  write: Write,
+  outcome: Outcome,
+): Written | NotWritten {
+  const indexName = index.name;
+  if (outcome.result === "invalid") {
+    return { indexName, error: new RestError(400, outcome.type, outcome.reason) };
+  }
+  if ("reason" in outcome) return { indexName, error: errorOfFailure(outcome, index) };
+  const { result, sequence, term, version } = outcome;
+  const shard = shardOf(write.id, index.shardsCount);
+  if (result === "missing" || result === "conflict") {
+    const details = { index: indexName, shard: String(shard), index_uuid: index.uuid };
+    const [status, type, text] =
+      result === "missing"
+        ? ([404, "document_missing_exception", "document missing"] as const)
+        : ([409, "version_conflict_engine_exception", conflictText(write, outcome)] as const);
+    return { indexName, error: new RestError(status, type, `[${write.id}]: ${text}`, details) };
+  }
+  const copiesCount = Math.max(1, view.activeCopiesCount(indexName, shard));
+  const name = result === "unchanged" ? "noop" : result;
+  return { index, result: name, sequence, term, version, copiesCount };
+}
+
+function conflictText(
+  { expected }: Write,
+  { sequence, term, version }: Pick<Written, "sequence" | "term" | "version">,
+): string {
+  if (expected === undefined) {
+    return `version conflict, document already exists (current version [${version}])`;
+  }
+  const found =
+    version === 0
+      ? "but no document was found"
+      : `current document has seqNo [${sequence}] and primary term [${term}]`;
+  return `version conflict, required seqNo [${expected.sequence}], primary term [${expected.term}]. ${found}`;
+}
+
+const idBytes = Buffer.alloc(15);
+let idsCount = 0;
+
+/**
+ * Returns 20 characters, like OpenSearch: the time, a random part, and a counter. IDs of one moment
+ * share their start, so SQLite stores them in few pages.
+ */
+export function newDocumentId(): string {
+  idBytes.writeUIntBE(Date.now(), 0, 6);
+  if (idsCount === 0) randomFillSync(idBytes, 6, 6);
+  idBytes.writeUIntBE(idsCount, 12, 3);
+  idsCount = (idsCount + 1) % 2 ** 24;
+  return idBytes.toString("base64url");
+}

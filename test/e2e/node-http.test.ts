@@ -1,0 +1,187 @@
+/** The HTTP port of quidditch-node, with real masters. */
+import { gzipSync } from "node:zlib";
+
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+
+import { jsonLines, NodeCluster, send } from "../support/node/node-cluster.js";
+
+let cluster: NodeCluster;
+
+beforeAll(async () => {
+  cluster = await NodeCluster.start(1, 3);
+});
+
+afterAll(() => cluster.close());
+
+interface Hits {
+  readonly hits: { readonly hits: readonly { readonly _id: string }[] };
+}
+
+async function idsOf(line: string, body?: object): Promise<string[]> {
+  const { status, body: result } = await send<Hits>(cluster.node(2), line, body);
+  expect(status, JSON.stringify(result)).toBe(200);
+  return result.hits.hits.map(({ _id }) => _id);
+}
+
+describe("a document", () => {
+  it("creates its index from a template, and is visible on each node at once", async () => {
+    const template = { settings: { number_of_shards: 3 } };
+    await send(cluster.node(), "PUT /_index_template/t", { index_patterns: ["auto*"], template });
+    const writes = cluster.nodes.map((node, at) => send(node, `PUT /auto/_doc/${at}`, { at }));
+    expect((await Promise.all(writes)).map(({ status }) => status)).toEqual([201, 201, 201]);
+    for (const node of cluster.nodes) {
+      expect((await send(node, "GET /auto/_count")).body).toMatchObject({
+        count: 3,
+        _shards: { total: 3, successful: 3 },
+      });
+    }
+  });
+
+  it("keeps its exact text", async () => {
+    const source = '{ "big": 12345678901234567890, "one": 1.0 }';
+    await send(cluster.node(), "PUT /exact/_doc/a%2Fb", source);
+    const response = await fetch(`${cluster.node(1).url}/exact/_doc/a%2Fb`);
+    expect(await response.text()).toContain(`"_id":"a/b","_version":1`);
+    expect(await (await fetch(`${cluster.node(1).url}/exact/_search`)).text()).toContain(source);
+  });
+
+  it("is indexed with a mapping that another node has just forwarded", async () => {
+    await cluster.createIndex("mapped", { settings: { number_of_shards: 3 } });
+    for (let round = 0; round < 10; round += 1) {
+      const field = `f${round}`;
+      const properties = { [field]: { type: "keyword" } };
+      await send(cluster.node(0), "PUT /mapped/_mapping", { properties });
+      await send(cluster.node(1), `PUT /mapped/_doc/${round}`, { [field]: "Two Words" });
+      const query = { term: { [field]: "Two Words" } };
+      expect(await idsOf("POST /mapped/_search", { query })).toEqual([String(round)]);
+    }
+  });
+
+  it("is rejected during a block, and accepted right after it", async () => {
+    await cluster.createIndex("blocked", {});
+    for (const isBlocked of [true, false, true, false]) {
+      await send(cluster.node(0), "PUT /blocked/_settings", { "index.blocks.write": isBlocked });
+      const { status } = await send(cluster.node(1), "POST /blocked/_doc", {});
+      expect(status).toBe(isBlocked ? 403 : 201);
+    }
+  });
+});
+
+describe("a bulk request", () => {
+  const text = jsonLines([{ index: { _id: "1" } }, { name: "Zoë" }, { create: {} }, { n: 1 }]);
+  const forms: readonly (readonly [string, Uint8Array])[] = [
+    ["a byte order mark", Buffer.from(`\ufeff${text}`)],
+    ["line ends of Windows", Buffer.from(`${text}\n`.replaceAll("\n", "\r\n"))],
+    ["UTF-16", Buffer.from(`\ufeff${text}`, "utf16le")],
+    ["gzip", gzipSync(text)],
+  ];
+
+  it.each(forms)("works with %s", async (form, bytes) => {
+    const headers = form === "gzip" ? { "content-encoding": form } : {};
+    const { body } = await send(cluster.node(), "POST /forms/_bulk", bytes, headers);
+    expect(body).toMatchObject({ errors: false, items: [{ index: {} }, { create: {} }] });
+    const { body: found } = await send(cluster.node(), "GET /forms/_doc/1");
+    expect(found).toMatchObject({ _source: { name: "Zoë" } });
+  });
+
+  it("rejects only its oversized and malformed documents", async () => {
+    const sources = [JSON.stringify({ text: "x".repeat(5 * 2 ** 20) }), "{no", "[]", '{"ok":1}'];
+    const body = sources.map((source) => `{"index":{}}\n${source}\n`).join("");
+    const { body: result } = await send(cluster.node(), "POST /partly/_bulk", body);
+    const items = [400, 400, 400, 201].map((status) => ({ index: { status } }));
+    expect(result).toMatchObject({ errors: true, items });
+  });
+});
+
+describe("a search", () => {
+  beforeAll(async () => {
+    const settings = { number_of_shards: 3 };
+    for (const [name, parity] of Object.entries({ even: 0, odd: 1 })) {
+      const aliases = { small: { filter: { range: { n: { lt: 4 } } } } };
+      await cluster.createIndex(`numbers-${name}`, { settings, aliases });
+      const numbers = [0, 2, 4, 6].map((n) => n + parity);
+      const lines = numbers.flatMap((n) => [{ index: { _id: n } }, { n }]);
+      await send(cluster.node(), `POST /numbers-${name}/_bulk`, jsonLines(lines));
+    }
+  });
+
+  it("merges the shards of several indices, and pages through them", async () => {
+    const sort = { n: "desc" };
+    expect(await idsOf("POST /numbers-*/_search", { sort, from: 1, size: 3 })).toEqual([
+      "6",
+      "5",
+      "4",
+    ]);
+    expect(await idsOf("POST /numbers-*/_search", { sort, search_after: [2] })).toEqual(["1", "0"]);
+  });
+
+  it("applies the filter of an alias, except to an index that it also names", async () => {
+    expect(await idsOf("GET /small/_search?sort=n")).toEqual(["0", "1", "2", "3"]);
+    expect(await idsOf("GET /small,numbers-odd/_search?sort=n")).toEqual("0 1 2 3 5 7".split(" "));
+  });
+});
+
+describe("a feature that is missing", () => {
+  const requests: readonly (readonly [string, object | undefined, number, string])[] = [
+    ["POST /_search", { aggs: {} }, 400, "[aggs] is not supported"],
+    ["POST /_search?scroll=1m", undefined, 400, "search_after"],
+    ["PUT /a/_doc/1?routing=r", {}, 400, "[routing] is not supported"],
+    ["POST /a/_update/1", { script: "" }, 400, "[script] is not supported"],
+    ["POST /a/_delete_by_query", {}, 501, "[_bulk]"],
+    ["DELETE /_search/scroll/x", undefined, 501, "search_after"],
+  ];
+
+  it.each(requests)("is named in the response to %s", async (line, body, status, words) => {
+    const response = await send(cluster.node(), line, body);
+    expect([response.status, JSON.stringify(response.body)]).toEqual([
+      status,
+      expect.stringContaining(words),
+    ]);
+  });
+
+  const text = { properties: { t: { type: "text" } } };
+  const analysis = { analyzer: { default: { type: "whitespace" } } };
+  const templates = [{ all: { match: "*", mapping: { type: "keyword" } } }];
+  const indices: Readonly<Record<string, object>> = {
+    "_routing.required": { mappings: { _routing: { required: true } } },
+    "_source.enabled": { mappings: { _source: { enabled: false } } },
+    "_source.excludes": { mappings: { _source: { excludes: ["secret"] } } },
+    dynamic_templates: { mappings: { dynamic_templates: templates } },
+    "index.analysis": { settings: { analysis }, mappings: text },
+    "index.default_pipeline": { settings: { default_pipeline: "p" } },
+  };
+
+  it.each(Object.entries(indices))("is not ignored if an index has %s", async (key, body) => {
+    const name = `has${key}`;
+    await cluster.createIndex(name, body);
+    const written = await send(cluster.node(), `PUT /${name}/_doc/1`, { t: "word" });
+    const query = { match: { t: "word" } };
+    const found = await send(cluster.node(), `POST /${name}/_search`, { query });
+    const rejected = written.status === 400 ? written : found;
+    expect([rejected.status, JSON.stringify(rejected.body)]).toEqual([
+      400,
+      expect.stringContaining(`[${key}`),
+    ]);
+  });
+});
+
+it("forwards other requests to a master, and serves its own metrics", async () => {
+  expect((await send(cluster.node(), "GET /_cluster/health")).body).toMatchObject({
+    number_of_data_nodes: 3,
+  });
+  expect((await send(cluster.node(), "HEAD /missing")).status).toBe(404);
+  expect((await send(cluster.node(), "GET /metrics")).body).toContain("quidditch_node_ready 1");
+});
+
+it("serves documents while the masters are down", async () => {
+  await cluster.createIndex("alone", { settings: { number_of_shards: 3 } });
+  // Each node fetches the mappings of its copies once a second.
+  await new Promise((resolve) => setTimeout(resolve, 2500));
+  await cluster.masters.master(0).kill();
+  for (const node of cluster.nodes) {
+    expect((await send(node, "POST /alone/_doc", { word: "yes" })).status).toBe(201);
+    expect((await send(node, "GET /ready")).status).toBe(200);
+  }
+  expect(await idsOf("POST /alone/_search", { query: { match: { word: "yes" } } })).toHaveLength(3);
+  expect((await send(cluster.node(), "GET /_cluster/health")).status).toBe(503);
+});

@@ -1,0 +1,124 @@
+/** Real masters and real processes of quidditch-node, on loopback. */
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+
+import { eventually, freePorts, type ManagedProcess, TestCluster } from "../processes.js";
+
+export const nodeProgram: string = join(import.meta.dirname, "../../../dist/quidditch-node");
+
+export interface JsonResponse<Body = unknown> {
+  readonly status: number;
+  readonly body: Body;
+}
+
+export interface StartedNode {
+  readonly nodeId: string;
+  readonly process: ManagedProcess;
+  readonly grpcAddress: string;
+  /** Without a slash at the end. */
+  readonly url: string;
+  readonly dataDir: string;
+}
+
+/**
+ * @param line Method and path, such as `GET /books/_count`.
+ * @param body A string or bytes are sent as they are, and other values as JSON.
+ */
+export async function send<Body = unknown>(
+  { url }: Pick<StartedNode, "url">,
+  line: string,
+  body?: unknown,
+  headers: Readonly<Record<string, string>> = {},
+): Promise<JsonResponse<Body>> {
+  const [method = "", path = ""] = line.split(" ");
+  const isRaw = typeof body === "string" || body instanceof Uint8Array;
+  const response = await fetch(`${url}${path}`, {
+    method,
+    headers: { ...(body !== undefined && { "content-type": "application/json" }), ...headers },
+    ...(body !== undefined && { body: isRaw ? (body as string) : JSON.stringify(body) }),
+  });
+  const text = await response.text();
+  const isJson = text !== "" && response.headers.get("content-type")?.includes("json") === true;
+  return { status: response.status, body: (isJson ? JSON.parse(text) : text) as Body };
+}
+
+/** Returns the body of a bulk request. */
+export function jsonLines(lines: readonly unknown[]): string {
+  return lines.map((line) => `${JSON.stringify(line)}\n`).join("");
+}
+
+export class NodeCluster {
+  readonly masters: TestCluster;
+  readonly nodes: StartedNode[] = [];
+
+  /** The nodes are named n1, n2 and so on. */
+  static async start(mastersCount: number, nodesCount: number): Promise<NodeCluster> {
+    const cluster = new NodeCluster(await TestCluster.create(mastersCount));
+    try {
+      cluster.masters.startAll();
+      const names = Array.from({ length: nodesCount }, (_, at) => `n${at + 1}`);
+      for (const nodeId of names) await cluster.launch(nodeId);
+      // Whatever else fills the disk of this machine must not affect the placement.
+      const persistent = { "cluster.routing.allocation.disk.threshold_enabled": false };
+      await eventually("the cluster has a leader", async () => {
+        const { status } = await send(cluster.master(), "PUT /_cluster/settings", { persistent });
+        return status === 200 || undefined;
+      });
+      await Promise.all(cluster.nodes.map(untilReady));
+    } catch (error) {
+      await cluster.close();
+      throw error;
+    }
+    return cluster;
+  }
+
+  constructor(masters: TestCluster) {
+    this.masters = masters;
+    masters.nodeProgram = nodeProgram;
+  }
+
+  master(at = 0): Pick<StartedNode, "url"> {
+    return { url: `http://127.0.0.1:${this.masters.place(at).httpPort}` };
+  }
+
+  node(at = 0): StartedNode {
+    const node = this.nodes[at];
+    if (node === undefined) throw new Error(`there is no node ${at}`);
+    return node;
+  }
+
+  /** Does not wait until the node is ready. */
+  async launch(nodeId: string, flags: readonly string[] = []): Promise<StartedNode> {
+    const [grpcPort = 0, httpPort = 0] = await freePorts(2);
+    const node = {
+      nodeId,
+      process: this.masters.addNode(nodeId, grpcPort, ["--http-port", String(httpPort), ...flags]),
+      grpcAddress: `127.0.0.1:${grpcPort}`,
+      url: `http://127.0.0.1:${httpPort}`,
+      dataDir: join(this.masters.directory, nodeId),
+    };
+    this.nodes.push(node);
+    return node;
+  }
+
+  /** Returns when all copies of the index are started. */
+  async createIndex(name: string, body: object): Promise<void> {
+    const response = await send(this.node(), `PUT /${name}?wait_for_active_shards=all`, body);
+    if (response.status !== 200) throw new Error(JSON.stringify(response.body));
+  }
+
+  close(): Promise<void> {
+    return this.masters.close();
+  }
+}
+
+export async function untilReady(node: StartedNode): Promise<void> {
+  await eventually(`${node.nodeId} is ready`, async () => {
+    return (await send(node, "GET /ready")).status === 200 || undefined;
+  });
+}
+
+export async function killAndErase(node: StartedNode): Promise<void> {
+  await node.process.kill();
+  rmSync(node.dataDir, { recursive: true });
+}
