@@ -1,13 +1,17 @@
 /** Clients that write, read and search through the real router, with outdated routing. */
 import { assertDefined } from "../../../src/base/assert.js";
+import type { Clock } from "../../../src/base/clock.js";
 import type { Random } from "../../../src/base/random.js";
 import type { Documents, Outcome, ReadResult } from "../../../src/node-library/documents.js";
+import type { Tuning } from "../../../src/node-library/replication/limits.js";
 import { Router } from "../../../src/node-library/routing/router.js";
+import type { ClusterState, IndexRecord } from "../../../src/state/model.js";
 import { neverReturned, type Operation } from "../../linearizability/model.js";
+import type { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
 import { linksOver, routingIn } from "../../support/node-library/simulated-links.js";
-import { chance, exponential, pick } from "../seeded.js";
+import { chance, pick } from "../seeded.js";
+import type { Coverage, Findings } from "../violation.js";
 import type { DocumentAnswer, DocumentCall } from "./document-model.js";
-import { indexName, type Scene } from "./scene.js";
 
 export type History = Operation<DocumentCall, DocumentAnswer>[];
 
@@ -18,50 +22,69 @@ export const documentIds: readonly string[] = [
 ];
 const actions = ["index", "index", "create", "update", "upsert", "upsert", "delete"] as const;
 /** This client only reads, and its routing is the oldest. */
-const readerNumber = 0;
+export const readerNumber = 0;
+
+export interface ClientScene {
+  readonly cluster: SimulatedCluster;
+  readonly config: { readonly tuning: Tuning };
+  readonly state: ClusterState;
+  readonly nowMs: number;
+  readonly findings: Findings;
+  readonly coverage: Coverage;
+}
+
+export interface ClientSetup {
+  readonly number: number;
+  readonly random: Random;
+  readonly history: History;
+  /** The client ignores other indices with the same name. */
+  readonly index: IndexRecord;
+  readonly routingAgeMsMax: number;
+  readonly routerClock: Clock;
+  /** Returns the IDs for the next request, the most frequent ones first. */
+  readonly ids: () => readonly string[];
+  /** True while no request may fail. */
+  readonly mustSucceed: () => boolean;
+  /** Receives the result of a shard, and a time before which the routing was not read. */
+  readonly onFound?: (shard: number, bytes: Uint8Array, routedAtMs: number) => void;
+}
 
 export class Client {
-  readonly #scene: Scene;
+  readonly random: Random;
+  readonly #scene: ClientScene;
+  readonly #setup: ClientSetup;
   readonly #number: number;
-  readonly #random: Random;
   readonly #history: History;
   readonly #documents: Documents;
   readonly #seen = new Map<string, { sequence: number; term: number }>();
   #writesCount = 0;
 
-  constructor(scene: Scene, number: number, random: Random, history: History) {
+  constructor(scene: ClientScene, setup: ClientSetup) {
+    const { number, index, routingAgeMsMax, routerClock: clock } = setup;
     this.#scene = scene;
+    this.#setup = setup;
     this.#number = number;
-    this.#random = random;
-    this.#history = history;
+    this.random = setup.random;
+    this.#history = setup.history;
     const { cluster, config } = scene;
-    const { clock } = cluster;
-    const stormyMs = number === readerNumber ? [20_000] : [0, 0, 200, 8000];
-    const keptMs = pick(random, config.isCalm ? [0, 200] : stormyMs);
     let view = { state: scene.state, atMs: -Infinity };
     const routing = routingIn(() => {
-      if (scene.nowMs - view.atMs >= keptMs) view = { state: scene.state, atMs: scene.nowMs };
+      const { state, nowMs } = scene;
+      if (nowMs - view.atMs >= routingAgeMsMax) view = { state, atMs: nowMs };
       return view.state;
-    });
-    const links = linksOver(cluster.networkOf(`c${number}`), clock);
+    }, index.uuid);
+    const links = linksOver(cluster.networkOf(`c${number}`), cluster.clock);
     const stopping = new AbortController().signal;
     const deps = { routing, links, clock, stopping, engine: { kind: "memory-1" } };
     this.#documents = new Router(deps, `c${number}`, config.tuning.batchBytesTarget);
   }
 
-  async runUntil(endMs: number): Promise<void> {
-    const scene = this.#scene;
-    while (scene.nowMs < endMs) {
-      await this.act();
-      await scene.wait(exponential(this.#random, scene.config.requestEveryMs));
-    }
-  }
-
   act(): Promise<unknown> {
-    const random = this.#random;
+    const { random } = this;
+    const all = this.#setup.ids();
     const count = pick(random, [1, 1, 2, 4]);
     const ids = Array.from({ length: count }, () =>
-      pick(random, chance(random, 0.6) ? documentIds.slice(0, 4) : documentIds),
+      pick(random, chance(random, 0.6) ? all.slice(0, 4) : all),
     );
     if (chance(random, 0.05)) return this.#search();
     return this.#number === readerNumber || chance(random, 0.3) ? this.read(ids) : this.write(ids);
@@ -70,7 +93,7 @@ export class Client {
   /** Returns false if a read has failed. */
   async read(ids: readonly string[]): Promise<boolean> {
     const calledAt = this.#scene.nowMs;
-    const results = await this.#documents.read(indexName, ids);
+    const results = await this.#documents.read(this.#setup.index.name, ids);
     for (const [at, id] of ids.entries()) {
       const input = { action: "read", id, text: "", expected: undefined } as const;
       this.#record(input, calledAt, assertDefined(results[at], "each ID has a result"));
@@ -81,13 +104,13 @@ export class Client {
   async write(ids: readonly string[], chosen?: (typeof actions)[number]): Promise<void> {
     const operations = ids.map((id) => {
       this.#writesCount += 1;
-      const action = chosen ?? pick(this.#random, actions);
-      const expected = chance(this.#random, 0.2) ? this.#seen.get(id) : undefined;
+      const action = chosen ?? pick(this.random, actions);
+      const expected = chance(this.random, 0.2) ? this.#seen.get(id) : undefined;
       const source = Buffer.from(`${this.#number}.${this.#writesCount};`);
       return { action, id, source, ...(expected && { expected }) };
     });
     const calledAt = this.#scene.nowMs;
-    const outcomes = await this.#documents.write(indexName, operations);
+    const outcomes = await this.#documents.write(this.#setup.index.name, operations);
     for (const [at, { action, id, source, expected }] of operations.entries()) {
       const input = {
         action,
@@ -100,11 +123,19 @@ export class Client {
   }
 
   async #search(): Promise<void> {
-    const { config, findings } = this.#scene;
-    const results = await this.#documents.search(indexName, Buffer.from("all"));
-    const isComplete = results.length === config.shardsCount;
-    findings.expect(isComplete, "search", () => "a shard has neither a result nor a failure");
-    for (const result of results) this.#count("search", result);
+    const { index, routingAgeMsMax, onFound } = this.#setup;
+    const routedAtMs = this.#scene.nowMs - routingAgeMsMax;
+    const results = await this.#documents.search(index.name, Buffer.from("all"));
+    const isRejected = results.length === 1 && /no_index|closed/.test(results[0]?.result ?? "");
+    this.#scene.findings.expect(
+      results.length === index.shards.length || isRejected,
+      "search",
+      () => "a shard has neither a result nor a failure",
+    );
+    for (const [shard, result] of results.entries()) {
+      this.#count("search", result);
+      if (result.result === "found") onFound?.(shard, result.bytes, routedAtMs);
+    }
   }
 
   #record(input: DocumentCall, calledAt: number, result: Outcome | ReadResult): void {
@@ -124,10 +155,11 @@ export class Client {
   }
 
   #count(kind: string, result: { readonly result: string; readonly reason?: string }): void {
-    const { coverage, config, findings } = this.#scene;
+    const { coverage, findings } = this.#scene;
     coverage.count(`${kind}: ${result.result}`);
     const { reason } = result;
-    findings.expect(!config.isCalm || reason === undefined, "moves", () => `${kind}: ${reason}`);
+    const isAllowed = reason === undefined || !this.#setup.mustSucceed();
+    findings.expect(isAllowed, "moves", () => `${kind}: ${reason}`);
   }
 }
 

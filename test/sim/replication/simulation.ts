@@ -6,15 +6,14 @@
 import { createHash } from "node:crypto";
 
 import { featureVersionMax } from "../../../src/state/versions.js";
-import { checkLinearizable } from "../../linearizability/checker.js";
 import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
 import { contentOf } from "../../support/node-library/memory-engine.js";
 import type { Outcome, SimMode } from "../mode.js";
-import { streamOf } from "../seeded.js";
-import { Client, documentIds, type History } from "./clients.js";
+import { exponential, pick, streamOf } from "../seeded.js";
+import { Client, type ClientSetup, documentIds, type History, readerNumber } from "./clients.js";
 import { type DocumentsConfig, drawDocuments } from "./config.js";
-import { documentModel } from "./document-model.js";
 import { faultActions, faultKinds, type Requests, runFault } from "./faults.js";
+import { checkHistory } from "./history-check.js";
 import { indexName, Scene } from "./scene.js";
 
 const clientsCount = 4;
@@ -38,9 +37,8 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   const scene = await openScene(seed, config);
   const { findings, timeline, cluster } = scene;
   const history: History = [];
-  const clients = Array.from(
-    { length: clientsCount },
-    (_, number) => new Client(scene, number, streamOf(seed, `client ${number}`), history),
+  const clients = Array.from({ length: clientsCount }, (_, number) =>
+    clientOf(scene, { number, random: streamOf(seed, `client ${number}`), history }),
   );
   const startMs = scene.nowMs;
   let requestsCount = 0;
@@ -52,7 +50,7 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
     for (const client of clients) request(() => client.act());
   };
   const write: Requests["write"] = async (action, id) => clients.at(-1)?.write([id], action);
-  for (const client of clients) request(() => client.runUntil(startMs + config.stormMs));
+  for (const client of clients) request(() => runUntil(scene, client, startMs + config.stormMs));
   for (const fault of plan.faults.filter(({ no }) => !dropped.has(no))) {
     const waitMs = Math.max(0, startMs + fault.atMs - scene.nowMs);
     if (await cluster.clock.passUntil(() => findings.isFailed(), waitMs)) break;
@@ -63,7 +61,7 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   scene.quietUntilMs = Infinity;
   await until(scene, "the requests end", () => requestsCount + scene.faultsCount === 0);
   await finish(scene, clients);
-  checkHistory(scene, history);
+  checkHistory(findings, history);
   return {
     violation: findings.first,
     traceHash: createHash("sha256").update(timeline.join("\n")).digest("hex").slice(0, 16),
@@ -72,6 +70,26 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
     counts: scene.coverage.counts,
     timeline,
   };
+}
+
+function clientOf(scene: Scene, own: Pick<ClientSetup, "number" | "random" | "history">): Client {
+  const { config, cluster, index } = scene;
+  const stormyMs = own.number === readerNumber ? [20_000] : [0, 0, 200, 8000];
+  return new Client(scene, {
+    ...own,
+    index,
+    routingAgeMsMax: pick(own.random, config.isCalm ? [0, 200] : stormyMs),
+    routerClock: cluster.clock,
+    ids: () => documentIds,
+    mustSucceed: () => config.isCalm,
+  });
+}
+
+async function runUntil(scene: Scene, client: Client, endMs: number): Promise<void> {
+  while (scene.nowMs < endMs) {
+    await client.act();
+    await scene.wait(exponential(client.random, scene.config.requestEveryMs));
+  }
 }
 
 async function openScene(seed: number, config: DocumentsConfig): Promise<Scene> {
@@ -152,19 +170,4 @@ function contentsOf(scene: Scene, shard: number): Promise<(string | undefined)[]
     return documents && contentOf(documents).join(", ");
   });
   return Promise.all(contents);
-}
-
-function checkHistory({ findings }: Scene, history: History): void {
-  if (findings.isFailed()) return;
-  const { verdict, counterexample } = checkLinearizable(documentModel, history);
-  if (verdict === "linearizable") return;
-  const calls = history
-    .filter(({ input }) => input.id === counterexample?.partition)
-    .map(({ calledAt, returnedAt, input, output }) => {
-      const times = `${calledAt.toFixed(0)}-${returnedAt.toFixed(0)}`;
-      return `${times} ${documentModel.describe(input, output)}`;
-    });
-  const orderedCount = counterexample?.placed.length ?? 0;
-  const near = calls.slice(Math.max(0, orderedCount - 4), orderedCount + 4).join("; ");
-  findings.add("linearizability", `${verdict} for ${counterexample?.partition}: ${near}`);
 }

@@ -23,6 +23,7 @@ interface Target {
 }
 
 export function writeUntil(scene: Scene, random: Random, endMs: number): void {
+  scene.clients.runWhile(random, () => scene.nowMs < endMs);
   scene.run("clients", async () => {
     while (scene.nowMs < endMs) {
       const targets = chance(random, 0.5) ? routedTargets(scene) : actingTargets(scene);
@@ -60,8 +61,11 @@ function actingTargets({ cluster }: Scene): Target[] {
   );
 }
 
-async function write(scene: Scene, target: Target, hasUuid: boolean): Promise<void> {
+async function write(scene: Scene, target: Target, wantsUuid: boolean): Promise<void> {
   const { node, indexName, shard } = target;
+  // The protocol of the library has no request without the UUID.
+  const isLibrary = scene.machines.isLibrary(node.nodeId);
+  const hasUuid = wantsUuid || isLibrary;
   const id = `d${String(scene.writtenAtMs.size)}`;
   scene.writtenAtMs.set(id, scene.nowMs);
   const request = {
@@ -82,11 +86,12 @@ async function write(scene: Scene, target: Target, hasUuid: boolean): Promise<vo
   } catch {
     return;
   }
-  const holder = node
-    .heldShards()
-    .find((one) => node.documents(one.indexUuid, one.shard).some((document) => document.id === id));
+  const holder = (isLibrary ? [] : node.heldShards()).find((one) =>
+    node.documents(one.indexUuid, one.shard).some((document) => document.id === id),
+  );
   const { indexUuid } = holder ?? target;
   scene.cluster.acknowledged.set(id, { indexUuid, shard, id, body: "x" });
+  scene.acknowledgedAtMs.set(id, scene.nowMs);
   if (!isRouted) scene.coverage.count("write with old routing");
   if (scene.machines.isGo(node.nodeId)) scene.coverage.count("write to a Go node");
   const isBlocked = isClusterReadOnly(scene.state) && isBlockDelivered(scene, startMs);

@@ -1,4 +1,5 @@
 /** Draws the cluster and the steps of a run in the mode `system`. */
+import { defaultTuning, type Tuning } from "../../../src/node-library/replication/limits.js";
 import type { Drawn } from "../mode.js";
 import type { Fault } from "../plan.js";
 import { between, chance, exponential, pick, streamOf, wholeBetween } from "../seeded.js";
@@ -7,6 +8,9 @@ export interface SystemConfig {
   readonly mastersCount: number;
   readonly indicesCount: number;
   readonly nodesCount: number;
+  /** The first nodes run the library. */
+  readonly libraryNodesCount: number;
+  readonly tuning: Tuning;
   /** The last nodes behave like Go data nodes. */
   readonly goNodesCount: number;
   /** The first nodes report no disk. */
@@ -24,20 +28,39 @@ export interface SystemConfig {
 
 const minuteMs = 60_000;
 
+/** Names of steps and of drills. A name that occurs twice is twice as likely. */
+export interface Choices {
+  readonly kinds: readonly string[];
+  readonly drills: readonly string[];
+}
+
+/** `library` has the additional choices of a cluster with nodes of the library. */
 export function drawSystem(
   seed: number,
-  kinds: readonly string[],
-  drills: readonly string[],
+  common: Choices,
+  library: Choices,
 ): Drawn & { config: SystemConfig } {
+  const libraryRandom = streamOf(seed, "library");
+  const hasLibrary = chance(libraryRandom, 0.45);
+  const kinds = [...common.kinds, ...(hasLibrary ? library.kinds : [])];
+  const drills = [...common.drills, ...(hasLibrary ? library.drills : [])];
   const random = streamOf(seed, "system");
   const isLong = chance(random, 0.03);
   const stepEveryMs = isLong ? 60_000 : pick(random, [1000, 2500, 5000]);
   const nodesCount = wholeBetween(random, 2, 6);
+  const goNodesCount = Math.min(nodesCount - 1, pick(random, [0, 0, 0, 0, 1, 2]));
   const config = {
     mastersCount: 1,
     indicesCount: 3,
     nodesCount,
-    goNodesCount: Math.min(nodesCount - 1, pick(random, [0, 0, 0, 0, 1, 2])),
+    libraryNodesCount: hasLibrary ? nodesCount : 0,
+    tuning: {
+      ...defaultTuning,
+      batchBytesTarget: pick(libraryRandom, [1000, 100_000]),
+      repairBytesMax: pick(libraryRandom, [300, 100_000, 100_000]),
+      logBytesMax: pick(libraryRandom, [0, 2000]),
+    },
+    goNodesCount: hasLibrary ? 0 : goNodesCount,
     disklessNodesCount: pick(random, [0, 0, 1]),
     hasZones: chance(random, 0.5),
     recoveryMs: pick(random, [0, 500, 5000]),

@@ -9,7 +9,7 @@ import { type Action, indexNames, type Scene, shardsOf, type Step } from "./scen
 
 const calmWeather = { delayMsMax: 2, lostOf1000: 0 };
 
-async function crash(scene: Scene, nodeIds: readonly string[], step: Step): Promise<void> {
+export async function crash(scene: Scene, nodeIds: readonly string[], step: Step): Promise<void> {
   const { machines } = scene;
   for (const nodeId of nodeIds) machines.crash(nodeId, pick(step.random, ["process", "power"]));
   await scene.wait(step.lastsMs);
@@ -25,7 +25,7 @@ function someNode({ machines }: Scene, { random }: Step): string {
   return pick(random, machines.ids);
 }
 
-async function withFaults(scene: Scene, step: Step, faults: object): Promise<void> {
+export async function withFaults(scene: Scene, step: Step, faults: object): Promise<void> {
   const node = scene.cluster.node(someNode(scene, step));
   if (!node.isUp) return;
   scene.note(`${node.nodeId} has ${JSON.stringify(faults)}`);

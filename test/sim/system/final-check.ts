@@ -6,6 +6,7 @@ import {
   type ShardRecord,
 } from "../../../src/state/model.js";
 import { protectedDocuments } from "./claims.js";
+import { LibraryMachine } from "./library-machine.js";
 import { rolloutOf } from "./operator.js";
 import { unexpandedIndices } from "./protections.js";
 import { type Scene, shardsOf } from "./scene.js";
@@ -147,6 +148,21 @@ function leftovers(scene: Scene): string[] {
       .map((nodeId) => `the tombstone of ${indexName} waits for ${nodeId}`),
   );
   return [...files, ...tombstones];
+}
+
+/** The active copies of a shard on the library's nodes must have the same documents. */
+export function compareCopies({ state, cluster, findings, coverage }: Scene): void {
+  for (const { index, shard } of shardsOf(state)) {
+    const contents = shard.copies.filter(isActive).flatMap(({ nodeId }) => {
+      const node = cluster.node(nodeId);
+      return node instanceof LibraryMachine ? [node.contentOf(index.uuid, shard.number)] : [];
+    });
+    const rare = contents.flat().find((one) => !contents.every((all) => all.includes(one)));
+    findings.expect(rare === undefined, "copies", () => {
+      return `not each copy of ${index.name}/${String(shard.number)} has ${rare ?? ""}`;
+    });
+    if (contents.length > 1) coverage.count("claim: equal copies");
+  }
 }
 
 /** Acknowledged documents that an active copy lacks. */

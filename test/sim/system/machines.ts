@@ -2,10 +2,13 @@
 import type { CrashKind } from "../../support/devnode/memory-files.js";
 import { reportAsOpening } from "../../support/devnode/opening-copies.js";
 import type { SimulatedNode } from "../../support/devnode/simulated-node.js";
+import { watchNodes } from "../replication/node-events.js";
+import { LibraryMachine } from "./library-machine.js";
 import type { World } from "./world.js";
 
 export const gib: number = 2 ** 30;
 const stopMs = 5000;
+export const diskMsMax = 4;
 /** Time after a fault in which the leader may not know of it yet. */
 const detectionMs = 25_000;
 const goDetectionMs = 45_000;
@@ -47,8 +50,11 @@ export class Machines {
         recoveryMs: config.recoveryMs,
       };
       const labels = { zone: "abc".charAt(at % 3) };
+      const options = { nodeId, labels, tuning: config.tuning, diskMsMax, ...watchNodes(scene) };
       this.#changeResponses(
-        cluster.addNode(nodeId, { labels, equipment, isGo, hidesDisk: !hasDisk }),
+        this.isLibrary(nodeId)
+          ? new LibraryMachine(cluster, options, equipment)
+          : cluster.addNode(nodeId, { labels, equipment, isGo, hidesDisk: !hasDisk }),
       );
     }
   }
@@ -80,6 +86,10 @@ export class Machines {
 
   isGo(nodeId: string): boolean {
     return this.ids.indexOf(nodeId) >= this.ids.length - this.#scene.config.goNodesCount;
+  }
+
+  isLibrary(nodeId: string): boolean {
+    return this.ids.slice(0, this.#scene.config.libraryNodesCount).includes(nodeId);
   }
 
   reportsDisk(nodeId: string): boolean {

@@ -20,10 +20,12 @@ import { serviceOf } from "../../support/cli/simulated-admin.js";
 import type { Acknowledged, SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
 import { monitorOf } from "../../support/devnode/simulated-findings.js";
 import type { Fault } from "../plan.js";
+import type { Traps } from "../replication/node-events.js";
 import { pick } from "../seeded.js";
 import { Coverage, Findings } from "../violation.js";
 import type { SystemConfig } from "./config.js";
 import { Delays } from "./delays.js";
+import { type Excuse, LibraryClients } from "./library-clients.js";
 import { Machines } from "./machines.js";
 import { Masters } from "./masters.js";
 import { Memory } from "./memory.js";
@@ -54,10 +56,14 @@ export class Scene {
   readonly masters: Masters = new Masters(this);
   readonly memory: Memory = new Memory(this);
   readonly delays: Delays = new Delays(this);
+  readonly clients: LibraryClients = new LibraryClients(this);
+  readonly traps: Traps = new Map();
+  readonly excuses: Excuse[] = [];
   /** By shard, as `uuid/number`: documents that are written until this time may be lost. */
   readonly #excusedUntilMs = new Map<string, number>();
   /** Start of the write of each document, by its ID. */
   readonly writtenAtMs: Map<string, number> = new Map<string, number>();
+  readonly acknowledgedAtMs: Map<string, number> = new Map<string, number>();
   stepsCount = 0;
   /** Time at which an index was last created or deleted. */
   namesChangedMs = 0;
@@ -162,6 +168,7 @@ export class Scene {
   excuse(indexUuid: string, shard: number, forMs: number = outdatedPrimaryMs): void {
     const key = `${indexUuid}/${String(shard)}`;
     this.#excusedUntilMs.set(key, Math.max(this.#excusedUntilMs.get(key) ?? 0, this.nowMs + forMs));
+    this.excuses.push({ indexUuid, shard, atMs: this.nowMs, untilMs: this.nowMs + forMs });
   }
 
   /** Excuses the existing and the dangling indices with this name or UUID. */

@@ -1,9 +1,10 @@
 /**
- * The mode `system`: the real controller, placement, findings, rollout and reference nodes under
+ * The mode `system`: the real controller, placement, findings, rollout and data nodes under
  * faults, with a careless operator. The masters are one state in memory, whose leader changes.
  */
 import { createHash } from "node:crypto";
 
+import { requestMsMax } from "../../../src/node-library/replication/limits.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
 import type { Outcome, SimMode } from "../mode.js";
@@ -13,9 +14,11 @@ import { claimActions, requiredOfClaims } from "./claims.js";
 import { requiredOfClients, writeUntil } from "./clients.js";
 import { drawSystem, type SystemConfig } from "./config.js";
 import { massLossDelayMs } from "./delays.js";
-import { drills, requiredOfDrills } from "./drills/table.js";
+import { drills, libraryDrills, requiredOfDrills } from "./drills/table.js";
 import { faultActions } from "./faults.js";
-import { lostDocuments, openWork } from "./final-check.js";
+import { compareCopies, lostDocuments, openWork } from "./final-check.js";
+import { requiredOfLibraryClients } from "./library-clients.js";
+import { libraryFaults, requiredOfLibraryFaults } from "./library-faults.js";
 import { requiredOfMemory } from "./memory.js";
 import { operatorActions, requiredOfOperator, rolloutOf } from "./operator.js";
 import { checkProtections, requiredOfProtections } from "./protections.js";
@@ -35,13 +38,20 @@ const kinds = [
   ...["CreateIndex", "CreateIndex", "SetNodeIntent", "SetNodeIntent", "destroyEmptyNodes"],
   ...["followAdvice", "followAdvice", "followAdvice"],
 ];
+const choices = { kinds, drills: Object.keys(drills) };
+const libraryChoices = {
+  kinds: [...Object.keys(libraryFaults), "diverge"],
+  drills: [...Object.keys(libraryDrills), ...Object.keys(libraryDrills)],
+};
+const allActions = { ...actions, ...libraryFaults };
+const allDrills = { ...drills, ...libraryDrills };
 const roundMs = 10_000;
 const roundsCountMax = 100;
 const drillMsMax = 30 * 60_000;
 
 export const systemMode: SimMode = {
   name: "system",
-  draw: (seed) => drawSystem(seed, kinds, Object.keys(drills)),
+  draw: (seed) => drawSystem(seed, choices, libraryChoices),
   simulate,
   required: [
     ...requiredOfOperator,
@@ -52,6 +62,9 @@ export const systemMode: SimMode = {
     ...requiredOfDrills,
     ...requiredOfProtections,
     ...requiredOfMemory,
+    ...requiredOfLibraryClients,
+    ...requiredOfLibraryFaults,
+    "claim: equal copies",
     "claim: delayed",
     "copy rebuilt after its delay",
     "node restarted by a rollout",
@@ -61,7 +74,7 @@ export const systemMode: SimMode = {
 };
 
 async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Outcome> {
-  const { config, plan } = drawSystem(seed, kinds, Object.keys(drills));
+  const { config, plan } = drawSystem(seed, choices, libraryChoices);
   const scene = await openScene(seed, config);
   const { cluster, findings, coverage, timeline } = scene;
   const startMs = scene.nowMs;
@@ -69,11 +82,12 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   for (const fault of plan.faults.filter(({ no }) => !dropped.has(no))) {
     if (await pass(scene, Math.max(0, startMs + fault.atMs - scene.nowMs))) break;
     scene.stepsCount += 1;
-    scene.run(fault.kind, () => actions[fault.kind]?.(scene, stepOf(fault)));
+    scene.run(fault.kind, () => allActions[fault.kind]?.(scene, stepOf(fault)));
     if (fault.no % 3 === 0) scene.run("status", () => checkStatus(scene));
     for (const text of cluster.rivals()) findings.add("one primary", text);
   }
   if (!findings.isFailed()) await finish(scene, seed);
+  scene.clients.checkHistories();
   rolloutOf(scene)?.kill();
   return {
     violation: findings.first,
@@ -174,13 +188,23 @@ async function finish(scene: Scene, seed: number): Promise<void> {
   let isDone = false;
   scene.run(config.drill, async () => {
     const step = { no: 0, atMs: 0, kind: config.drill, who: seed, amount: 0, lastsMs: 5000 };
-    await drills[config.drill]?.(scene, stepOf(step));
+    await allDrills[config.drill]?.(scene, stepOf(step));
     await followAdvice(scene, stepOf(step));
     isDone = true;
   });
   const hasEnded = await cluster.clock.passUntil(() => isDone || findings.isFailed(), drillMsMax);
   findings.expect(hasEnded, "liveness", () => `the drill ${config.drill} does not end`);
   await settle(scene, 2, "");
+}
+
+/** The last reads show a lost write, or a deleted document that has returned. */
+async function openRequests(scene: Scene): Promise<string[]> {
+  if (scene.config.libraryNodesCount === 0) return [];
+  if (!scene.clients.isIdle) return ["a request does not end"];
+  let isRead: boolean | undefined;
+  scene.run("the last reads", async () => (isRead = await scene.clients.readAll()));
+  await scene.cluster.clock.passUntil(() => isRead !== undefined, 2 * requestMsMax);
+  return isRead === true ? [] : ["a usable shard cannot be read"];
 }
 
 /** Runs the final check until it passes. The operator only starts nodes, and retries copies. */
@@ -191,11 +215,13 @@ async function settle(scene: Scene, roundsCountMin: number, removedId: string): 
     if (await pass(scene, roundMs)) return;
     tend(scene, round, removedId);
     open = scene.state.version === version ? openWork(scene) : ["the version still rises"];
-    if (round >= roundsCountMin && open.length === 0 && machines.isCalm && scene.hasLeader) {
-      for (const text of lostDocuments(scene)) findings.add("documents", text);
-      return;
-    }
     ({ version } = scene.state);
+    if (round < roundsCountMin || open.length > 0 || !machines.isCalm || !scene.hasLeader) continue;
+    open = await openRequests(scene);
+    if (open.length > 0 || scene.state.version !== version) continue;
+    for (const text of lostDocuments(scene)) findings.add("documents", text);
+    compareCopies(scene);
+    return;
   }
   findings.add("liveness", open.slice(0, 5).join("; ") || "the faults have not ended");
 }

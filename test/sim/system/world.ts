@@ -1,6 +1,7 @@
 /** The part of a scene that its machines and its check of delays need. */
 import type { ClusterState } from "../../../src/state/model.js";
 import type { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import type { Traps } from "../replication/node-events.js";
 import type { Coverage, Findings } from "../violation.js";
 import type { SystemConfig } from "./config.js";
 
@@ -9,6 +10,7 @@ export interface World {
   readonly config: SystemConfig;
   readonly findings: Findings;
   readonly coverage: Coverage;
+  readonly traps: Traps;
   readonly state: ClusterState;
   readonly nowMs: number;
   note(text: string): void;

@@ -23,7 +23,7 @@ import type { RecoverRequest__Output } from "../../../src/net/protocol/gen/quidd
 import type { HostLoad } from "../../../src/node-library/host-load.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { CallError } from "../../../src/node-library/call-error.js";
-import type { ShardRecord } from "../../../src/node-library/copies/ordered-copy.js";
+import type { OrderedCopy, ShardRecord } from "../../../src/node-library/copies/ordered-copy.js";
 import type { DataCalls, UnaryCall } from "../../../src/node-library/network/calls.js";
 import { Masters } from "../../../src/node-library/network/masters.js";
 import {
@@ -47,7 +47,7 @@ import {
 
 const streamsCountMax = 64;
 const documentsPerPartMax = 8;
-const goodbyeMs = 700;
+export const goodbyeMs = 700;
 
 /** A machine with nothing to do and a disk that is never full. */
 export const idleMachine: HostLoad = {
@@ -231,17 +231,7 @@ class Node implements SimulatedNode {
   }
 
   heldShards(): readonly HeldShard[] {
-    return this.#copies().map((copy) => ({
-      indexName: copy.record.indexName,
-      indexUuid: copy.record.indexUuid,
-      shard: copy.record.shard,
-      allocationId: copy.record.allocationId,
-      role: copy.record.role,
-      state: copy.record.state,
-      primaryTerm: copy.record.primaryTerm,
-      actingTerm: copy.authority?.term,
-      failure: copy.failure,
-    }));
+    return this.#copies().map(heldShardOf);
   }
 
   documents(indexUuid: string, shard: number): readonly StoredDocument[] {
@@ -382,6 +372,20 @@ class Node implements SimulatedNode {
     }
     return undefined;
   }
+}
+
+export function heldShardOf(copy: OrderedCopy): HeldShard {
+  return {
+    indexName: copy.record.indexName,
+    indexUuid: copy.record.indexUuid,
+    shard: copy.record.shard,
+    allocationId: copy.record.allocationId,
+    role: copy.record.role,
+    state: copy.record.state,
+    primaryTerm: copy.record.primaryTerm,
+    actingTerm: copy.authority?.term,
+    failure: copy.failure,
+  };
 }
 
 /** The imitation of the Go node answers both calls without waiting. */

@@ -1,19 +1,24 @@
 /** A machine in a simulated cluster that runs the library with an engine in memory. */
+import { join } from "node:path";
+
 import { status } from "@grpc/grpc-js";
 
 import { assertDefined } from "../../../src/base/assert.js";
+import type { Clock } from "../../../src/base/clock.js";
 import type { Logger } from "../../../src/base/log.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
 import { pause } from "../../../src/host/pause.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { CallError } from "../../../src/node-library/call-error.js";
 import type { NodeFiles } from "../../../src/node-library/files.js";
+import type { HostLoad } from "../../../src/node-library/host-load.js";
 import type { UnaryCall } from "../../../src/node-library/network/calls.js";
 import { Masters } from "../../../src/node-library/network/masters.js";
 import {
   keepMembership,
   membershipTimes,
   registration,
+  unregister,
 } from "../../../src/node-library/network/membership.js";
 import type { Tuning } from "../../../src/node-library/replication/limits.js";
 import { replicationService } from "../../../src/node-library/replication/messages.js";
@@ -24,12 +29,24 @@ import { Life } from "../devnode/life.js";
 import { type CrashKind, MemoryFiles } from "../devnode/memory-files.js";
 import { NetworkMasterLink, type NodeNetwork } from "../devnode/node-network.js";
 import { masterAddress, type SimulatedCluster } from "../devnode/simulated-cluster.js";
-import { dataDirectory, idleMachine } from "../devnode/simulated-node.js";
+import { dataDirectory, goodbyeMs, idleMachine } from "../devnode/simulated-node.js";
 import { receivedRequest, receivedResponse } from "../wire-messages.js";
-import { createMemoryEngine, type MemoryStore } from "./memory-engine.js";
+import { createMemoryEngine, type MemoryStore, storeFile } from "./memory-engine.js";
 import { linksOver } from "./simulated-links.js";
 
+/** The pretended disk and network of a machine. */
+export interface Hardware {
+  load(): HostLoad;
+  /** Size of a copy in addition to its documents. */
+  extraBytes(copy: StoredCopy): number;
+  /** Awaited before each call to another node. It can throw. */
+  beforeCall(method: string, clock: Clock): Promise<void>;
+}
+
 export interface LibraryNodeOptions {
+  readonly nodeId?: string;
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly hardware?: Hardware;
   readonly tuning: Tuning;
   readonly diskMsMax: number;
   readonly logger?: Logger;
@@ -57,6 +74,7 @@ export class LibraryNode {
   readonly #random: Random;
   #life: Life | undefined;
   #node: ReplicatingNode | undefined;
+  #stop: (() => Promise<void>) | undefined;
   #startsCount = 0;
 
   constructor(cluster: SimulatedCluster, options: LibraryNodeOptions) {
@@ -64,7 +82,7 @@ export class LibraryNode {
     this.#cluster = cluster;
     this.#options = options;
     this.diskMsMax = options.diskMsMax;
-    this.nodeId = `n${number}`;
+    this.nodeId = options.nodeId ?? `n${number}`;
     this.#host = `10.0.2.${number}`;
     this.address = `${this.#host}:9303`;
     this.#random = createRandom(cluster.random.uint32());
@@ -81,6 +99,15 @@ export class LibraryNode {
     return this.#node !== undefined;
   }
 
+  get isStarting(): boolean {
+    return this.#life !== undefined && this.#node === undefined;
+  }
+
+  /** The data of a copy on the disk, even if the copy has failed. */
+  storeOf(copy: StoredCopy): MemoryStore | undefined {
+    return this.stores[Number(this.files.peek(join(copy.folder, "store", storeFile))?.toString())];
+  }
+
   /** Does nothing if the process runs. Rejects if the library throws. */
   async start(): Promise<void> {
     if (this.#life !== undefined) return;
@@ -89,11 +116,14 @@ export class LibraryNode {
     this.#startsCount += 1;
     const { clock } = life;
     const { nodeId } = this;
-    const { tuning, logger = silentLogger } = this.#options;
+    const { tuning, hardware, labels = {}, logger = silentLogger } = this.#options;
     const outer = this.#cluster.networkOf(nodeId);
     const network: NodeNetwork = {
       callMaster: (call) => life.awaits(outer.callMaster(call)),
-      callNode: (call) => life.awaits(outer.callNode(call)),
+      callNode: async (call) => {
+        if (hardware !== undefined) await life.awaits(hardware.beforeCall(call.method, clock));
+        return life.awaits(outer.callNode(call));
+      },
     };
     const masters = new Masters([new NetworkMasterLink(masterAddress, network, clock)], clock);
     const mounted = this.files.mount();
@@ -102,18 +132,22 @@ export class LibraryNode {
     const files = { ...mounted, open };
     await files.makeDirectory(dataDirectory);
     const wait = (step: string): Promise<void> => this.#wait(life, step);
+    const extraBytes = (folder: string): number => {
+      const copy = this.copies.find((one) => folder === `${one.folder}/store`);
+      return (copy && hardware?.extraBytes(copy)) ?? 0;
+    };
     const options = { nodeId, dataDir: dataDirectory, maxShards: 0 };
     const node = await ReplicatingNode.open({
       ...{ options, tuning, files, masters, clock, logger: logger.child({ node: nodeId }) },
       processUuid: `${nodeId}-${this.#startsCount}`,
-      engine: createMemoryEngine({ files, stores: this.stores, wait }),
+      engine: createMemoryEngine({ files, stores: this.stores, wait, extraBytes }),
       peers: linksOver(network, clock),
       problems: { all: [] },
-      hostLoad: () => Promise.resolve(idleMachine),
+      hostLoad: () => Promise.resolve(hardware?.load() ?? idleMachine),
     });
     if (life.over) return;
     this.#node = node;
-    const described = { ...options, bindAddr: this.#host, tier: "", labels: {}, version: "1" };
+    const described = { ...options, bindAddr: this.#host, tier: "", labels, version: "1" };
     const membership = {
       ...{ masters, clock, logger: silentLogger, times: membershipTimes },
       request: () => registration(described, 9303, node),
@@ -122,13 +156,29 @@ export class LibraryNode {
         node.onRegistered();
       },
     };
-    await keepMembership(membership, new AbortController().signal);
+    const ending = new AbortController();
+    const kept = keepMembership(membership, ending.signal);
+    this.#stop = async () => {
+      ending.abort();
+      await kept;
+      await unregister(masters, membership.request(), goodbyeMs).catch(() => undefined);
+      await node.prepareStop();
+      await node.close();
+      if (!life.over) this.crash("process");
+    };
+    await kept;
+  }
+
+  /** Unregisters the node, closes its copies, and ends the process. */
+  async stop(): Promise<void> {
+    await this.#stop?.();
   }
 
   crash(kind: CrashKind): void {
     this.#life?.end();
     this.#life = undefined;
     this.#node = undefined;
+    this.#stop = undefined;
     this.onApplied = undefined;
     this.files.crash(kind);
   }

@@ -30,7 +30,11 @@ export interface MemoryEngineDeps {
   readonly stores: MemoryStore[];
   /** Awaited before and after the effect of each call. It can throw, or never resolve. */
   readonly wait?: (step: "read" | "apply" | "applied") => Promise<void>;
+  /** Pretended size of the store in this folder, in addition to its documents. */
+  readonly extraBytes?: (folder: string) => number;
 }
+
+export const storeFile = "store.json";
 
 /** An update appends to the document, so a repeated one is visible. */
 const prepare: Prepare = ({ source, mergeInto = new Uint8Array() }) => ({
@@ -44,12 +48,12 @@ export function createMemoryEngine(deps: MemoryEngineDeps): Engine {
     kind: "memory-1",
     preparerOf: () => Promise.resolve(prepare),
     open: async (folder) => {
-      const path = join(folder, "store.json");
+      const path = join(folder, storeFile);
       const known = stores[Number(await readJsonFile(files, path))];
-      if (known !== undefined) return storeOf(known, deps);
+      if (known !== undefined) return storeOf(known, folder, deps);
       const created = { documents: new Map(), log: [], progress: "", isDamaged: false };
       await writeJsonFile(files, path, stores.push(created) - 1);
-      return storeOf(created, deps);
+      return storeOf(created, folder, deps);
     },
   };
 }
@@ -65,7 +69,8 @@ export function contentOf(documents: Iterable<StoredDocument>): string[] {
     .sort();
 }
 
-function storeOf(state: MemoryStore, { wait }: MemoryEngineDeps): ShardStore {
+function storeOf(state: MemoryStore, folder: string, deps: MemoryEngineDeps): ShardStore {
+  const { wait, extraBytes } = deps;
   let isApplying = false;
   const read = async <Result>(result: () => Result): Promise<Result> => {
     await wait?.("read");
@@ -76,8 +81,13 @@ function storeOf(state: MemoryStore, { wait }: MemoryEngineDeps): ShardStore {
   };
   return {
     get sizes() {
-      const bodies = [...state.documents.values()].flatMap(({ body }) => body?.length ?? []);
-      return { documentsCount: bodies.length, diskBytes: bodies.reduce((a, b) => a + b, 1) };
+      const sizes = { documentsCount: 0, diskBytes: 1 + (extraBytes?.(folder) ?? 0) };
+      for (const { body } of state.documents.values()) {
+        if (body === undefined) continue;
+        sizes.documentsCount += 1;
+        sizes.diskBytes += body.length;
+      }
+      return sizes;
     },
     progress: () => read(() => state.progress),
     apply: async (batch) => {

@@ -23,13 +23,14 @@ export function linksOver(network: NodeNetwork, clock: Clock): ReplicationLinks 
   };
 }
 
-export function routingIn(stateOf: () => ClusterState): Routing {
+/** With `onlyUuid`, it finds no other index. */
+export function routingIn(stateOf: () => ClusterState, onlyUuid?: string): Routing {
   return {
     isKnown: true,
     find: (name) => {
       const { indices, nodes } = stateOf();
       const index = indices.get(name);
-      if (index === undefined) return undefined;
+      if (index === undefined || index.uuid !== (onlyUuid ?? index.uuid)) return undefined;
       return {
         uuid: index.uuid,
         shardsCount: index.shards.length,

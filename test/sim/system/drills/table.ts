@@ -3,6 +3,7 @@
  * steps. One follows the faults of each run, on the cluster that those faults have left.
  */
 import type { Action } from "../scene.js";
+import { moveUnderLoad, promoteDuringResync } from "./library.js";
 import {
   failEachCopy,
   loseAfterWarning,
@@ -27,6 +28,11 @@ export const drills: Readonly<Record<string, Action>> = {
   waitForMoves,
 };
 
+export const libraryDrills: Readonly<Record<string, Action>> = {
+  moveUnderLoad,
+  promoteDuringResync,
+};
+
 export const requiredOfDrills: readonly string[] = [
   "claim: loss warning",
   "claim: no loss warning",
@@ -34,4 +40,5 @@ export const requiredOfDrills: readonly string[] = [
   "claim: safe with a deleted index",
   "claim: rollout",
   "claim: moves have ended",
+  ...["drain", "rebalancing", "rollout"].map((one) => `claim: ${one} under load`),
 ];

@@ -1,0 +1,61 @@
+/** Counts the responses and log lines of the library's nodes, and runs faults that wait for one. */
+import type { LogFields, Logger } from "../../../src/base/log.js";
+import type { Request, Response } from "../../../src/node-library/replication/messages.js";
+import type { LibraryNodeOptions } from "../../support/node-library/library-node.js";
+import type { Coverage, Findings } from "../violation.js";
+
+/** By name of an event: runs once, at its next occurrence on any node. */
+export type Traps = Map<string, () => void>;
+
+interface Observer {
+  readonly findings: Findings;
+  readonly coverage: Coverage;
+  readonly traps: Traps;
+  note(text: string): void;
+}
+
+export function watchNodes(scene: Observer): Pick<LibraryNodeOptions, "logger" | "onAnswer"> {
+  return {
+    logger: loggerOf(scene, ""),
+    onAnswer: ({ nodeId }, method, request, response) => {
+      const event = eventOf(method, request, response);
+      if (event === undefined) return;
+      scene.coverage.count(event);
+      if (!event.startsWith("recovery: ")) scene.note(`  ${nodeId}: ${event}`);
+      const trap = scene.traps.get(event);
+      scene.traps.delete(event);
+      trap?.();
+    },
+  };
+}
+
+function loggerOf(scene: Observer, nodeId: string): Logger {
+  const log = ({ event, why }: LogFields): void => {
+    const text = typeof why === "string" ? why : "";
+    scene.coverage.count(`log: ${event}`);
+    scene.note(`  ${nodeId}: ${event} ${text}`);
+    // The library reports the failed assertion of a copy like an error of its disk.
+    const isExpected = /no space left|checksum is wrong|copy was closed/.test(text);
+    if (event === "shard-failed" && !isExpected) scene.findings.add("copies", text);
+    if (/assert/i.test(text)) scene.findings.add("crash", text);
+  };
+  const child = (fields: Readonly<Record<string, unknown>>): Logger =>
+    loggerOf(scene, String(fields["node"]));
+  return { debug: () => undefined, info: log, warn: log, error: log, child };
+}
+
+function eventOf(method: string, request: object, response: object): string | undefined {
+  if (method === "Append") {
+    const { state } = response as Response<"Append">;
+    if (state !== "STATE_FOLLOWS") return `append: ${state}`;
+    return (request as Request<"Append">).repair === null ? undefined : "append: repaired";
+  }
+  if (method === "Write") {
+    const isServed = (response as Response<"Write">).refusal === "REFUSAL_NONE";
+    return isServed && (request as Request<"Write">).is_retry ? "write: repeated" : undefined;
+  }
+  if (method !== "Fetch") return method === "Join" ? "joined" : undefined;
+  const { repair, documents } = response as Response<"Fetch">;
+  if (repair !== null) return "recovery: repair";
+  return documents.length > 0 ? "recovery: snapshot" : "recovery: entries";
+}

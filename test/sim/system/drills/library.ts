@@ -1,0 +1,94 @@
+/** Drills for the nodes of the library, while clients use one index. */
+import { type IndexRecord, isActive } from "../../../../src/state/model.js";
+import { runSimulatedAdmin } from "../../../support/cli/simulated-admin.js";
+import { SimulatedRollout } from "../../../support/cli/simulated-rollout.js";
+import { between, pick, wholeBetween } from "../../seeded.js";
+import { writeEverywhere } from "../clients.js";
+import { diverge } from "../library-faults.js";
+import type { Scene, Step } from "../scene.js";
+import { runningNodes, untilIdle } from "./shared-steps.js";
+
+const calmName = "calm3";
+
+/** Returns undefined unless the library's nodes serve each shard of the new index. */
+async function createOnLibrary(
+  scene: Scene,
+  name: string,
+  replicasCount: number,
+): Promise<IndexRecord | undefined> {
+  await scene.createIndex(name, replicasCount);
+  await untilIdle(scene);
+  const index = scene.state.indices.get(name);
+  const isServed = index?.shards.every(({ copies }) =>
+    copies.some((copy) => isActive(copy) && scene.machines.isLibrary(copy.nodeId)),
+  );
+  return isServed === true ? index : undefined;
+}
+
+export async function promoteDuringResync(scene: Scene, step: Step): Promise<void> {
+  const index = await createOnLibrary(scene, "d1", 2);
+  for (let count = 0; index !== undefined && count < 3; count += 1) {
+    scene.clients.burst(index, step.random);
+    await scene.wait(1000);
+    await diverge(scene, step);
+    scene.clients.burst(index, step.random);
+    await scene.wait(12_000);
+  }
+}
+
+/** Without other faults, no request fails during a drain, a rebalancing or a rollout. */
+export async function moveUnderLoad(scene: Scene, step: Step): Promise<void> {
+  const { clients } = scene;
+  const { random } = step;
+  await runSimulatedAdmin(scene.cluster, "node rollout --cancel");
+  const changes = [{ key: "cluster.routing.rebalance.enable", value: "all" }];
+  await scene.call("UpdateClusterSettings", { changes });
+  const index = await createOnLibrary(scene, calmName, wholeBetween(random, 0, 2));
+  if (index === undefined) return;
+  writeEverywhere(scene);
+  clients.calmUuid = index.uuid;
+  let isMoving = true;
+  clients.runWhile(random, () => isMoving, index);
+  for (let count = 0; count < 2; count += 1) {
+    await pick(random, [drainAndRefill, rollOut])(scene, step);
+  }
+  isMoving = false;
+  while (!clients.isIdle) await scene.wait(1000);
+  clients.calmUuid = "";
+}
+
+/** After the drain, the rebalancing moves copies back. */
+async function drainAndRefill(scene: Scene, { random }: Step): Promise<void> {
+  const nodeId = pick(random, runningNodes(scene));
+  const drain = { kind: "NODE_INTENT_KIND_DRAIN", owner: "eve", node_id: nodeId };
+  const copiesCount = (): number =>
+    (scene.state.indices.get(calmName)?.shards ?? [])
+      .flatMap(({ copies }) => copies)
+      .filter((copy) => isActive(copy) && copy.nodeId === nodeId).length;
+  const before = copiesCount();
+  await scene.call("SetNodeIntent", drain);
+  await scene.wait(between(random, 1000, 25_000));
+  const drained = copiesCount();
+  await scene.call("ClearNodeIntent", drain);
+  await scene.wait(15_000);
+  if (drained < before) scene.coverage.count("claim: drain under load");
+  if (drained < copiesCount()) scene.coverage.count("claim: rebalancing under load");
+}
+
+/** A shard with one copy cannot be used while its node restarts, so each needs a second one. */
+async function rollOut(scene: Scene, step: Step): Promise<void> {
+  const { machines, cluster } = scene;
+  const shards = scene.state.indices.get(calmName)?.shards ?? [];
+  if (shards.some(({ copies }) => copies.filter(isActive).length < 2))
+    return drainAndRefill(scene, step);
+  const line = "--yes --allow-downtime --timeout 2m -- restart {node}";
+  const rollout = new SimulatedRollout(cluster, line, async (nodeId) => {
+    await machines.stop(nodeId);
+    await scene.wait(pick(step.random, [0, 5000]));
+    machines.start(nodeId, 0);
+    scene.coverage.count("claim: rollout under load");
+    return undefined;
+  });
+  while (rollout.exit === undefined) await scene.wait(1000);
+  await runSimulatedAdmin(cluster, "node rollout --cancel");
+}
