@@ -188,6 +188,13 @@ const bugs: readonly Bug[] = [
     foundBy: "plan",
   },
   {
+    name: "registration-drops-the-engine-kind",
+    file: "state/commands/nodes.ts",
+    find: "    ...engineKindField(command),\n",
+    replace: "",
+    foundBy: "kind",
+  },
+  {
     name: "state-waits-for-a-removed-node",
     file: "state/commands/nodes.ts",
     find: "  forgetNode(draft, nodeId);\n",

@@ -49,18 +49,21 @@ export function drawSystem(
   const stepEveryMs = isLong ? 60_000 : pick(random, [1000, 2500, 5000]);
   const nodesCount = wholeBetween(random, 2, 6);
   const goNodesCount = Math.min(nodesCount - 1, pick(random, [0, 0, 0, 0, 1, 2]));
+  const isMixed = hasLibrary && chance(libraryRandom, 0.35);
+  const mixedCount = wholeBetween(libraryRandom, 1, nodesCount - 1);
+  const libraryNodesCount = isMixed ? mixedCount : hasLibrary ? nodesCount : 0;
   const config = {
     mastersCount: 1,
     indicesCount: 3,
     nodesCount,
-    libraryNodesCount: hasLibrary ? nodesCount : 0,
+    libraryNodesCount,
     tuning: {
       ...defaultTuning,
       batchBytesTarget: pick(libraryRandom, [1000, 100_000]),
       repairBytesMax: pick(libraryRandom, [300, 100_000, 100_000]),
       logBytesMax: pick(libraryRandom, [0, 2000]),
     },
-    goNodesCount: hasLibrary ? 0 : goNodesCount,
+    goNodesCount: Math.min(goNodesCount, nodesCount - libraryNodesCount),
     disklessNodesCount: pick(random, [0, 0, 1]),
     hasZones: chance(random, 0.5),
     recoveryMs: pick(random, [0, 500, 5000]),

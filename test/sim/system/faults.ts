@@ -81,6 +81,7 @@ export async function restoreBackup(scene: Scene, backup: ClusterState): Promise
   machines.disturb();
   await cluster.restore(backup);
   scene.isBlockHeld = false;
+  scene.kinds.onRestored();
   // A node that the restore has not reached may have the only copy with the newest documents.
   const isPartial = scene.nowMs - startMs >= limits.restoreWaitMsMax;
   for (const { index, shard } of shardsOf(backup)) {

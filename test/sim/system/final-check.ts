@@ -87,7 +87,8 @@ export function freeNodeFor(
     return undefined;
   return state.nodes
     .sortedValues()
-    .find((node) => !machines.isGo(node.nodeId) && isFree(scene, node, index, shard))?.nodeId;
+    .filter(({ nodeId }) => !machines.isGo(nodeId) && scene.kinds.fits(nodeId, index))
+    .find((node) => isFree(scene, node, index, shard))?.nodeId;
 }
 
 /** True only if each rule surely allows the node. */

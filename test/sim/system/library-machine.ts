@@ -32,14 +32,20 @@ type Equipment = Pick<SimulatedHardware, "diskBytes" | "copyBytes" | "recoveryMs
 export class LibraryMachine implements SimulatedNode, Hardware {
   readonly nodeId: string;
   readonly address: string;
+  readonly engineKind = "memory-1";
+  /** Number of processes that have ended. */
+  endsCount = 0;
   readonly #node: LibraryNode;
   readonly #equipment: Equipment;
+  readonly #clock: Clock;
   #faults: Partial<Faults> = {};
+  #coordinationCallMs: number | undefined;
 
   /** Adds the machine to the cluster. */
   constructor(cluster: SimulatedCluster, options: LibraryNodeOptions, equipment: Equipment) {
     this.#node = new LibraryNode(cluster, { ...options, hardware: this });
     this.#equipment = equipment;
+    this.#clock = cluster.clock;
     this.nodeId = this.#node.nodeId;
     this.address = this.#node.address;
     cluster.nodes.set(this.nodeId, this);
@@ -61,7 +67,7 @@ export class LibraryMachine implements SimulatedNode, Hardware {
 
   crash(kind: CrashKind = "process"): void {
     this.#node.crash(kind);
-    this.setFaults({});
+    this.#endProcess();
   }
 
   restart(kind?: CrashKind): Promise<void> {
@@ -71,7 +77,7 @@ export class LibraryMachine implements SimulatedNode, Hardware {
 
   async stop(): Promise<void> {
     await this.#node.stop();
-    if (!this.isUp) this.setFaults({});
+    if (!this.isUp) this.#endProcess();
   }
 
   async handle(method: string, request: object): Promise<object> {
@@ -79,7 +85,14 @@ export class LibraryMachine implements SimulatedNode, Hardware {
     if (method === "CreateShard" && this.isUp && this.#faults.failCreate === true) {
       throw new CallError(status.INTERNAL, "injected fault: CreateShard fails");
     }
-    return this.#node.handle(method, request);
+    const response = await this.#node.handle(method, request);
+    if (method !== "GetNodeStats" || this.#coordinationCallMs === undefined) return response;
+    const ageMs = Math.floor(this.#clock.monotonicMs() - this.#coordinationCallMs);
+    return { ...response, coordination_call_age_ms: ageMs };
+  }
+
+  noteCoordinationCall(): void {
+    this.#coordinationCallMs = this.#clock.monotonicMs();
   }
 
   heldShards(): readonly HeldShard[] {
@@ -133,6 +146,12 @@ export class LibraryMachine implements SimulatedNode, Hardware {
     throw new CallError(status.ABORTED, "injected fault: the recovery fails");
   }
 
+  #endProcess(): void {
+    this.endsCount += 1;
+    this.#coordinationCallMs = undefined;
+    this.setFaults({});
+  }
+
   #stored(indexUuid: string, shard: number): StoredDocument[] {
     const copy = this.#node.copies.find(
       ({ record }) => record.indexUuid === indexUuid && record.shard === shard,
@@ -145,7 +164,7 @@ export class LibraryMachine implements SimulatedNode, Hardware {
     const { index_name: indexName = "", index_uuid: indexUuid = "", shard_id: shard = 0 } = put;
     const name = { indexName, indexUuid, shard };
     const request = {
-      target: targetOf({ engine: { kind: "memory-1" } }, name, this.nodeId),
+      target: targetOf({ engine: { kind: this.engineKind } }, name, this.nodeId),
       request_id: put.document_id,
       operations: [{ action: "index", id: put.document_id, source: put.body }],
     };

@@ -19,7 +19,7 @@ interface Cut {
 }
 
 export class Machines {
-  readonly ids: readonly string[];
+  readonly #ids: string[] = [];
   readonly #scene: World;
   /** Nodes that never start again. */
   readonly dead: Set<string> = new Set<string>();
@@ -40,23 +40,33 @@ export class Machines {
 
   constructor(scene: World) {
     this.#scene = scene;
+    while (this.ids.length < scene.config.nodesCount) this.add();
+  }
+
+  get ids(): readonly string[] {
+    return this.#ids;
+  }
+
+  /** Returns the ID of a new machine. Those that join a running cluster run the library. */
+  add(): string {
+    const scene = this.#scene;
     const { cluster, config } = scene;
-    this.ids = Array.from({ length: config.nodesCount }, (_, at) => `n${String(at + 1)}`);
-    for (const [at, nodeId] of this.ids.entries()) {
-      const [isGo, hasDisk] = [this.isGo(nodeId), this.reportsDisk(nodeId)];
-      const equipment = {
-        diskBytes: hasDisk ? 100 * gib : 0,
-        copyBytes: gib,
-        recoveryMs: config.recoveryMs,
-      };
-      const labels = { zone: "abc".charAt(at % 3) };
-      const options = { nodeId, labels, tuning: config.tuning, diskMsMax, ...watchNodes(scene) };
-      this.#changeResponses(
-        this.isLibrary(nodeId)
-          ? new LibraryMachine(cluster, options, equipment)
-          : cluster.addNode(nodeId, { labels, equipment, isGo, hidesDisk: !hasDisk }),
-      );
-    }
+    const nodeId = `n${String(this.#ids.length + 1)}`;
+    const labels = { zone: "abc".charAt(this.#ids.length % 3) };
+    this.#ids.push(nodeId);
+    const [isGo, hasDisk] = [this.isGo(nodeId), this.reportsDisk(nodeId)];
+    const equipment = {
+      diskBytes: hasDisk ? 100 * gib : 0,
+      copyBytes: gib,
+      recoveryMs: config.recoveryMs,
+    };
+    const options = { nodeId, labels, tuning: config.tuning, diskMsMax, ...watchNodes(scene) };
+    this.#changeResponses(
+      this.isLibrary(nodeId)
+        ? new LibraryMachine(cluster, options, equipment)
+        : cluster.addNode(nodeId, { labels, equipment, isGo, hidesDisk: !hasDisk }),
+    );
+    return nodeId;
   }
 
   /** True if the leader has had the time to notice each fault. */
@@ -85,11 +95,15 @@ export class Machines {
   }
 
   isGo(nodeId: string): boolean {
-    return this.ids.indexOf(nodeId) >= this.ids.length - this.#scene.config.goNodesCount;
+    const { nodesCount, goNodesCount } = this.#scene.config;
+    const at = this.ids.indexOf(nodeId);
+    return at >= nodesCount - goNodesCount && at < nodesCount;
   }
 
   isLibrary(nodeId: string): boolean {
-    return this.ids.slice(0, this.#scene.config.libraryNodesCount).includes(nodeId);
+    const { nodesCount, libraryNodesCount } = this.#scene.config;
+    const at = this.ids.indexOf(nodeId);
+    return at >= nodesCount || (at >= 0 && at < libraryNodesCount);
   }
 
   reportsDisk(nodeId: string): boolean {

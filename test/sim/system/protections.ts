@@ -85,11 +85,13 @@ function checkExpansion(scene: Scene, old: IndexRecord, index: IndexRecord): voi
 }
 
 /** For the final check: indices with fewer replicas than the nodes surely allow, or with more. */
-export function unexpandedIndices({ state, machines }: Scene): string[] {
-  const running = machines.ids.filter((nodeId) => machines.isUp(nodeId) && !machines.isGo(nodeId));
+export function unexpandedIndices({ state, machines, kinds }: Scene): string[] {
+  const up = machines.ids.filter((nodeId) => machines.isUp(nodeId) && !machines.isGo(nodeId));
   const intents = [...state.intents.values()];
-  const free = running.filter((id) => !intents.some(({ nodeId }) => nodeId === id));
-  return state.indices.sortedValues().flatMap(({ name, settings, shards }) => {
+  return state.indices.sortedValues().flatMap((index) => {
+    const { name, settings, shards } = index;
+    const running = up.filter((nodeId) => kinds.fits(nodeId, index));
+    const free = running.filter((id) => !intents.some(({ nodeId }) => nodeId === id));
     const countMax = { "0-1": 1, "0-all": Infinity }[settings.custom[expansionKey] ?? ""];
     if (countMax === undefined) return [];
     const count = settings.numberOfReplicas;

@@ -25,6 +25,7 @@ import { pick } from "../seeded.js";
 import { Coverage, Findings } from "../violation.js";
 import type { SystemConfig } from "./config.js";
 import { Delays } from "./delays.js";
+import { Kinds } from "./kinds.js";
 import { type Excuse, LibraryClients } from "./library-clients.js";
 import { Machines } from "./machines.js";
 import { Masters } from "./masters.js";
@@ -57,6 +58,7 @@ export class Scene {
   readonly memory: Memory = new Memory(this);
   readonly delays: Delays = new Delays(this);
   readonly clients: LibraryClients = new LibraryClients(this);
+  readonly kinds: Kinds = new Kinds(this);
   readonly traps: Traps = new Map();
   readonly excuses: Excuse[] = [];
   /** By shard, as `uuid/number`: documents that are written until this time may be lost. */

@@ -17,6 +17,7 @@ import { massLossDelayMs } from "./delays.js";
 import { drills, libraryDrills, requiredOfDrills } from "./drills/table.js";
 import { faultActions } from "./faults.js";
 import { compareCopies, lostDocuments, openWork } from "./final-check.js";
+import { requiredOfKinds } from "./kinds.js";
 import { requiredOfLibraryClients } from "./library-clients.js";
 import { libraryFaults, requiredOfLibraryFaults } from "./library-faults.js";
 import { requiredOfMemory } from "./memory.js";
@@ -62,6 +63,7 @@ export const systemMode: SimMode = {
     ...requiredOfDrills,
     ...requiredOfProtections,
     ...requiredOfMemory,
+    ...requiredOfKinds,
     ...requiredOfLibraryClients,
     ...requiredOfLibraryFaults,
     "claim: equal copies",
@@ -127,6 +129,7 @@ function watch(scene: Scene): void {
       scene.coverage.count(`command: ${plane.proposed.at(-1)?.kind ?? ""}`);
       scene.delays.onDelta(delta);
       scene.memory.onDelta(delta);
+      scene.kinds.onDelta(delta);
       checkProtections(scene, delta);
       for (const change of delta.changes) {
         if (change.kind === "index" && change.before?.uuid !== change.after?.uuid)

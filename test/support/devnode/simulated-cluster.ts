@@ -17,6 +17,7 @@ import { revivalPatienceMs } from "../../../src/cluster/limits.js";
 import { InlinePlanner } from "../data-nodes/inline-planner.js";
 import { CallError } from "../../../src/node-library/call-error.js";
 import type { Logger } from "../../../src/base/log.js";
+import { engineKindField } from "../../../src/state/engine-kind.js";
 import {
   isActive,
   primaryOf,
@@ -253,9 +254,11 @@ export class SimulatedCluster {
   /** All nodes that run try to register with the master that comes back. */
   #arrived(): ArrivedNode[] {
     const capabilities = ["fencing", "peer_recovery"] as const;
-    return [...this.nodes.values()].map(({ nodeId, address }) => {
+    return [...this.nodes.values()].map((node) => {
+      const { nodeId, address } = node;
       const [bindAddr = "", port] = address.split(":");
-      return { nodeId, nodeType: "data", bindAddr, grpcPort: Number(port), capabilities };
+      const place = { bindAddr, grpcPort: Number(port) };
+      return { nodeId, nodeType: "data", ...place, capabilities, ...engineKindField(node) };
     });
   }
 

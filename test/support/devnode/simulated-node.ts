@@ -112,6 +112,7 @@ export interface HeldShard {
 export interface SimulatedNode {
   readonly nodeId: string;
   readonly address: string;
+  readonly engineKind?: string;
   /** Whether the process serves. */
   readonly isUp: boolean;
   /** Whether the process runs but does not serve yet. */

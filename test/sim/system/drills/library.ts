@@ -36,7 +36,7 @@ export async function promoteDuringResync(scene: Scene, step: Step): Promise<voi
   }
 }
 
-/** Without other faults, no request fails during a drain, a rebalancing or a rollout. */
+/** Without other faults, no request fails during a drain, a rebalancing, a join or a rollout. */
 export async function moveUnderLoad(scene: Scene, step: Step): Promise<void> {
   const { clients } = scene;
   const { random } = step;
@@ -50,7 +50,7 @@ export async function moveUnderLoad(scene: Scene, step: Step): Promise<void> {
   let isMoving = true;
   clients.runWhile(random, () => isMoving, index);
   for (let count = 0; count < 2; count += 1) {
-    await pick(random, [drainAndRefill, rollOut])(scene, step);
+    await pick(random, [drainAndRefill, joinAndDrain, rollOut])(scene, step);
   }
   isMoving = false;
   while (!clients.isIdle) await scene.wait(1000);
@@ -59,7 +59,10 @@ export async function moveUnderLoad(scene: Scene, step: Step): Promise<void> {
 
 /** After the drain, the rebalancing moves copies back. */
 async function drainAndRefill(scene: Scene, { random }: Step): Promise<void> {
-  const nodeId = pick(random, runningNodes(scene));
+  const nodeId = pick(
+    random,
+    runningNodes(scene).filter((id) => scene.machines.isLibrary(id)),
+  );
   const drain = { kind: "NODE_INTENT_KIND_DRAIN", owner: "eve", node_id: nodeId };
   const copiesCount = (): number =>
     (scene.state.indices.get(calmName)?.shards ?? [])
@@ -73,6 +76,14 @@ async function drainAndRefill(scene: Scene, { random }: Step): Promise<void> {
   await scene.wait(15_000);
   if (drained < before) scene.coverage.count("claim: drain under load");
   if (drained < copiesCount()) scene.coverage.count("claim: rebalancing under load");
+}
+
+async function joinAndDrain(scene: Scene, step: Step): Promise<void> {
+  await scene.wait(between(step.random, 0, 10_000));
+  scene.machines.start(scene.machines.add());
+  await scene.wait(1000);
+  await drainAndRefill(scene, step);
+  scene.coverage.count("claim: join under load");
 }
 
 /** A shard with one copy cannot be used while its node restarts, so each needs a second one. */
