@@ -1,11 +1,12 @@
 /** Bugs in the replication of documents, which the mode `documents` must find. */
 import type { Mutant } from "./mutant.js";
 
-type Bug = Pick<Mutant, "name" | "file" | "find" | "replace" | "also">;
+type Bug = Pick<Mutant, "name" | "file" | "find" | "replace" | "also" | "alsoMode">;
 
 const bugs: readonly Bug[] = [
   {
     name: "checkpoint-ignores-replicas",
+    alsoMode: "system",
     file: "replication/replica-group.ts",
     find: "Math.min(this.log.progress.end.position, ...positions)",
     replace: "this.log.progress.end.position",
@@ -30,12 +31,14 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "resync-keeps-dropped-documents",
+    alsoMode: "system",
     file: "replication/replica.ts",
     find: "{ truncate: start, entries, repair }",
     replace: "{ truncate: start, entries }",
   },
   {
     name: "replica-accepts-an-old-primary",
+    alsoMode: "system",
     file: "replication/replica.ts",
     find: "if (term >= known && copy.authority?.term !== term) return;",
     replace: "return;",
