@@ -48,6 +48,7 @@ export type FindingKind =
   | "node_cannot_report"
   | "node_cannot_copy"
   | "data_disk_nearly_full"
+  | "node_address_changed"
   | "data_disk_full"
   | "node_intent"
   | "node_drained"

@@ -228,6 +228,12 @@ export class RolloutSteps {
   #withoutSafeNode(pending: readonly RolloutNode[], unsafe: readonly NodeRestart__Output[]): Step {
     const openingId = unsafe.find((node) => node.opening_node_id !== "")?.opening_node_id;
     if (openingId !== undefined) return openingWait(openingId);
+    const waitsMs = unsafe.flatMap((node) => node.wait_ms ?? []);
+    if (waitsMs.length > 0) {
+      const seconds = String(Math.ceil(Math.min(...waitsMs) / 1_000));
+      const text = `waiting ${seconds} s until Go coordination nodes reach the restarted nodes`;
+      return { kind: "wait", cause: "coordination", text };
+    }
     const senders = new Set(pending.filter((node) => node.canCopy).map((node) => node.nodeId));
     const expectsSecondCopy = unsafe.some(
       (node) => senders.has(node.node_id) && mayGetSecondCopy(node),

@@ -226,6 +226,7 @@ export type StatsMessage = Pick<
   | "indexing_rate_per_sec"
   | "process_uuid"
   | "load"
+  | "coordination_call_age_ms"
 > & { readonly connection_problems?: readonly ConnectionProblem__Output[] };
 
 export function answerWith(stats: StatsMessage, shards: readonly ReportedShard[]): NodeAnswer {
@@ -235,6 +236,7 @@ export function answerWith(stats: StatsMessage, shards: readonly ReportedShard[]
     epoch: stats.epoch ?? 0,
     processUuid: stats.process_uuid ?? "",
     connectionProblems: problemsOf(stats),
+    coordinationCallAgeMs: callAgeOf(stats),
     stats: {
       totalShards: stats.total_shards,
       docsCount: stats.total_docs,
@@ -278,6 +280,10 @@ function problemsOf({
     lastsMs: problem.lasts_ms,
     isMaster: problem.is_master,
   }));
+}
+
+function callAgeOf({ coordination_call_age_ms: ageMs }: StatsMessage): number | undefined {
+  return ageMs !== undefined && ageMs >= 0 ? ageMs : undefined;
 }
 
 function diskOf(stats: StatsMessage): DiskFigures | undefined {
@@ -350,6 +356,7 @@ export class NodeAnswerReader {
       if (tag === shardsTag) shards.push(this.#readShardEntry(fields));
       else if (tag === problemsTag) problems.push(readProblem(fields));
       else if (tag === loadTag) stats.load = { copies: readLoads(fields) };
+      else if (tag === callAgeTag) stats.coordination_call_age_ms = fields.int();
       else readStats(stats, tag, fields);
     }
     mustEndAt(fields, fields.length);
@@ -380,6 +387,7 @@ export class NodeAnswerReader {
 const shardsTag = 74;
 const problemsTag = 858;
 const loadTag = 866;
+const callAgeTag = 872;
 
 function emptyStats(): StatsMessage {
   return {

@@ -72,6 +72,8 @@ export interface NodeAnswer {
   readonly epoch: number;
   readonly processUuid: string;
   readonly connectionProblems?: readonly NodeConnectionProblem[] | undefined;
+  /** Time since the last call of a Go coordination node. Undefined if this process got none. */
+  readonly coordinationCallAgeMs?: number | undefined;
   /** Empty unless the probe requested shards. */
   readonly shards: readonly ReportedShard[];
   /**

@@ -285,7 +285,7 @@ export class LeaderSession {
     const trackers = new Map<string, NodeTracker>();
     const sizes = new ShardSizes(view, trackers);
     const workloads = new WorkloadTracker(view, controlPlane);
-    const sources = { view, trackers, sizes, workloads, unfencedDelays };
+    const sources = { view, trackers, sizes, workloads, unfencedDelays, controlPlane };
     return {
       epoch,
       signal,

@@ -5,6 +5,8 @@
  */
 import { type ClusterView, shardKey } from "../placement/view/cluster-view.js";
 import type { DiskFigures, LeaderStats, NodeHeat } from "../placement/view/leader-stats.js";
+import type { ControlPlane } from "../cluster/control-plane.js";
+import { primariesAllowedAtMs } from "../state/coordination-nodes.js";
 import { hasCapability } from "../state/model.js";
 import { deletedCopiesOn } from "./deleted-copies.js";
 import type { UnfencedNodeDelays } from "./initial-scan.js";
@@ -20,6 +22,7 @@ export interface LeaderStatsSources {
   readonly unfencedDelays: UnfencedNodeDelays;
   readonly sizes: ShardSizes;
   readonly workloads: WorkloadTracker;
+  readonly controlPlane: Pick<ControlPlane, "nowMs">;
 }
 
 /**
@@ -61,6 +64,10 @@ export function leaderStatsOf(sources: LeaderStatsSources, nowMs: number): Leade
       for (const [key, untilMs] of trackers.get(nodeId)?.refusals ?? []) {
         if (untilMs > nowMs) yield key;
       }
+    },
+    primaryWaitMs: (nodeId) => {
+      const allowedAtMs = primariesAllowedAtMs(sources.view.state, nodeId);
+      return allowedAtMs === 0 ? 0 : Math.max(0, allowedAtMs - sources.controlPlane.nowMs());
     },
     unfencedUntilMs: (place) => unfencedDelays.untilMs(place),
     disk: (nodeId): DiskFigures | undefined => trackers.get(nodeId)?.disk,

@@ -8,6 +8,7 @@ import type { TimerHandle } from "../base/clock.js";
 import { hasCapability, type IndexRecord } from "../state/model.js";
 import type { NodeAnswer, ReportedShard } from "./data-node.js";
 import type { CallFailure } from "./data-node-calls.js";
+import { CoordinationCalls } from "./coordination-calls.js";
 import { limits } from "./limits.js";
 import { observe, type Sign } from "./liveness.js";
 import type { NodeChecks } from "./node-checks.js";
@@ -23,6 +24,7 @@ export class Prober {
   readonly #session: Session;
   readonly #checks: Pick<NodeChecks, "noteStats" | "noteReport">;
   readonly #times: ProbeTimes;
+  readonly #coordinationCalls: CoordinationCalls;
   #timer: TimerHandle | undefined;
   #timerAtMs = Infinity;
   #ranAtMs: number;
@@ -36,6 +38,7 @@ export class Prober {
   constructor(session: Session, checks: Pick<NodeChecks, "noteStats" | "noteReport">) {
     this.#session = session;
     this.#checks = checks;
+    this.#coordinationCalls = new CoordinationCalls(session);
     this.#times = new ProbeTimes(session.trackers);
     this.#ranAtMs = session.clock.monotonicMs();
     this.#rotateAtMs = this.#ranAtMs + limits.rotationMs;
@@ -218,6 +221,8 @@ export class Prober {
       nowMs,
     );
     this.#checks.noteStats(tracker, answer.stats);
+    const { coordinationCallAgeMs: ageMs } = answer;
+    if (ageMs !== undefined) this.#coordinationCalls.note(tracker.record, ageMs);
     if (includeShards) {
       this.#applyReport(tracker, answer, { requestedAtVersion, nowMs });
       tracker.noteAnswer(nowMs);

@@ -143,7 +143,7 @@ export function pastOf({ before, after, changes }: StateDelta, last?: PastDelta)
 
 function headOf(state: StateHead): StateHead {
   const { version, clusterUuid, clusterName, featureVersion, lastMoveSeq, home } = state;
-  const { settings, settingsHistory, backups, purges, backendMove } = state;
+  const { settings, settingsHistory, backups, purges, backendMove, coordinationCallAtMs } = state;
   const meta = { version, clusterUuid, clusterName, featureVersion, lastMoveSeq, home };
-  return { ...meta, settings, settingsHistory, backups, purges, backendMove };
+  return { ...meta, settings, settingsHistory, backups, purges, backendMove, coordinationCallAtMs };
 }

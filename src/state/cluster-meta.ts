@@ -12,6 +12,7 @@ export type ClusterMeta = Pick<
   | "lastMoveSeq"
   | "home"
   | "backendMove"
+  | "coordinationCallAtMs"
 >;
 export const clusterMetaCodec: TextCodec<ClusterMeta> = withText(
   object<ClusterMeta>({
@@ -22,5 +23,6 @@ export const clusterMetaCodec: TextCodec<ClusterMeta> = withText(
     lastMoveSeq: natural,
     home: optional(oneOf("kubernetes")),
     backendMove: optional(backendMoveCodec),
+    coordinationCallAtMs: optional(natural),
   }),
 );

@@ -79,7 +79,7 @@ interface EditedIndex {
 
 type Meta = Pick<
   ClusterState,
-  "clusterUuid" | "clusterName" | "featureVersion" | "home" | "backendMove"
+  "clusterUuid" | "clusterName" | "featureVersion" | "home" | "backendMove" | "coordinationCallAtMs"
 >;
 type Metadata = Omit<IndexRecord, "name" | "uuid" | "version" | "createdAtMs" | "shards">;
 

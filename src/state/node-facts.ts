@@ -30,6 +30,15 @@ export const nodeAttributesCodec: Codec<NodeAttributes> = object<NodeAttributes>
   labels: record(string),
 });
 
+/** A node has registered with another address than the one that coordination nodes may know. */
+export interface AddressChange {
+  /** The address before the first change, as host:port. */
+  readonly from: string;
+  /** Time of the last change. */
+  readonly atMs: number;
+}
+export const addressChangeCodec: Codec<AddressChange> = object({ from: string, atMs: natural });
+
 /** A data node that is away. Its registration or its return from `offline` deletes this record. */
 export interface Absence {
   readonly nodeId: string;
@@ -49,6 +58,7 @@ export interface Absence {
   /** The dangling shards of a stopped node. Omitted if it has none. */
   readonly dangling?: readonly DanglingShard[];
   readonly engineKind?: string | undefined;
+  readonly addressChange?: AddressChange | undefined;
 }
 
 export const absenceCodec: TextCodec<Absence> = withText(
@@ -62,5 +72,6 @@ export const absenceCodec: TextCodec<Absence> = withText(
     attributes: nodeAttributesCodec,
     dangling: optional(list(shardRefCodec)),
     engineKind: optional(string),
+    addressChange: optional(addressChangeCodec),
   }),
 );

@@ -193,7 +193,14 @@ export const requestSettings: SettingsTable<{
   readonly replaceLostMasters: number;
   readonly keepDeleted: number;
   readonly massLossDelay: number;
+  readonly coordinationDelays: "auto" | "on" | "off";
 }> = {
+  coordinationDelays: row<"auto" | "on" | "off">(
+    `${allocation}.coordination_delays`,
+    wordForm("auto", "on", "off"),
+    "auto",
+    "if `on`, primaries wait until Go coordination nodes reach a node; `auto`: for a day after their calls",
+  ),
   namesRequired: row(
     "action.destructive_requires_name",
     switchForm,

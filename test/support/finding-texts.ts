@@ -395,6 +395,16 @@ export const findingTexts: Readonly<Record<FindingKind, FindingText>> = {
       "Copies move to other nodes, and the node gets no new ones.",
     remedy: "Delete data, or add data nodes.",
   },
+  node_address_changed: {
+    section: "Data nodes",
+    severities: ["warning"],
+    cause:
+      "A data node has registered with a new address, and the cluster has [Go coordination " +
+      "nodes](placement.md#go-coordination-nodes), which never learn a new address.",
+    remedy:
+      "Restart all Go coordination nodes. The finding ends when the first of them calls the new " +
+      "address. A node without a primary gets no calls, so it also ends after a day.",
+  },
   data_disk_full: {
     section: "Data nodes",
     severities: ["warning"],

@@ -18,6 +18,7 @@ import {
 import { type Watermark, watermarkBytes } from "../../state/setting-values.js";
 import { requestSettings } from "../../state/settings-table.js";
 import { isEnabled } from "../../state/versions.js";
+import { addressFindings } from "./address-findings.js";
 import { consequencesOf, explainCommand, isAnyUnusable } from "./copy-findings.js";
 import { danglingFindings } from "./dangling-findings.js";
 import type { ClusterFacts, DataNodeFacts } from "./facts.js";
@@ -32,6 +33,7 @@ export function nodeFindings(facts: ClusterFacts): Finding[] {
     ...diskFindings(facts),
     ...unopenedFindings(facts),
     ...danglingFindings(facts),
+    ...addressFindings(facts),
   ];
 }
 

@@ -107,6 +107,7 @@ export async function safeToRestart(
       shards_at_risk_count: node.shardsAtRiskCount,
       has_replicated_risk: node.hasReplicatedRisk === true,
       opening_node_id: node.openingNodeId ?? "",
+      ...(node.waitMs === undefined ? {} : { wait_ms: Math.ceil(node.waitMs) }),
     })),
     already_down: advice.alreadyDown.map(toAtRisk),
     already_down_count: advice.alreadyDownCount,

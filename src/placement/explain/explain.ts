@@ -25,6 +25,7 @@ import {
 import { decideMoveCooldown } from "../rules/workload.js";
 import type { LeaderStats, NodeHeat } from "../view/leader-stats.js";
 import { copyCost, copyGain, Loads } from "../view/loads.js";
+import { decideMoveDelay } from "../placing/moves.js";
 import { bestOf, findPlace } from "../placing/placement.js";
 import type { DesiredMove } from "../balancer/planner-port.js";
 
@@ -229,18 +230,19 @@ function leaveStep(question: CopyQuestion, remain: Decision): NextStep {
  * planner's target node if both move the copy.
  */
 function withPlan(step: NextStep, planned: NextStep | undefined): NextStep {
+  if (planned?.kind === "wait") return planned;
   if (planned?.kind !== "move") return step;
   if (step.kind === "move") return { ...step, nodeId: planned.nodeId };
   if (step.kind !== "stay") return step;
   return step.why.code === "moved_recently" ? planned : { ...planned, why: step.why };
 }
 
-function plannedStep(
-  { copy, index, shard }: CopyQuestion,
-  plan: UpcomingMoves,
-): NextStep | undefined {
+function plannedStep(question: CopyQuestion, plan: UpcomingMoves): NextStep | undefined {
+  const { copy, index, shard } = question;
   const { slot } = copy;
   const move = plan.upcoming({ indexName: index.name, shard: shard.number, slot });
+  const delay = move === undefined ? yes : decideMoveDelay(question, move);
+  if (delay !== yes) return { kind: "wait", why: delay };
   if (move?.kind !== "relocate" || move.cause === "place" || copy.nodeId !== move.fromNode) {
     return undefined;
   }

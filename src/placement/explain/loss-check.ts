@@ -9,6 +9,7 @@ import { allocationSettings } from "../../state/allocation-settings.js";
 import type { Change } from "../../state/changes.js";
 import { isUnassignedByNodeLoss, zoneLabels } from "../../state/mass-loss.js";
 import { isActive, type NodeRecord, primaryOf, type ShardRecord } from "../../state/model.js";
+import { engineText } from "../../state/engine-kind.js";
 import { labelOf } from "../../state/node-attributes.js";
 import { loseCopy } from "../../state/shard-copies.js";
 import { checkedDisk, diskRoom } from "../rules/capacity.js";
@@ -423,7 +424,13 @@ class Trial {
       if (refusals.every(({ code }) => capacityCodes.has(code))) reason = refusals[0]?.text;
       return reason !== undefined;
     });
-    return reason;
+    if (reason === undefined) return undefined;
+    const hasOtherKind = this.#view.dataNodes.some(
+      (node) => node.engineKind !== question.index.engineKind,
+    );
+    return hasOtherKind
+      ? `${reason}; only nodes with ${engineText(question.index)} can take it`
+      : reason;
   }
 
   /**

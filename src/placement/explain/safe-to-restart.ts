@@ -6,6 +6,7 @@
 import { counted } from "../../base/counted.js";
 import { sortedStrings } from "../../base/sorted.js";
 import { type IndexRecord, type ShardRecord, type Tombstone } from "../../state/model.js";
+import { activePrimary } from "../../state/shard-copies.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import {
@@ -40,6 +41,8 @@ export interface NodeRestart {
   readonly hasReplicatedRisk?: true | undefined;
   /** A node that is still opening its copy of a shard at risk. */
   readonly openingNodeId?: string | undefined;
+  /** Time until Go coordination nodes reach all replicas that would replace its primaries. */
+  readonly waitMs?: number;
 }
 
 export interface RestartAdvice {
@@ -61,8 +64,9 @@ export interface RestartAdvice {
  * copy counts only if its node is reliable: healthy or degraded, and with its shards reported. A
  * copy that its node still opens does not count. A node whose restart an operator has announced
  * (the intent `restart`) is reliable only if it is a candidate. A deleted index never makes a restart
- * unsafe, because its files stay. Other work can run between the steps, each of which checks one
- * index.
+ * unsafe, because its files stay. A node is also unsafe while its restart could promote a replica
+ * that Go coordination nodes do not reach yet. Other work can run between the steps, each of which
+ * checks one index.
  */
 export function* checkRestartInSteps(
   view: ClusterView,
@@ -92,6 +96,11 @@ interface Risks {
   openingNodeId?: string | undefined;
 }
 
+interface Wait {
+  readonly nodeId: string;
+  readonly waitMs: number;
+}
+
 /**
  * Candidates that together have all reliable copies of a shard, so they must not all restart.
  * `holders` contains their positions in the list of candidates.
@@ -112,6 +121,10 @@ class RestartCheck {
   readonly #copies: Uint32Array;
   /** Number of shards of deleted indices that no other node can restore, by node ID. */
   readonly #deletedCounts = new Map<string, number>();
+  /** Nodes that Go coordination nodes do not reach yet, by their IDs. */
+  readonly #unreached = new Map<string, Wait>();
+  /** By node ID: the longest wait for a replica of one of its primaries. */
+  readonly #waits = new Map<string, Wait>();
   readonly #down: Risks = { first: [], count: 0 };
   readonly #groups = new Map<string, Group>();
 
@@ -123,6 +136,10 @@ class RestartCheck {
     this.#copies = new Uint32Array(candidateIds.length);
     const nodes = view.dataNodes;
     this.#known = new Set(nodes.map((node) => node.nodeId));
+    for (const { nodeId } of nodes) {
+      const waitMs = leaderStats.primaryWaitMs?.(nodeId) ?? 0;
+      if (waitMs > 0) this.#unreached.set(nodeId, { nodeId, waitMs });
+    }
     const reliable = nodes.filter(
       ({ nodeId, status }) =>
         (status === "healthy" || status === "degraded") &&
@@ -137,6 +154,7 @@ class RestartCheck {
 
   add(index: IndexRecord): void {
     for (const shard of index.shards) {
+      if (this.#unreached.size > 0) this.#noteWaits(shard);
       const usable = activeCopies(shard);
       if (usable.length === 0) {
         addRisk(this.#down, { indexName: index.name, shard: shard.number, why: "already_down" });
@@ -156,6 +174,19 @@ class RestartCheck {
   addDeleted(tombstone: Tombstone): void {
     for (const nodeId of lostWithout(this.#facts, this.#outage, tombstone).flatMap(soleHolders)) {
       this.#deletedCounts.set(nodeId, (this.#deletedCounts.get(nodeId) ?? 0) + 1);
+    }
+  }
+
+  /** A recovering replica counts too, because it can start before the restart. */
+  #noteWaits(shard: ShardRecord): void {
+    const primary = activePrimary(shard);
+    if (primary === undefined) return;
+    for (const copy of shard.copies) {
+      if (copy === primary || copy.state === "UNASSIGNED") continue;
+      const wait = this.#unreached.get(copy.nodeId);
+      if (wait === undefined || wait.waitMs <= (this.#waits.get(primary.nodeId)?.waitMs ?? 0))
+        continue;
+      this.#waits.set(primary.nodeId, wait);
     }
   }
 
@@ -187,7 +218,8 @@ class RestartCheck {
 
   advice(): RestartAdvice {
     const isSafeAlone = this.#candidates.map(
-      (nodeId, position) => this.#known.has(nodeId) && this.#risks[position]?.count === 0,
+      (nodeId, position) =>
+        this.#known.has(nodeId) && this.#risks[position]?.count === 0 && !this.#waits.has(nodeId),
     );
     // Renumbers the candidates that are safe alone from 0, for the search in `largestSet`.
     const members: number[] = [];
@@ -234,7 +266,8 @@ class RestartCheck {
 
   #restartOf(nodeId: string, position: number): NodeRestart {
     const { first, count, ...causes } = this.#risks[position] ?? { first: [], count: 0 };
-    const isSafe = count === 0 && this.#known.has(nodeId);
+    const wait = this.#waits.get(nodeId);
+    const isSafe = count === 0 && this.#known.has(nodeId) && wait === undefined;
     return {
       nodeId,
       isSafe,
@@ -242,6 +275,7 @@ class RestartCheck {
       shardsAtRisk: first,
       shardsAtRiskCount: count,
       ...causes,
+      ...(wait && { waitMs: wait.waitMs }),
     };
   }
 
@@ -250,6 +284,11 @@ class RestartCheck {
     if (risks > 0) {
       const shards = counted(risks, "shard has its", "shards have their");
       return `${shards} only active in-sync copy on this node`;
+    }
+    const wait = this.#waits.get(nodeId);
+    if (wait !== undefined) {
+      const seconds = String(Math.ceil(wait.waitMs / 1_000));
+      return `wait ${seconds} s: ${wait.nodeId} could become primary, and Go coordination nodes may not reach it yet`;
     }
     if (held === 0) return "the node has no active copy";
     return "every shard on this node has an active in-sync copy on another node";

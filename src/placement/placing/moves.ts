@@ -9,7 +9,8 @@ import { assert } from "../../base/assert.js";
 import { hasCapability, type NodeRecord, type ShardCopy } from "../../state/model.js";
 import { shardKey } from "../view/cluster-view.js";
 import { decideBalance, decideNode, decideRebalance, decideRemain } from "../rules/decider.js";
-import type { CopyQuestion, CopyRef } from "../rules/decision.js";
+import { decidePrimaryOn } from "../rules/coordination.js";
+import { type CopyQuestion, type CopyRef, type Decision, yes } from "../rules/decision.js";
 import { decideMoveCooldown } from "../rules/workload.js";
 import { limits } from "../limits.js";
 import type { DesiredMove, PlanResult } from "../balancer/planner-port.js";
@@ -27,9 +28,10 @@ export interface PlanBasis {
 
 /**
  * `dropped`: the step is obsolete. `refused`: a rule forbids it. `wait_all`: this step and all
- * later steps in its queue must wait.
+ * later steps in its queue must wait. `delayed`: the step is checked again at a known time, and
+ * does not take the place of a waiting step meanwhile.
  */
-type StepResult = PlannedAssignment | "dropped" | "refused" | "wait" | "wait_all";
+type StepResult = PlannedAssignment | "dropped" | "refused" | "wait" | "wait_all" | "delayed";
 
 /**
  * Progress through the steps of one kind, which `isOf` selects. `at` is the position in the plan of
@@ -61,6 +63,10 @@ export class DesiredMoves {
   #isStuck = false;
   #hasUncheckedSteps = false;
   #queues: readonly StepQueue[] = [];
+  /** Steps that wait for Go coordination nodes, by shard key and slot. */
+  readonly #delayed = new Map<string, DesiredMove>();
+  /** Monotonic time at which the first of these waits ends. */
+  #delayedUntilMs = Infinity;
   /** Copies that were moved for balance, by shard key and target node. */
   readonly #moved = new Map<string, Moved>();
 
@@ -78,7 +84,7 @@ export class DesiredMoves {
   }
 
   get isDone(): boolean {
-    if (this.#nextReservationAt < this.#moves.length) return false;
+    if (this.#nextReservationAt < this.#moves.length || this.#delayed.size > 0) return false;
     return this.#queues.every(
       ({ at, waiting }) => at >= this.#moves.length && waiting.length === 0,
     );
@@ -93,7 +99,7 @@ export class DesiredMoves {
         this.#moves.find((move, i) => i >= at && isForCopy(move) && isOf(move));
       if (found !== undefined) return found;
     }
-    return undefined;
+    return this.#delayed.get(copyKey({ indexName, shard, slot }));
   }
 
   /** Names of the indices with a relocation that has not started. */
@@ -114,6 +120,13 @@ export class DesiredMoves {
     this.#nextReservationAt = 0;
     this.#refusedCount = 0;
     this.#isStuck = result.strandedCount > 0;
+    this.#rewind();
+  }
+
+  /** Starts again at the first step. Steps that were carried out are then dropped. */
+  #rewind(): void {
+    this.#delayed.clear();
+    this.#delayedUntilMs = Infinity;
     this.#hasUncheckedSteps = true;
     this.#queues = [
       makeStepQueue((move) => move.kind === "relocate" && move.cause === "must_leave"),
@@ -150,6 +163,7 @@ export class DesiredMoves {
    */
   step(scope: PlanScope, taken: Set<string>): PlannedAssignment[] {
     this.#forgetOld(scope.leaderStats.nowMs);
+    if (scope.leaderStats.nowMs >= this.#delayedUntilMs) this.#rewind();
     const decided: PlannedAssignment[] = [];
     this.#hasUncheckedSteps = false;
     let checksLeft = limits.movesPerPlanCountMax;
@@ -161,6 +175,7 @@ export class DesiredMoves {
         const stepResult = this.#checkStep({ scope, taken, move });
         if (stepResult === "wait" || stepResult === "wait_all") waiting.push(move);
         else if (stepResult === "refused") this.#noteRefused(move);
+        else if (stepResult === "delayed") this.#delayed.set(copyKey(move), move);
         else if (stepResult !== "dropped") {
           decided.push(stepResult);
           taken.add(stepResult.key);
@@ -213,8 +228,13 @@ export class DesiredMoves {
     const node = view.state.nodes.get(move.toNode);
     if (place === undefined || copy?.state !== "STARTED" || node === undefined) return "dropped";
     const question: CopyQuestion = { view, loads, leaderStats, key, ...place, copy };
+    if (copy.nodeId !== (move.kind === "swap" ? move.toNode : move.fromNode)) return "dropped";
+    const { atMs } = decideMoveDelay(question, move);
+    if (atMs !== undefined) {
+      this.#delayedUntilMs = Math.min(this.#delayedUntilMs, atMs);
+      return "delayed";
+    }
     if (move.kind === "swap") return this.#checkSwap(stepQuestion, question, node);
-    if (copy.nodeId !== move.fromNode) return "dropped";
     return this.#checkRelocation(stepQuestion, question, node);
   }
 
@@ -324,6 +344,16 @@ export class DesiredMoves {
     }
     assert(this.#moved.size <= limits.movedCopiesCountMax, "old entries are removed");
   }
+}
+
+/** Delays a step that would make the copy a primary that Go coordination nodes cannot reach. */
+export function decideMoveDelay({ copy, leaderStats }: CopyQuestion, move: DesiredMove): Decision {
+  const movesPrimary = copy.role === (move.kind === "swap" ? "replica" : "primary");
+  return movesPrimary ? decidePrimaryOn(leaderStats, move.toNode) : yes;
+}
+
+function copyKey({ indexName, shard, slot }: CopyRef): string {
+  return `${shardKey(indexName, shard)}/${String(slot)}`;
 }
 
 interface MoveQuestion {

@@ -8,7 +8,14 @@
 import { counted } from "../../base/counted.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import { allAnswers, decideCopy, decideNode } from "../rules/decider.js";
-import type { Answer, CopyQuestion, DeciderCode, Decision } from "../rules/decision.js";
+import { decidePrimaryOn } from "../rules/coordination.js";
+import {
+  type Answer,
+  type CopyQuestion,
+  type DeciderCode,
+  type Decision,
+  yes,
+} from "../rules/decision.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { Loads } from "../view/loads.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";
@@ -109,7 +116,7 @@ export class OperatorOrderChecker {
       case "emptyPrimary":
         return this.#allocatePrimary(context, order);
       case "swapPrimary":
-        return swapPrimary(context, order.nodeId);
+        return swapPrimary(context, order.nodeId, this.#leaderStats);
     }
   }
 
@@ -268,7 +275,7 @@ function cancel(context: OrderContext, nodeId: string): OrderResult {
   return { ...result, fromNode: target?.nodeId ?? nodeId };
 }
 
-function swapPrimary(context: OrderContext, nodeId: string): OrderResult {
+function swapPrimary(context: OrderContext, nodeId: string, leaderStats: LeaderStats): OrderResult {
   const { order, shard } = context;
   const primary = primaryOf(shard);
   if (primary === undefined || !isActive(primary)) {
@@ -281,12 +288,17 @@ function swapPrimary(context: OrderContext, nodeId: string): OrderResult {
       shard.inSync.includes(one.allocationId) &&
       (nodeId === "" || one.nodeId === nodeId),
   );
-  const [copy] = candidates;
+  const copy =
+    candidates.find((one) => decidePrimaryOn(leaderStats, one.nodeId) === yes) ?? candidates[0];
   if (copy === undefined) {
     const where = nodeId === "" ? "" : ` on node ${nodeId}`;
     return refused(order, `the shard has no started in-sync replica${where}`);
   }
-  const result = accepted(order, { ...refOf(context), action: "swapPrimary", slot: copy.slot });
+  const result = accepted(
+    order,
+    { ...refOf(context), action: "swapPrimary", slot: copy.slot },
+    decidePrimaryOn(leaderStats, copy.nodeId),
+  );
   return { ...result, fromNode: primary.nodeId, toNode: copy.nodeId };
 }
 

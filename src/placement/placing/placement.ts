@@ -6,6 +6,7 @@
  */
 import { compareStrings } from "../../base/sorted.js";
 import { hasCapability, type NodeRecord } from "../../state/model.js";
+import { isLastResort } from "../rules/coordination.js";
 import { decideCopy, decideNode } from "../rules/decider.js";
 import { eligibleNodes } from "../rules/node-selection.js";
 import type { CopyQuestion, Decision } from "../rules/decision.js";
@@ -48,7 +49,7 @@ export function findPlace(question: CopyQuestion, effort?: Effort): PlaceFound {
 
 function findNode(question: CopyQuestion, effort?: Effort): PlaceFound {
   for (const node of [formerNode(question), reservedNode(question)]) {
-    if (node === undefined) continue;
+    if (node === undefined || isLastResort(question, node.nodeId)) continue;
     if (effort !== undefined) effort.units += 1;
     const decision = decideNode({ ...question, node });
     if (decision.verdict === "no") continue;
@@ -68,7 +69,14 @@ export function bestOf(question: CopyQuestion, effort?: Effort): PlaceFound {
   const { nodes } = eligibleNodes(question);
   const order = loads.orderOf(nodes);
   const overload = overloadFor(question);
-  const search: NodeSearch = { question, effort, overload, spare: undefined, objection: undefined };
+  const search: NodeSearch = {
+    question,
+    effort,
+    overload,
+    spare: undefined,
+    lastResort: undefined,
+    objection: undefined,
+  };
   const batchSize = limits.candidatesCountMax;
   // A small batch is searched first, to save time: the nodes with the fewest copies, without those
   // that a new shard would overload.
@@ -82,6 +90,7 @@ export function bestOf(question: CopyQuestion, effort?: Effort): PlaceFound {
         ) ?? searchAmong(search, nodes));
   if (found !== undefined) return found;
   if (search.spare !== undefined) return { kind: "place", node: search.spare };
+  if (search.lastResort !== undefined) return search.lastResort;
   if (effort === undefined) {
     for (const node of view.dataNodes) {
       if (!nodes.includes(node)) noteObjection(search, decideNode({ ...question, node }));
@@ -96,6 +105,8 @@ interface NodeSearch {
   readonly overload: Overload | undefined;
   /** Fallback node, which the rules allow but do not prefer. */
   spare: NodeRecord | undefined;
+  /** Result for the best node that Go coordination nodes may not reach yet. */
+  lastResort: PlaceFound | undefined;
   objection: Decision | undefined;
 }
 
@@ -108,6 +119,11 @@ function searchAmong(search: NodeSearch, nodes: readonly NodeRecord[]): PlaceFou
   for (const { node } of byCost) {
     if (effort !== undefined) effort.units += 1;
     const decision = decideNode({ ...question, node });
+    if (decision.verdict !== "no" && isLastResort(question, node.nodeId)) {
+      const mustWait = decision.verdict === "throttle";
+      search.lastResort ??= mustWait ? { kind: "none", decision, node } : { kind: "place", node };
+      continue;
+    }
     switch (decision.verdict) {
       case "yes":
         return { kind: "place", node };

@@ -13,6 +13,7 @@ import {
   decideRecoverable,
   decideRetry,
 } from "./copy.js";
+import { decideCoordinationDelay } from "./coordination.js";
 import {
   decideDisk,
   decideDiskRemain,
@@ -81,6 +82,7 @@ const nodeRules: Rules<NodeQuestion> = [
   ["refused", decideRefused],
   ["awareness", decideAwareness],
   ["disk_watermark", decideDisk],
+  ["coordination_delay", decideCoordinationDelay],
   ["held_back", decideUnfencedNodeDelay],
   ["throttle", decideThrottle],
   ["index_spread", decideIndexSpread],

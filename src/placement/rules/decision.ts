@@ -31,6 +31,7 @@ export type DeciderCode =
   | "stale_files"
   | "refused"
   | "held_back"
+  | "coordination_delay"
   | "throttled"
   | "allocation_disabled"
   | "rebalance_disabled"

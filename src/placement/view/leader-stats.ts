@@ -172,6 +172,8 @@ export interface LeaderStats {
   readonly isSilentSince?: (nodeId: string, sinceMs: number) => boolean;
   /** Returns true if the node has reported its shards, and has no usable copy of this one. */
   readonly lacks?: (nodeId: string, shard: ShardRef) => boolean;
+  /** Returns the time until Go coordination nodes reach the node, or 0 if they do or none exist. */
+  readonly primaryWaitMs?: (nodeId: string) => number;
   /** Returns the size of the node's files of deleted indices, which a purge would free. */
   readonly deletedBytes?: (nodeId: string) => number;
   /** Returns the size of the copies that the node has received since it reported its disk usage. */

@@ -38,6 +38,7 @@ export function leave(draft: Draft, node: NodeRecord, departure: Departure): voi
       ...absence,
       ...keptDangling(draft, node, cause),
       ...engineKindField(node),
+      ...(node.addressChange && { addressChange: node.addressChange }),
     });
   }
   const loss = {

@@ -5,6 +5,7 @@
  */
 import { sortedStrings } from "../../base/sorted.js";
 import { integer, list, natural, optional, string } from "../codec.js";
+import { arrivalOf, endsAddressChange, isLaterCall } from "../coordination-nodes.js";
 import { sortedRecord, staleEpoch, type Draft } from "../draft.js";
 import { engineKindField } from "../engine-kind.js";
 import { limits } from "../limits.js";
@@ -107,11 +108,21 @@ export interface NodeDangling {
   readonly dangling: readonly DanglingShard[];
 }
 
+/** Records that a data node has received a call of a Go coordination node, `ageMs` ago. */
+export interface NodeCoordinationCall {
+  readonly kind: "node.coordinationCall";
+  readonly epoch: number;
+  readonly nodeId: string;
+  /** The command is rejected if the node has registered again, perhaps with another address. */
+  readonly incarnation: number;
+  readonly ageMs: number;
+}
+
 /** Addresses that mean "any". The API replaces them before it proposes a registration. */
 const wildcards: readonly string[] = ["0.0.0.0", "::", "[::]", "*", "::0", "0:0:0:0:0:0:0:0"];
 
 export const nodeCommands: CommandTable<
-  NodeRegister | NodeUnregister | NodeRemove | NodeVerdict | NodeDangling
+  NodeRegister | NodeUnregister | NodeRemove | NodeVerdict | NodeDangling | NodeCoordinationCall
 > = {
   "node.register": {
     codec: {
@@ -173,6 +184,16 @@ export const nodeCommands: CommandTable<
     codec: { epoch: natural, nodeId: string, dangling: list(shardRefCodec) },
     validate: danglingProblem,
     apply: setDangling,
+  },
+  "node.coordinationCall": {
+    codec: { epoch: natural, nodeId: string, incarnation: natural, ageMs: natural },
+    validate: ({ epoch, nodeId, incarnation, ageMs }) =>
+      nodeIdProblem(nodeId) ??
+      naturalProblem("epoch", epoch) ??
+      naturalProblem("incarnation", incarnation) ??
+      naturalProblem("age of the call", ageMs),
+    apply: noteCoordinationCall,
+    since: introducedBy("coordinationDelays", "recording the calls of coordination nodes"),
   },
 };
 
@@ -244,6 +265,7 @@ function register(draft: Draft, command: NodeRegister): CommandResult {
     joinedAtMs: known?.joinedAtMs ?? draft.context.nowMs,
     dangling: known?.dangling ?? draft.before.absences.get(command.nodeId)?.dangling ?? [],
     ...engineKindField(command),
+    ...arrivalOf(draft.before, command, draft.context.nowMs),
   });
   if (known !== undefined && known.engineKind !== command.engineKind) {
     loseCopiesOfOtherKinds(draft, command);
@@ -294,7 +316,9 @@ function setStatus(draft: Draft, command: NodeVerdict): CommandResult {
   }
   const statusReason = command.reason.slice(0, limits.detailLengthMax);
   if (node.status === status && node.statusReason === statusReason) return done();
-  draft.setNode(nodeId, { ...node, status, statusReason });
+  const isBack = node.status === "offline" && status !== "offline";
+  const arrival = isBack && arrivalOf(draft.before, node, draft.context.nowMs);
+  draft.setNode(nodeId, { ...node, status, statusReason, ...arrival });
   if (status === "offline" && node.status !== "offline") {
     const why = statusReason === "" ? "" : `: ${statusReason}`;
     const history = { reason: `node ${nodeId} is offline${why}`, plan: "", origin: "leader" };
@@ -318,6 +342,22 @@ function setDangling(draft: Draft, command: NodeDangling): CommandResult {
     dangling.length === node.dangling.length &&
     dangling.every((shard, at) => isSameShard(shard, node.dangling[at]));
   if (!isSame) draft.setNode(command.nodeId, { ...node, dangling });
+  return done();
+}
+
+function noteCoordinationCall(draft: Draft, command: NodeCoordinationCall): CommandResult {
+  const stale = staleEpoch(draft, command.epoch);
+  if (stale !== undefined) return rejected(stale);
+  const node = draft.node(command.nodeId);
+  if (node === undefined) return rejected(nodeNotFound(command.nodeId));
+  if (node.incarnation !== command.incarnation) {
+    return rejected(staleIncarnation(node, "check its new registration"));
+  }
+  const callAtMs = Math.max(0, draft.context.nowMs - command.ageMs);
+  if (isLaterCall(draft.before, callAtMs)) draft.setCluster({ coordinationCallAtMs: callAtMs });
+  if (endsAddressChange(node, callAtMs)) {
+    draft.setNode(node.nodeId, { ...node, addressChange: undefined });
+  }
   return done();
 }
 

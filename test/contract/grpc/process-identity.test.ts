@@ -33,6 +33,15 @@ describe("a process", () => {
     expect(harness.controlPlane.state.nodes.get("n1")?.processUuid).toBe("first");
   });
 
+  it("with an engine is registered only after the upgrade", async () => {
+    const request = { ...registration, grpc_port: 0, engine_kind: "a-1", engine_grpc_port: 9303 };
+    await expect(harness.ok("RegisterNode", request)).rejects.toThrow("upgrade finish");
+    harness.controlPlane.accept({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    await harness.ok("RegisterNode", request);
+    const { nodes } = await harness.ok("GetClusterState", { include_nodes: true });
+    expect(nodes).toMatchObject([{ engine_kind: "a-1", grpc_port: 9303 }]);
+  });
+
   it("registers again once the cluster has the feature version for its capabilities", async () => {
     const able = { ...registration, capabilities: ["empty_replicas", "fencing", "index_uuids"] };
     const capabilities = (): unknown => harness.controlPlane.state.nodes.get("n1")?.capabilities;

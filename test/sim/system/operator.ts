@@ -174,6 +174,7 @@ const commandActions: Readonly<Record<Command["kind"], Action | string>> = {
   "node.remove": "RemoveNode",
   "node.verdict": "the leader",
   "node.dangling": "the leader",
+  "node.coordinationCall": "the leader",
   "node.intent": "SetNodeIntent",
   "node.intentClear": "ClearNodeIntent",
   "node.intentNoted": "the leader",

@@ -36,6 +36,8 @@ export class FakeDataNode {
   /** The process that answers, and the one that registered. */
   answersFrom = "";
   processUuid = "";
+  engineKind: string | undefined;
+  coordinationCallAgeMs: number | undefined;
   disk: DiskFigures | undefined;
   heat: NodeHeat | undefined;
   /** Bytes that a shard is reported with. */
@@ -171,6 +173,7 @@ export class FakeDataNode {
       clusterUuid: this.clusterUuid,
       epoch: this.epoch,
       processUuid: this.answersFrom,
+      coordinationCallAgeMs: this.coordinationCallAgeMs,
       stats: {
         totalShards: shards.length,
         docsCount: 0,

@@ -10,6 +10,7 @@ import { limits } from "../../../src/data-nodes/limits.js";
 import type { ControllerOptions } from "../../../src/data-nodes/session.js";
 import type { PlannerPort } from "../../../src/placement/balancer/planner-port.js";
 import type { Command } from "../../../src/state/commands.js";
+import { engineKindField } from "../../../src/state/engine-kind.js";
 import type { CommandResult } from "../../../src/state/outcome.js";
 import {
   type Capability,
@@ -134,6 +135,7 @@ export class Harness {
         grpcPort: node.port,
         capabilities: node.capable ? this.#capabilities() : [],
         processUuid: node.processUuid,
+        ...engineKindField(node),
       }),
     );
     await this.clock.settle();

@@ -79,7 +79,10 @@ export class LookingLeader {
       workloads,
       figures: new ChangedStats(),
       leaderStats: (nowMs) =>
-        leaderStatsOf({ view, trackers, sizes, workloads, unfencedDelays }, nowMs),
+        leaderStatsOf(
+          { view, trackers, sizes, workloads, unfencedDelays, controlPlane: plane },
+          nowMs,
+        ),
       fence: new LeadershipFence({ ...shared, gapMs: Infinity, onConfirmed: markOpen }),
       proposer: new Proposer(shared),
       wake: () => undefined,

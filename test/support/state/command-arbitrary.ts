@@ -185,6 +185,13 @@ export const commandArbitraries: {
     incarnation: count,
     status: fc.constantFrom("healthy", "degraded", "unhealthy", "offline"),
   }),
+  "node.coordinationCall": fc.record({
+    kind: is("node.coordinationCall"),
+    epoch: count,
+    nodeId: text,
+    incarnation: count,
+    ageMs: count,
+  }),
   "node.dangling": fc.record({
     kind: is("node.dangling"),
     epoch: count,

@@ -5,6 +5,8 @@ import { parseAdminArguments } from "../../../src/cli/arguments.js";
 import { recordChanges, recordOf } from "../../../src/cli/rollout-record.js";
 import { pause } from "../../../src/host/pause.js";
 import { clusterHealth } from "../../../src/state/health.js";
+import { primaryOf } from "../../../src/state/model.js";
+import { featureVersionMax } from "../../../src/state/versions.js";
 import {
   inBackground,
   type Layout,
@@ -43,6 +45,31 @@ describe("the sets", () => {
     const rollout = await scene.run(command, scene.restartIn(3_000));
     expectFinished(scene, rollout);
     expect(setsOf(rollout)).toEqual(["n1, n4", "n2, n5", "n3, n6"]);
+  });
+
+  it("wait until Go coordination nodes reach the nodes that would get primaries", async () => {
+    const scene = await sceneOf();
+    const changes = { "cluster.routing.allocation.coordination_delays": "on" };
+    await scene.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    await scene.propose({ kind: "cluster.settings", changes });
+    const { clock } = scene.cluster;
+    const returnsAtMs = new Map<string, number>();
+    const rollout = scene.start(command, (nodeId, signal) => {
+      returnsAtMs.set(nodeId, clock.monotonicMs() + 3_000);
+      return scene.restartIn(3_000)(nodeId, signal);
+    });
+    const earlyNodeIds = new Set<string>();
+    await scene.until(() => {
+      for (const shard of scene.state.indices.get("i1")?.shards ?? []) {
+        const { nodeId = "" } = primaryOf(shard) ?? {};
+        const upMs = clock.monotonicMs() - (returnsAtMs.get(nodeId) ?? Infinity);
+        if (upMs >= 0 && upMs < 35_000) earlyNodeIds.add(nodeId);
+      }
+      return rollout.exit !== undefined;
+    });
+    expectFinished(scene, rollout);
+    expect([...earlyNodeIds]).toEqual([]);
+    expect(rollout.terminal.stderr.join()).toContain("until Go coordination nodes reach");
   });
 
   it("keep a copy of each shard without zones, and obey --limit", async () => {

@@ -61,6 +61,7 @@ function drawStats(random: Random, shards: ShardStats[]): DataNodeStats {
     search_queries_per_sec: random.below(100) / 7,
     indexing_rate_per_sec: random.below(100) / 7,
     process_uuid: pick(random, texts),
+    coordination_call_age_ms: pick(random, longs),
     load: {
       copies: Array.from({ length: random.below(3) }, () =>
         some(random, {

@@ -10,7 +10,7 @@ import {
 } from "../../../src/data-nodes/restored-cluster.js";
 import { checkState } from "../../support/state/invariants.js";
 import { primaryOf } from "../../../src/state/model.js";
-import { indexCreate } from "../../support/state/commands.js";
+import { indexCreate, nodeRegister } from "../../support/state/commands.js";
 import { TestCluster } from "../../support/state/test-cluster.js";
 
 function settled({ state }: TestCluster, stock: ReportsByNode, isComplete = true): CorrectedState {
@@ -55,6 +55,16 @@ describe("a shard that the state knows as new", () => {
     // Only an operator makes a primary of it: from the files of a node, or empty.
     expect(cluster.indices.get("logs")?.shards[0]?.everStarted).toBe(true);
     expect(undecidedCount).toBe(1);
+  });
+
+  it("gives its index the engine kind of the node that has started it since", () => {
+    const before = created();
+    before.upgrade();
+    before.ok(nodeRegister("e1", { engineKind: "sqlite-1" }));
+    const copy = held(before, { allocationId: "later", primaryTerm: 1, isPrimary: true });
+    const kindWith = (nodeId: string): unknown =>
+      settled(before, new Map([[nodeId, [copy]]])).cluster.indices.get("logs")?.engineKind;
+    expect(["e1", "n1"].map(kindWith)).toEqual(["sqlite-1", undefined]);
   });
 
   it("goes on with the primary that was made since", () => {

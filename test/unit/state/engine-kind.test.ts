@@ -2,7 +2,8 @@ import { describe, expect, it } from "vitest";
 import { createRandom } from "../../../src/base/random.js";
 import type { Command } from "../../../src/state/commands.js";
 import { newIndexWarnings } from "../../../src/state/index-outlook.js";
-import { itemsOf } from "../../../src/state/items.js";
+import { clusterHealth } from "../../../src/state/health.js";
+import { itemsOf, stateFromItems } from "../../../src/state/items.js";
 import {
   indexAdopt,
   indexCreate,
@@ -73,7 +74,7 @@ describe("the engine kind of an index", () => {
     cluster.upgrade();
     cluster.startedIndex("logs", 1);
     cluster.ok(nodeOffline("n1"));
-    expect([...itemsOf(cluster.state)].join()).not.toMatch(/engine|arrival|coordination/i);
+    expect([...itemsOf(cluster.state)].join()).not.toMatch(/engine|reachable|coordination/i);
   });
 
   it.each([
@@ -171,6 +172,8 @@ describe("the engine kind of an index", () => {
         if (JSON.stringify(result).includes(rule)) rejectedCount += 1;
         kinds.add(cluster.state.indices.get("logs")?.engineKind);
       }
+      const decoded = stateFromItems(itemsOf(cluster.state));
+      expect(decoded.ok && clusterHealth(decoded.state)).toEqual(clusterHealth(cluster.state));
     }
     expect(kinds).toEqual(new Set([undefined, "sqlite-1", "other-1"]));
     expect(rejectedCount).toBeGreaterThan(50);

@@ -23,6 +23,7 @@ import {
   replaceLostMastersAfterMs,
 } from "../../../src/state/allocation-settings.js";
 import { deleteBlock } from "../../../src/state/draft.js";
+import { delaysEndMs } from "../../../src/state/coordination-nodes.js";
 import { massLossDelayMs } from "../../../src/state/mass-loss.js";
 import type { ClusterState } from "../../../src/state/model.js";
 import { creationBlock, shardLimitProblem } from "../../../src/state/protections.js";
@@ -36,6 +37,7 @@ const rows = scopes.flatMap((scope) => settingRows(scope).map((row) => ({ scope,
 
 /** Values of every form, and of none. */
 const texts = [
+  ...["on", "off"],
   ...["true", "FALSE", "True", "maybe", "none", "PRIMARIES", "new_primaries", "replicas", "always"],
   ...["indices_all_active", "0", "1", "3", "-1", "2000", "x", "zone", "zone,rack", "60%", "0.93"],
   ...["500ms", "1h", "90d", "10", "7.5", "0-all"],
@@ -56,6 +58,7 @@ function goesBy(state: ClusterState): string {
       ...[state.settings["action.destructive_requires_name"] === "true"],
       ...[defaultReplicas(state, settings), replaceLostMastersAfterMs(state.settings)],
       massLossDelayMs(state.settings),
+      delaysEndMs({ ...state, coordinationCallAtMs: 1 }),
       ...[keepDeletedMs(state.settings), deleteBlock(state, index)],
       ...[creationBlock(state), shardLimitProblem(state, 1_000_000), index.expandsReplicas],
     ],

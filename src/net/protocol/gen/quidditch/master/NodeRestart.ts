@@ -11,7 +11,9 @@ export interface NodeRestart {
   'shards_at_risk_count'?: (number | string | Long);
   'has_replicated_risk'?: (boolean);
   'opening_node_id'?: (string);
+  'wait_ms'?: (number | string | Long);
   '_has_replicated_risk'?: "has_replicated_risk";
+  '_wait_ms'?: "wait_ms";
 }
 
 export interface NodeRestart__Output {
@@ -22,5 +24,7 @@ export interface NodeRestart__Output {
   'shards_at_risk_count': (number);
   'has_replicated_risk'?: (boolean);
   'opening_node_id': (string);
+  'wait_ms'?: (number);
   '_has_replicated_risk'?: "has_replicated_risk";
+  '_wait_ms'?: "wait_ms";
 }

@@ -1,0 +1,48 @@
+import { describe, expect, it } from "vitest";
+import { OperatorOrderChecker } from "../../../../src/placement/placing/operator-orders.js";
+import { decideCoordinationDelay } from "../../../../src/placement/rules/coordination.js";
+import { askCopy, askNode, said } from "../../../support/placement/questions.js";
+import { indexCreate } from "../../../support/state/commands.js";
+import { TestCluster } from "../../../support/state/test-cluster.js";
+
+const leaderStats = { nowMs: 500, primaryWaitMs: (id: string) => (id === "n2" ? 19_001 : 0) };
+const wait =
+  "waiting 20 s until Go coordination nodes reach n2; to end such waits, set " +
+  "cluster.routing.allocation.coordination_delays=off";
+
+/** The index logs has its primary on n1, and its replicas on n2 and n3. */
+function cluster(): TestCluster {
+  const built = TestCluster.withNodes(4);
+  built.startedIndex("logs", 2);
+  built.ok(indexCreate("new", { numberOfReplicas: 1 }));
+  return built;
+}
+
+describe("coordination_delay", () => {
+  it.each([
+    ["delays a started primary", "logs", 0, "n2", `throttle coordination_delay: ${wait} @19501`],
+    ["allows it on another node", "logs", 0, "n4", "yes"],
+    ["allows a started replica", "logs", 2, "n2", "yes"],
+    ["allows a new replica", "new", 1, "n2", "yes"],
+    [
+      "prefers another node for a new primary",
+      "new",
+      0,
+      "n2",
+      "not_preferred coordination_delay: Go coordination nodes may not reach n2 yet",
+    ],
+  ])("%s", (...[, name, slot, nodeId, expected]) => {
+    const question = askNode(cluster(), nodeId, { name, slot, leaderStats });
+    expect(said(decideCoordinationDelay(question))).toBe(expected);
+  });
+
+  it.each([
+    ["avoids the node", "", "n3", ""],
+    ["warns if it names the node", "n2", "n2", wait],
+  ])("an operator's swap %s", (...[, nodeId, toNode, text]) => {
+    const question = askCopy(cluster(), { leaderStats });
+    const checker = new OperatorOrderChecker(question.view, question.leaderStats, () => "a");
+    const result = checker.judge({ kind: "swapPrimary", indexName: "logs", shard: 0, nodeId });
+    expect(result).toMatchObject({ assignment: { action: "swapPrimary" }, toNode, text });
+  });
+});
