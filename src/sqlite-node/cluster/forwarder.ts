@@ -3,12 +3,7 @@
  * itself, so the request gains no permission of this node.
  */
 import { once } from "node:events";
-import {
-  type IncomingMessage,
-  type OutgoingHttpHeaders,
-  request as send,
-  type RequestOptions,
-} from "node:http";
+import { Agent, type IncomingMessage, type OutgoingHttpHeaders, request as send } from "node:http";
 import { TLSSocket } from "node:tls";
 
 import { isFromThisHost } from "../../api/http/access.js";
@@ -37,11 +32,21 @@ interface HttpPort {
   readonly hasTls: boolean;
 }
 
+/** Idle connections end long before a master would close them, so no request meets that moment. */
+const agentOptions = { keepAlive: true, timeout: 5000, maxFreeSockets: 8 };
+
 export class Forwarder {
   readonly #node: Pick<AssembledNode, "masters" | "security" | "stopping">;
+  readonly #plainAgent = new Agent(agentOptions);
+  readonly #tlsAgent: Agent | undefined;
 
   constructor(node: Pick<AssembledNode, "masters" | "security" | "stopping">) {
     this.#node = node;
+    const dialer = node.security?.masters;
+    if (dialer === undefined) return;
+    this.#tlsAgent = new Agent(agentOptions);
+    this.#tlsAgent.createConnection = ({ host, port }) =>
+      dialer.connect({ host: String(host), port: Number(port), ALPNProtocols: ["http/1.1"] });
   }
 
   /**
@@ -54,7 +59,9 @@ export class Forwarder {
     const master = await this.#findMaster();
     const address = hostPortText(master);
     const headers = { ...forwarded.headers, ...identityOf(client), host: address };
-    const request = send({ ...this.#connectionTo(master), method, path, headers, signal });
+    const { host, port, hasTls } = master;
+    const agent = (hasTls ? this.#tlsAgent : undefined) ?? this.#plainAgent;
+    const request = send({ host, port, agent, method, path, headers, signal });
     request.setTimeout(forwardIdleMs, () => request.destroy(new Error("it is silent")));
     request.on("error", () => undefined);
     if (body !== undefined && body.length > 0) request.setHeader("content-length", body.length);
@@ -63,19 +70,13 @@ export class Forwarder {
       const [response] = (await once(request, "response")) as [IncomingMessage];
       return response;
     } catch (error) {
-      const needsTls = master.hasTls && this.#node.security === undefined;
+      const needsTls = hasTls && this.#node.security === undefined;
       const advice = needsTls
         ? "if it requires TLS, give this node a certificate"
         : "a change may or may not have been applied";
       const text = `no response from the master at ${address}: ${textOf(error)}; ${advice}`;
       throw new MasterError("leader_lost", text);
     }
-  }
-
-  #connectionTo({ host, port, hasTls }: HttpPort): RequestOptions {
-    const dialer = this.#node.security?.masters;
-    if (!hasTls || dialer === undefined) return { host, port, agent: false };
-    return { createConnection: () => dialer.connect({ host, port, ALPNProtocols: ["http/1.1"] }) };
   }
 
   /** The call also shows that the master runs. */

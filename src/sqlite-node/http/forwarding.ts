@@ -32,7 +32,7 @@ export async function forward(
   }
   const aborter = new AbortController();
   reply.raw.once("close", () => {
-    aborter.abort();
+    if (!reply.raw.writableFinished) aborter.abort();
   });
   const headers = selected(client.headers, (name) => requestHeaders.includes(name));
   const response = await deps.budget.holding(async (hold) => {

@@ -1,0 +1,266 @@
+/** Every route and method of quidditch-node, with every role, with and without TLS. */
+import { readFileSync } from "node:fs";
+
+import { Client, Metadata, type MethodDefinition, status } from "@grpc/grpc-js";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+
+import { routes as masterRoutes } from "../../src/api/http/routes.js";
+import { wire } from "../../src/net/protocol/load.js";
+import { replicationService, stateService } from "../../src/node-library/replication/messages.js";
+import { type Role, roles } from "../../src/security/tls/identity.js";
+import { routes } from "../../src/sqlite-node/http/routes.js";
+import type { StartedNode } from "../support/node/node-cluster.js";
+import { ask, SecuredCluster, type TestClient } from "../support/node/secured-cluster.js";
+import { eventually } from "../support/processes.js";
+
+/** The table in docs/security.md. */
+const admins: readonly Role[] = ["admin", "master", "client"];
+const writers: readonly Role[] = [...admins, "operator", "coordination"];
+const readers: readonly Role[] = [...writers, "reader"];
+const stateReaders: readonly Role[] = [...readers, "node"];
+
+function rolesOfRoute(line: string): readonly Role[] {
+  if (line.endsWith("/metrics")) return [...readers, "metrics"];
+  if (/_refresh|_flush/.test(line)) return stateReaders;
+  return /^(GET|HEAD)|_search|_count|_mget/.test(line) ? readers : writers;
+}
+
+const documentRoles: Readonly<Record<string, readonly Role[]>> = {
+  ...{ IndexDocument: writers, DeleteDocument: writers, BulkIndex: writers },
+  ...{ GetDocument: readers, Search: readers, Count: readers },
+};
+
+const lines = [
+  "GET /metrics",
+  ...routes.flatMap(({ methods, paths }) =>
+    (methods.includes("GET") ? [...methods, "HEAD"] : methods).flatMap((method) =>
+      paths.map((path) => `${method} ${path.replaceAll(/:\w+/g, "x")}`),
+    ),
+  ),
+];
+
+/** One route of a master for each permission. */
+const forwardedLines = [...new Map(masterRoutes.map((one) => [one.permission, one])).values()].map(
+  ({ methods, paths }) => `${methods[0]} ${paths[0]?.replaceAll(/:\w+/g, "x")}`,
+);
+
+const methods = [wire.DataService, replicationService, stateService].flatMap(({ service }) =>
+  Object.values<unknown>(service),
+) as MethodDefinition<object, object>[];
+
+function nameOf({ path }: Pick<MethodDefinition<object, object>, "path">): string {
+  return path.replace("/quidditch.data.DataService/", "");
+}
+
+function rolesOfMethod(name: string): readonly Role[] {
+  if (name.includes("replication")) return [...admins, "node"];
+  const isOrder = /^(Create|Update|Delete)Shard|GetNodeStats/.test(name);
+  return documentRoles[name] ?? (isOrder ? admins : stateReaders);
+}
+
+async function isAllowedRoute(
+  client: TestClient,
+  to: Pick<StartedNode, "url">,
+  line: string,
+): Promise<boolean> {
+  const response = await ask(client, to, line);
+  expect(response.status, `${line}: ${response.text}`).toBeLessThan(500);
+  return ![401, 403].includes(response.status);
+}
+
+async function allowedRoutes(client: TestClient, node: StartedNode): Promise<string[]> {
+  const allowed: string[] = [];
+  for (const line of lines) if (await isAllowedRoute(client, node, line)) allowed.push(line);
+  return allowed;
+}
+
+/** Sends empty requests, which a handler rejects with another status than a denial. */
+async function allowedMethods(client: TestClient, node: StartedNode): Promise<string[]> {
+  const channel = new Client(node.grpcAddress.replace("127.0.0.1", "localhost"), client.channel);
+  const calls = methods.map(({ path }) => {
+    const metadata = Metadata.fromHttp2Headers(client.headers);
+    const same = (bytes: Buffer): Buffer => bytes;
+    return new Promise<status | undefined>((resolve) => {
+      channel.makeUnaryRequest(path, same, same, Buffer.alloc(0), metadata, (error) => {
+        resolve(error?.code);
+      });
+    });
+  });
+  const codes = await Promise.all(calls);
+  channel.close();
+  const denials = [status.UNAUTHENTICATED, status.PERMISSION_DENIED, status.UNAVAILABLE];
+  return methods.filter((_, at) => !denials.includes(codes[at] ?? status.OK)).map(nameOf);
+}
+
+function having(role: Role | undefined, rolesOf: (name: string) => readonly Role[]) {
+  return (name: string): boolean => role !== undefined && rolesOf(name).includes(role);
+}
+
+function auditLinesOf(secured: SecuredCluster): object[] {
+  const texts = readFileSync(secured.auditFile, "utf8").trim().split("\n");
+  return texts.map((text) => JSON.parse(text) as object);
+}
+
+describe("with TLS", () => {
+  let secured: SecuredCluster;
+  let node: StartedNode;
+  let clients: TestClient[];
+
+  beforeAll(async () => {
+    secured = await SecuredCluster.start("required");
+    node = await secured.addNode("n1", true);
+    const certified = roles.map((role) => secured.client(`a-${role}`, true, role));
+    clients = [...certified, ...secured.tokenClients(true), secured.client("nobody", true)];
+  });
+
+  afterAll(() => secured.cluster.close());
+
+  it("each route needs its role", async () => {
+    for (const client of clients) {
+      const expected = lines.filter(having(client.role, rolesOfRoute));
+      expect(await allowedRoutes(client, node), client.name).toEqual(expected);
+      expect((await ask(client, node, "GET /ready")).status).toBe(200);
+    }
+  });
+
+  it("each method needs its role, and tokens count only for documents", async () => {
+    for (const client of clients) {
+      const names = methods.map(nameOf).filter(having(client.role, rolesOfMethod));
+      const expected = names.filter((name) => client.hasCertificate || name in documentRoles);
+      expect(await allowedMethods(client, node), client.name).toEqual(expected);
+    }
+  });
+
+  it("a client has its own rights at the master, unless it is a master or a node", async () => {
+    const master = secured.cluster.master();
+    for (const client of clients) {
+      const isPassedOn = !client.hasCertificate || !["master", "node"].includes(client.role ?? "");
+      for (const line of forwardedLines.filter((one) => !/livez|health|ready|metrics/.test(one))) {
+        const isAllowed = isPassedOn && (await isAllowedRoute(client, master, line));
+        expect(await isAllowedRoute(client, node, line), `${client.name}: ${line}`).toBe(isAllowed);
+      }
+    }
+  });
+
+  it("a client cannot name another caller in its headers", async () => {
+    const admin = secured.issue("admin", "victim");
+    const chain = readFileSync(admin.cert, "utf8").replaceAll(/-----[^-]+-----|\s/g, "");
+    const headers = { "quidditch-client": "1.2.3.4:5", "quidditch-client-certificates": chain };
+    const reader = { ...secured.client("curious", true, "reader"), headers };
+    for (const target of [node, secured.cluster.master()]) {
+      expect((await ask(reader, target, "PUT /forged")).status).toBe(403);
+    }
+  });
+
+  it("the audit log names the client that creates an index by its first write", async () => {
+    const token = secured.tokenClients(true).find(({ role }) => role === "operator");
+    for (const client of [secured.client("ann", true, "coordination"), token ?? expect.fail()]) {
+      expect((await ask(client, node, `PUT /of-${client.name}/_doc/1`, {})).status).toBe(201);
+      const line = {
+        ...{ caller: client.name, call: "PUT /:index", outcome: "allowed" },
+        on_behalf_of: expect.stringMatching(/^127\.0\.0\.1:\d+$/) as unknown,
+      };
+      await expect.poll(() => auditLinesOf(secured)).toContainEqual(expect.objectContaining(line));
+    }
+  });
+
+  it("a master rejects a certificate that only its own list revokes", async () => {
+    const client = secured.client("leaver", true, "admin");
+    expect((await ask(client, node, "GET /_cat/indices")).status).toBe(200);
+    secured.revoke("leaver");
+    secured.cluster.masters.master(0).signal("SIGHUP");
+    await eventually("the master rejects it", async () => {
+      return (await ask(client, node, "GET /_cat/indices")).status === 401 || undefined;
+    });
+  });
+
+  it("neither port accepts plain text", async () => {
+    const plain = secured.client("plain", false);
+    expect(await allowedMethods(plain, node)).toEqual([]);
+    await expect(ask(plain, node, "GET /ready")).rejects.toThrow();
+  });
+});
+
+describe("while the masters also accept plain text", () => {
+  let secured: SecuredCluster;
+
+  beforeAll(async () => {
+    secured = await SecuredCluster.start("optional", {
+      security: { plain_text_roles: ["node", "reader"] },
+    });
+  });
+
+  afterAll(() => secured.cluster.close());
+
+  const replication = methods.map(nameOf).filter((name) => name.includes("replication"));
+  const cases = {
+    none: [],
+    coordination: ["IndexDocument", "GetDocument", "DeleteDocument", "Search", "Count"],
+    node: replication,
+  };
+
+  it.each(Object.entries(cases))(
+    "a node with TLS and the plain roles %s serves only their calls",
+    async (role, expected) => {
+      const flags = role === "none" ? [] : ["--plain-text-roles", role];
+      const node = await secured.addNode(`for-${role}`, true, flags);
+      expect(await allowedMethods(secured.client("plain", false), node)).toEqual(expected);
+    },
+  );
+
+  it("a node without TLS gives anonymous clients the roles that the masters give them", async () => {
+    const node = await secured.addNode("plain-node", false);
+    const client = secured.client("plain", false);
+    expect(await allowedRoutes(client, node)).toEqual(lines.filter(having("reader", rolesOfRoute)));
+    const allowed = (await allowedMethods(client, node)).filter((name) => name in documentRoles);
+    expect(allowed).toEqual(["GetDocument", "Search", "Count"]);
+    expect((await ask(client, node, "PUT /denied")).status).toBe(403);
+  });
+});
+
+describe("without TLS", () => {
+  let secured: SecuredCluster;
+  let node: StartedNode;
+
+  beforeAll(async () => {
+    secured = await SecuredCluster.start("off");
+    node = await secured.addNode("n1", false);
+  });
+
+  afterAll(() => secured.cluster.close());
+
+  it("an anonymous client can do everything, and a token limits it for documents", async () => {
+    const anonymous = { ...secured.client("anonymous", false), role: "admin" } as const;
+    for (const client of [anonymous, ...secured.tokenClients(false)]) {
+      const expected = lines.filter(having(client.role, rolesOfRoute));
+      expect(await allowedRoutes(client, node), client.name).toEqual(expected);
+      const hasRole = having(client.role, rolesOfMethod);
+      const names = methods.map(nameOf).filter((name) => !(name in documentRoles) || hasRole(name));
+      expect(await allowedMethods(client, node), client.name).toEqual(names);
+    }
+  });
+
+  const remoteHeaders = [{ "x-forwarded-for": "192.0.2.1" }, { host: "search.example.org" }];
+
+  it.each(remoteHeaders)(
+    "a client with %o does not become local to the master",
+    async (headers) => {
+      const client = { agent: undefined, headers };
+      expect((await ask(client, secured.cluster.master(), "PUT /remote")).status).toBe(403);
+      for (const line of ["PUT /remote", "PUT /remote/_doc/1"]) {
+        const response = await ask(client, node, line, {});
+        expect(response).toEqual({
+          status: 403,
+          text: expect.stringContaining("http_writes") as unknown,
+        });
+      }
+    },
+  );
+
+  it("a web page of another origin reaches no route", async () => {
+    const client = { agent: undefined, headers: { origin: "https://example.org" } };
+    for (const line of [...lines, ...forwardedLines]) {
+      expect((await ask(client, node, line)).status, line).toBe(403);
+    }
+  });
+});

@@ -1,0 +1,141 @@
+/** A master and nodes with TLS, and clients with a certificate or a token of each role. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { type IncomingMessage, request as plainRequest } from "node:http";
+import { Agent, request as securedRequest } from "node:https";
+import { once } from "node:events";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+
+import { type ChannelCredentials, credentials } from "@grpc/grpc-js";
+
+import { accessRoles } from "../../../src/base/access-role.js";
+import { CertificateAuthority, fileNames } from "../../../src/security/tls/authority.js";
+import type { Role } from "../../../src/security/tls/identity.js";
+import { runAdmin } from "../admin-program.js";
+import { eventually, TestCluster } from "../processes.js";
+import { NodeCluster, type StartedNode } from "./node-cluster.js";
+
+export interface TestClient {
+  readonly name: string;
+  /** Undefined without a valid certificate or token. */
+  readonly role: Role | undefined;
+  readonly hasCertificate: boolean;
+  /** Undefined for plain text. */
+  readonly agent: Agent | undefined;
+  readonly channel: ChannelCredentials;
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+export type Mode = "off" | "optional" | "required";
+
+export class SecuredCluster {
+  readonly cluster: NodeCluster;
+  readonly auditFile: string;
+  readonly #folder: string;
+  readonly #secrets = new Map<Role, string>();
+
+  /** @param settings Further keys of the master's configuration file. */
+  static async start(mode: Mode, settings: object = {}): Promise<SecuredCluster> {
+    const secured = new SecuredCluster(await TestCluster.create(1));
+    const { masters } = secured.cluster;
+    const { ca, cert, key, revoked } = secured.issue("master", "m1");
+    const tls = { mode, ca_file: ca, cert_file: cert, key_file: key, revoked_file: revoked };
+    const file = join(masters.directory, "master.json");
+    const config = { ...(mode !== "off" && { tls }), audit: { file: secured.auditFile } };
+    writeFileSync(file, JSON.stringify({ ...config, ...settings }));
+    masters.startAll(["--config", file]);
+    const admin = secured.issue("admin", "setup");
+    const files = mode === "off" ? [] : ["--ca", ca, "--cert", admin.cert, "--key", admin.key];
+    const run = (...words: string[]): Promise<string | undefined> =>
+      runAdmin(...words, "--endpoint", masters.grpcAddress(0), ...files).then(({ code, stdout }) =>
+        code === 0 ? stdout : undefined,
+      );
+    const setting = "cluster.routing.allocation.disk.threshold_enabled=false";
+    await eventually("the master has a cluster", () => run("settings", "set", setting));
+    const creations = accessRoles.map(async (role) => {
+      const output = await run("token", "create", `${role}-token`, "--role", role);
+      secured.#secrets.set(role, /qm_\S+/.exec(output ?? "")?.[0] ?? "");
+    });
+    await Promise.all(creations);
+    return secured;
+  }
+
+  private constructor(masters: TestCluster) {
+    this.cluster = new NodeCluster(masters);
+    this.auditFile = join(masters.directory, "audit.log");
+    this.#folder = join(masters.directory, "tls");
+    CertificateAuthority.create(this.#folder, "quidditch-cluster", Date.now);
+  }
+
+  /** Returns the paths of the files. */
+  issue(role: Role, name: string): Record<"ca" | "cert" | "key" | "revoked", string> {
+    const request = { role, name, hosts: ["127.0.0.1", "localhost"], days: 40 };
+    CertificateAuthority.open(this.#folder, Date.now).issue(request);
+    const own = (file: string): string => join(this.#folder, name, file);
+    const { authority, certificate, key, revoked } = fileNames;
+    return {
+      ca: own(authority),
+      cert: own(certificate),
+      key: own(key),
+      revoked: join(this.#folder, revoked),
+    };
+  }
+
+  revoke(name: string): void {
+    CertificateAuthority.open(this.#folder, Date.now).revoke(name);
+  }
+
+  async addNode(
+    nodeId: string,
+    hasTls: boolean,
+    flags: readonly string[] = [],
+  ): Promise<StartedNode> {
+    const { ca, cert, key } = this.issue("node", nodeId);
+    const files = hasTls ? ["--ca", ca, "--cert", cert, "--key", key] : [];
+    const node = await this.cluster.launch(nodeId, [...files, ...flags]);
+    const client = this.client("probe", hasTls);
+    await eventually(`${nodeId} is ready`, async () => {
+      return (await ask(client, node, "GET /ready")).status === 200 || undefined;
+    });
+    return node;
+  }
+
+  /** With `role`, the client has a certificate. */
+  client(name: string, hasTls: boolean, role?: Role): TestClient {
+    const plain = { name, role, hasCertificate: role !== undefined, headers: {} };
+    if (!hasTls) return { ...plain, agent: undefined, channel: credentials.createInsecure() };
+    const paths = this.issue(role ?? "metrics", name);
+    const ca = readFileSync(paths.ca);
+    const own = role && { cert: readFileSync(paths.cert), key: readFileSync(paths.key) };
+    const agent = new Agent({ ca, ...own, keepAlive: true });
+    return { ...plain, agent, channel: credentials.createSsl(ca, own?.key, own?.cert) };
+  }
+
+  /** One client for each token, and one with an unknown token. */
+  tokenClients(hasTls: boolean): TestClient[] {
+    const anonymous = this.client("anonymous", hasTls);
+    const secrets = [...this.#secrets, [undefined, `qm_${"x".repeat(43)}`] as const];
+    return secrets.map(([role, secret]) => {
+      const headers = { authorization: `Bearer ${secret}` };
+      return { ...anonymous, name: `${role ?? "unknown"}-token`, role, headers };
+    });
+  }
+}
+
+/** The client decides if it uses TLS. */
+export async function ask(
+  client: Pick<TestClient, "agent" | "headers">,
+  { url }: Pick<StartedNode, "url">,
+  line: string,
+  body?: object,
+): Promise<{ readonly status: number; readonly text: string }> {
+  const [method, path] = line.split(" ");
+  const { agent } = client;
+  const headers = { ...client.headers, ...(body && { "content-type": "application/json" }) };
+  const options = { host: "127.0.0.1", port: new URL(url).port, method, path, headers, agent };
+  const request = (agent ? securedRequest : plainRequest)(options).end(
+    body && JSON.stringify(body),
+  );
+  const [response] = (await once(request, "response")) as [IncomingMessage];
+  return { status: response.statusCode ?? 0, text: await text(response) };
+}

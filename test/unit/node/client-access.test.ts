@@ -1,0 +1,45 @@
+import { expect, it } from "vitest";
+
+import { ClientAccess } from "../../../src/sqlite-node/cluster/client-access.js";
+
+const token = { connected: undefined, secret: "qm_a" };
+const anonymous = { connected: undefined, secret: undefined };
+
+function setUp() {
+  const master = { isDown: false, rejection: "", callsCount: 0, nowMs: 0 };
+  const clock = {
+    monotonicMs: () => master.nowMs,
+    wallMs: () => 0,
+    after: () => ({ cancel() {} }),
+  };
+  const access = new ClientAccess(() => {
+    master.callsCount += 1;
+    if (master.isDown) return Promise.reject(new Error("refused"));
+    return Promise.resolve({ name: "ann", roles: ["reader"], rejection: master.rejection });
+  }, clock);
+  return { master, access };
+}
+
+it("a revoked token works for at most 10 s", async () => {
+  const { master, access } = setUp();
+  await access.require(token, "Search", "read_documents");
+  Object.assign(master, { rejection: "it was revoked", nowMs: 9999 });
+  await access.require(token, "Search", "read_documents");
+  expect(master.callsCount).toBe(1);
+  master.nowMs = 10_000;
+  await expect(access.callerOf(token)).rejects.toMatchObject({ code: "unauthenticated" });
+});
+
+it("without masters, a known token works for 10 minutes, and an anonymous client forever", async () => {
+  const { master, access } = setUp();
+  await Promise.all([access.callerOf(token), access.callerOf(anonymous)]);
+  master.isDown = true;
+  await expect(access.callerOf({ ...token, secret: "qm_b" })).rejects.toThrow(
+    "no master has confirmed",
+  );
+  for (master.nowMs = 10_000; master.nowMs < 600_000; master.nowMs += 10_000) {
+    expect(await access.callerOf(token)).toMatchObject({ name: "ann", roles: ["reader"] });
+  }
+  await expect(access.callerOf(token)).rejects.toMatchObject({ code: "no_leader" });
+  expect(await access.callerOf(anonymous)).toMatchObject({ roles: ["reader"] });
+});

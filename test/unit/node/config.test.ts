@@ -1,0 +1,44 @@
+import { expect, it } from "vitest";
+
+import { type LoadedConfig, loadNodeConfig } from "../../../src/sqlite-node/config/node-config.js";
+
+function load(flags: string, file?: string, env = {}): LoadedConfig {
+  const readFile = (path: string): string | undefined =>
+    path === "/etc/quidditch/node.yml" ? file : undefined;
+  const argv = flags.split(" ").filter((word) => word !== "");
+  return loadNodeConfig(
+    { argv, env, readFile, mayEnter: () => true, hostname: "host" },
+    "1",
+  ) as LoadedConfig;
+}
+
+it("prefers flags to variables, and variables to the file", () => {
+  const file = "masters: [m1, m2:1]\nzone: a\ntier: a\nlabels: [rack=r1]\nnode_id: a\n";
+  const env = { QUIDDITCH_NODE_TIER: "b", QUIDDITCH_NODE_ID: "b", QUIDDITCH_DATA_DIR: "/master" };
+  expect(load("--node-id c", file, env).config.node).toMatchObject({
+    ...{ nodeId: "c", tier: "b", labels: { zone: "a", rack: "r1" } },
+    ...{ masters: ["m1:9301", "m2:1"], dataDir: "/var/lib/quidditch/node" },
+  });
+});
+
+it.each([
+  ["--bind-addr 0.0.0.0", "127.0.0.1", 1],
+  ["--bind-addr ::1", "::1", 0],
+  ["--http-bind-addr 0.0.0.0", "0.0.0.0", 1],
+  ["--bind-addr 0.0.0.0 --ca a --cert b --key c", "0.0.0.0", 0],
+])("with %s, HTTP listens on %s", (flags, host, warningsCount) => {
+  const { config, warnings } = load(`--master m ${flags}`);
+  expect([config.http.host, warnings.length]).toEqual([host, warningsCount]);
+});
+
+it.each([
+  ["", 78, "no master is given"],
+  ["--master m --cert b", 78, "TLS needs all of"],
+  ["--master m --http-port 70000", 78, "--http-port: http_port"],
+  ["--master m --plain-text-roles admin", 78, "one of coordination, node"],
+  ["--mastre m", 64, "did you mean --master?; see 'quidditch-node --help'"],
+])("rejects the flags '%s' with status %d", (flags, exit, words) => {
+  expect(() => load(flags)).toThrow(
+    expect.objectContaining({ exit, message: expect.stringContaining(words) as unknown }),
+  );
+});

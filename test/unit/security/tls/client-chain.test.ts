@@ -1,0 +1,55 @@
+import { X509Certificate } from "node:crypto";
+
+import { expect, it } from "vitest";
+
+import { callerOfChain } from "../../../../src/security/tls/client-chain.js";
+import { judge } from "../../../../src/security/tls/material.js";
+import {
+  type CertificateTraits,
+  type MadeCertificate,
+  newCertificate,
+} from "../../../support/security/tls/certificate-maker.js";
+import { intermediateCa, rootCa } from "../../../support/security/tls/master-files.js";
+
+const material = judge({ ca: "ca.crt" }, { ca: rootCa.cert, cert: "", key: "", revoked: "" });
+
+function client(traits: Partial<CertificateTraits> = {}): MadeCertificate {
+  return newCertificate({
+    name: "ann",
+    issuer: rootCa,
+    uri: "quidditch://c/operator/ann",
+    ...traits,
+  });
+}
+
+function callerOf(chain: readonly MadeCertificate[]): unknown {
+  const texts = chain.map(({ cert }) => new X509Certificate(cert).raw.toString("base64"));
+  return callerOfChain(texts.join(), { material, cluster: "c" }, Date.now());
+}
+
+it("accepts a client of the CA or of an intermediate CA", () => {
+  const expected = { name: "ann", via: "certificate", roles: ["operator"] };
+  expect(callerOf([client()])).toEqual(expected);
+  expect(callerOf([client({ issuer: intermediateCa }), intermediateCa, rootCa])).toEqual(expected);
+});
+
+const otherCa = newCertificate({ name: "root", isCa: true });
+const oldCa = newCertificate({ name: "old", isCa: true, issuer: rootCa, fromDays: -9, toDays: -1 });
+const node = client({ name: "n1", uri: "quidditch://c/node/n1" });
+const invalid: Readonly<Record<string, readonly MadeCertificate[]>> = {
+  "no certificate": [],
+  "a node": [node],
+  "a master": [client({ uri: "quidditch://c/master/m1" })],
+  "another cluster": [client({ uri: "quidditch://d/admin/ann" })],
+  "no role": [client({ uri: undefined })],
+  "an expired certificate": [client({ fromDays: -9, toDays: -1 })],
+  "an expired issuer": [client({ issuer: oldCa }), oldCa],
+  "another CA with the same name": [client({ issuer: otherCa }), otherCa],
+  "a self-signed certificate": [client({ issuer: undefined })],
+  "a certificate that a node has signed": [client({ issuer: node }), node],
+  "a certificate for servers": [client({ extendedUsages: ["serverAuth"] })],
+};
+
+it.each(Object.entries(invalid))("rejects %s", (_, chain) => {
+  expect(callerOf(chain)).toBeUndefined();
+});
