@@ -21,6 +21,7 @@ export type {
   Engine,
   IndexIdentity,
   LogRecord,
+  OnDamage,
   Prepare,
   Prepared,
   Proposal,

@@ -111,6 +111,9 @@ export type Prepared =
  */
 export type Prepare = (proposal: Proposal) => Prepared;
 
+/** Reports damage that an open store has found outside a call, as in a background check. */
+export type OnDamage = (error: DamagedStoreError) => void;
+
 export interface Engine {
   /** Name and format version, such as `sqlite-1`. Only nodes of the same kind share shards. */
   readonly kind: string;
@@ -118,7 +121,7 @@ export interface Engine {
    * Opens the store in an existing folder, or creates it durably if the folder is empty. The
    * library deletes a store by removing its folder.
    */
-  open(folder: string): Promise<ShardStore>;
+  open(folder: string, onDamage?: OnDamage): Promise<ShardStore>;
   /** Called for each batch of writes. If omitted, a body is the source, and updates replace it. */
   preparerOf?(index: IndexIdentity): Promise<Prepare>;
 }

@@ -209,15 +209,17 @@ export class StoredCopy extends OrderedCopy {
 
   async #openLog(mayCreate: boolean): Promise<ShardLog> {
     await this.#deps.files.makeDirectory(this.#storeFolder);
-    const store = await this.#deps.engine.open(this.#storeFolder);
+    let log: ShardLog | undefined;
+    const onError = (error: unknown): void => {
+      if (this.#log === log) this.fail(error);
+    };
+    const store = await this.#deps.engine.open(this.#storeFolder, onError);
     try {
       const found = await ShardLog.progressOf(store);
       if (found === undefined && !mayCreate) throw new DamagedStoreError("its files are missing");
-      const log: ShardLog = new ShardLog(store, found ?? (await ShardLog.initialize(store)), {
+      log = new ShardLog(store, found ?? (await ShardLog.initialize(store)), {
         beforeChange: () => this.storeRecord(),
-        onError: (error) => {
-          if (this.#log === log) this.fail(error);
-        },
+        onError,
       });
       return log;
     } catch (error) {

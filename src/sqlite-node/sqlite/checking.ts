@@ -6,27 +6,28 @@ import { DamagedStoreError } from "../../node-library/engine.js";
 import { fieldValuesOfBody } from "../documents/body.js";
 import type { Connection } from "./connection.js";
 import { FieldNumbers } from "./field-numbers.js";
-import { readLog, verifyCount } from "./reading.js";
+import { checkIndexes, type IndexPosition } from "./index-check.js";
+import { readLog } from "./reading.js";
 import { documentColumns, documentNumberOf, documentOf } from "./rows.js";
 
 /** `after` is the last row that the check has read in this part. */
-export interface CheckPosition {
-  readonly part: "structure" | "log" | "documents";
-  readonly after: number;
-}
+export type CheckPosition =
+  | ({ readonly part: "indexes" } & IndexPosition)
+  | { readonly part: "log" | "documents"; readonly after: number };
 
 const stepBytesTarget = 2 ** 20;
 
 /** Returns the position of the next step, or undefined at the end. @throws DamagedStoreError */
 export function checkStep(
   connection: Connection,
-  { part, after }: CheckPosition,
+  position: CheckPosition,
 ): CheckPosition | undefined {
   return connection.transaction("DEFERRED", () => {
-    if (part === "structure") {
-      checkStructure(connection);
-      return { part: "log", after: -1 };
+    if (position.part === "indexes") {
+      const next = checkIndexes(connection, position);
+      return next === undefined ? { part: "log", after: -1 } : { part: "indexes", ...next };
     }
+    const { part, after } = position;
     if (part === "log") {
       const last = readLog(connection, after, stepBytesTarget).at(-1);
       return last === undefined ? { part: "documents", after: 0 } : { part, after: last.position };
@@ -34,13 +35,6 @@ export function checkStep(
     const last = checkDocuments(connection, after);
     return last === after ? undefined : { part, after: last };
   });
-}
-
-/** SQLite checks its pages, and compares each index with its table. */
-function checkStructure(connection: Connection): void {
-  const finding = connection.value("PRAGMA integrity_check(1)");
-  if (finding !== "ok") throw new DamagedStoreError(String(finding));
-  verifyCount(connection);
 }
 
 /** Verifies some documents, and that FTS5 finds each by all its words. Returns the last number. */

@@ -1,7 +1,7 @@
 /** The storage engine of `quidditch-node`: one SQLite database for each shard copy. */
 import { resolve } from "node:path";
 import type { JsonObject } from "../../base/canonical-json.js";
-import type { Engine, IndexIdentity, Prepare } from "../../node-library/engine.js";
+import type { Engine, IndexIdentity, OnDamage, Prepare } from "../../node-library/engine.js";
 import { Mapping } from "../documents/mapping.js";
 import { preparerFor } from "../documents/prepare.js";
 import { databaseName, formatVersion } from "./schema.js";
@@ -18,7 +18,7 @@ export interface SqliteEngineOptions extends Partial<StoreTimes> {
 }
 
 export interface SqliteEngine extends Engine {
-  open(folder: string): Promise<SqliteStore>;
+  open(folder: string, onDamage?: OnDamage): Promise<SqliteStore>;
   preparerOf(index: IndexIdentity): Promise<Prepare>;
   /** Ends the threads, after all stores have been closed. Idle threads do not block an exit. */
   stop(): Promise<void>;
@@ -43,7 +43,7 @@ export function createSqliteEngine(options: SqliteEngineOptions): SqliteEngine {
   };
   return {
     kind: `sqlite-${formatVersion}`,
-    open(folder) {
+    open(folder, onDamage) {
       const writer = writers.reduce((a, b) => (b.storesCount < a.storesCount ? b : a));
       writer.storesCount++;
       const threads = {
@@ -53,7 +53,8 @@ export function createSqliteEngine(options: SqliteEngineOptions): SqliteEngine {
         leave: () => writer.storesCount--,
       };
       const times = { searchMsMax, idleMs, checkIntervalMs };
-      return SqliteStore.open(resolve(folder, databaseName), { threads, times, mappingTextOf });
+      const deps = { threads, times, mappingTextOf, onDamage };
+      return SqliteStore.open(resolve(folder, databaseName), deps);
     },
     async preparerOf(index) {
       const json = await options.mappingOf(index);

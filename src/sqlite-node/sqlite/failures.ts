@@ -13,6 +13,7 @@ export const sqliteCodes = {
   inputOutput: 10,
   corrupt: 11,
   full: 13,
+  constraint: 19,
   notADatabase: 26,
 } as const;
 
@@ -29,6 +30,8 @@ export function failureOf(error: unknown, path: string): Failure {
     error instanceof DamagedStoreError ||
     code === sqliteCodes.corrupt ||
     code === sqliteCodes.notADatabase ||
+    // A batch inserts only keys that a lookup has not found.
+    code === sqliteCodes.constraint ||
     // Only damage makes an integer column too large for a JavaScript number.
     nodeCode === "ERR_OUT_OF_RANGE";
   if (isDamage) return { isDamage, message: `${path} is damaged: ${text}` };

@@ -1,9 +1,12 @@
 /** The operations that a worker thread runs on the database at a path. */
+import { DamagedStoreError } from "../../node-library/engine.js";
 import type { StoreBatch, StoreSizes } from "../../node-library/engine.js";
 import { checkStep } from "./checking.js";
 import { Connection } from "./connection.js";
 import { createIfMissing, diskBytesOf } from "./files.js";
+import { noteBatches, notedBatchesCount, requireNoNotedDamage } from "./notes.js";
 import { findRequests, read, readLog, readState, scan } from "./reading.js";
+import type { State } from "./rows.js";
 import { search } from "./searching.js";
 import { applyBatch } from "./writing.js";
 
@@ -28,9 +31,25 @@ export interface Operations {
 const connections = new Map<string, Connection>();
 
 function connectionTo(path: string): Connection {
-  const connection = connections.get(path) ?? new Connection(path);
+  const known = connections.get(path);
+  if (known !== undefined) return known;
+  const connection = new Connection(path);
+  try {
+    // In this order, a concurrent batch cannot make the database look too old.
+    const lostCount = notedBatchesCount(path) - readState(connection).batchesCount;
+    if (lostCount > 0) throw new DamagedStoreError(`it has lost its last ${lostCount} batches`);
+  } catch (error) {
+    connection.database.close();
+    throw error;
+  }
   connections.set(path, connection);
   return connection;
+}
+
+/** The state must be durable. */
+function noted(path: string, { batchesCount, documentsCount }: State): StoreSizes {
+  noteBatches(path, batchesCount);
+  return { documentsCount, diskBytes: diskBytesOf(path) };
 }
 
 function connected<Rest extends unknown[], Result>(
@@ -41,14 +60,15 @@ function connected<Rest extends unknown[], Result>(
 
 export const operations: Operations = {
   open(path) {
+    requireNoNotedDamage(path);
     createIfMissing(path);
     const connection = connectionTo(path);
     // A killed process can leave a batch that is written but not synced. A checkpoint syncs it.
     connection.row("PRAGMA wal_checkpoint(PASSIVE)");
-    return { documentsCount: readState(connection).documentsCount, diskBytes: diskBytesOf(path) };
+    return noted(path, readState(connection));
   },
   apply(path, batch) {
-    return { documentsCount: applyBatch(connectionTo(path), batch), diskBytes: diskBytesOf(path) };
+    return noted(path, applyBatch(connectionTo(path), batch));
   },
   readState: connected(readState),
   read: connected(read),

@@ -1,26 +1,20 @@
 /** Reads documents, log records and the state, and verifies them. */
 import { DamagedStoreError } from "../../node-library/engine.js";
 import type { LogRecord, StoredDocument } from "../../node-library/engine.js";
+import { textOf } from "../documents/body.js";
 import type { Connection } from "./connection.js";
 import { documentColumns, documentOf, logColumns, logRecordOf, stateOf } from "./rows.js";
-import type { State } from "./rows.js";
+import type { Row, State } from "./rows.js";
 
-export const selectById: string = `SELECT ${documentColumns} FROM documents WHERE id = ?`;
+export const selectById: string = `SELECT ${documentColumns}
+  FROM documents INDEXED BY documents_by_id WHERE id = ?`;
 
-/**
- * A damaged key in the index can hide an ID. The lookup then ends beside that key, so this
- * statement compares the keys on both sides with their rows. Only the background check notices
- * that a page of the index has lost whole entries.
- */
-const selectNeighborsIntact = `SELECT ${["< ?1 ORDER BY id DESC", "> ?1 ORDER BY id"]
-  .map(
-    (side) => `(SELECT id IS (SELECT id FROM documents WHERE number = entry.number)
-      FROM documents AS entry WHERE id ${side} LIMIT 1) IS NOT 0`,
-  )
-  .join(" AND ")}`;
+const idsAgain = "SELECT id FROM documents INDEXED BY documents_by_id_again";
+const differentIds = "the two indexes of the IDs differ";
 
 export function readState(connection: Connection): State {
-  return stateOf(connection.row("SELECT progress, documents_count, checksum FROM state"));
+  const select = "SELECT progress, documents_count, batches_count, checksum FROM state";
+  return stateOf(connection.row(select));
 }
 
 export function read(
@@ -42,13 +36,23 @@ export function read(
 }
 
 function readOne(connection: Connection, id: string): StoredDocument | undefined {
-  const key = Buffer.from(id);
-  const row = connection.row(selectById, key);
-  const document = row === undefined ? undefined : documentOf(row);
-  if (document ? document.id === id : connection.value(selectNeighborsIntact, key) === 1) {
-    return document;
-  }
+  const row = connection.row(selectById, Buffer.from(id));
+  if (row !== undefined) return documentWithId(row, id);
+  requireMissing(connection, id);
+  return undefined;
+}
+
+/** @param row The result of {@link selectById}. */
+export function documentWithId(row: Row, id: string): StoredDocument {
+  const document = documentOf(row);
+  if (document.id === id) return document;
   throw new DamagedStoreError("the index of the IDs differs from the documents");
+}
+
+/** Confirms that {@link selectById} is right to find nothing. */
+export function requireMissing(connection: Connection, id: string): void {
+  if (connection.row(`${idsAgain} WHERE id = ?`, Buffer.from(id)) === undefined) return;
+  throw new DamagedStoreError(differentIds);
 }
 
 export function scan(
@@ -56,26 +60,25 @@ export function scan(
   afterId: string,
   bytesTarget: number,
 ): StoredDocument[] {
-  const select = `SELECT ${documentColumns} FROM documents WHERE id > ? ORDER BY id`;
+  const after = Buffer.from(afterId);
+  const select = `SELECT ${documentColumns}
+    FROM documents INDEXED BY documents_by_id WHERE id > ? ORDER BY id`;
   const documents: StoredDocument[] = [];
   let bytesCount = 0;
-  for (const row of connection.rows(select, Buffer.from(afterId))) {
+  for (const row of connection.rows(select, after)) {
     const document = documentOf(row);
     documents.push(document);
     bytesCount += Buffer.byteLength(document.id) + (document.body?.length ?? 0);
     if (bytesCount >= bytesTarget) break;
   }
   // An index that has lost entries would give an incomplete snapshot to another copy.
-  if (documents.length === 0) verifyCount(connection);
-  return documents;
-}
-
-export function verifyCount(connection: Connection): void {
-  const count = connection.value(`SELECT
-    (SELECT count(id) FROM documents INDEXED BY documents_by_id) -
-    (SELECT count(*) FROM documents INDEXED BY markers WHERE body IS NULL)`);
-  if (count === readState(connection).documentsCount) return;
-  throw new DamagedStoreError("the number of documents differs from the stored count");
+  const again = `${idsAgain} WHERE id > ? ORDER BY id LIMIT ?`;
+  const countMax = documents.length + (bytesCount < bytesTarget ? 1 : 0);
+  const ids = [...connection.rows(again, after, BigInt(countMax))];
+  const isEqual = ([id]: Row, at: number): boolean =>
+    id instanceof Uint8Array && textOf(id) === documents[at]?.id;
+  if (ids.length === documents.length && ids.every(isEqual)) return documents;
+  throw new DamagedStoreError(differentIds);
 }
 
 export function readLog(connection: Connection, after: number, bytesTarget: number): LogRecord[] {

@@ -10,6 +10,7 @@ export type Row = readonly unknown[];
 export interface State {
   readonly progress: string;
   readonly documentsCount: number;
+  readonly batchesCount: number;
 }
 
 export const documentColumns = "id, sequence, term, version, checksum, body, number";
@@ -30,8 +31,8 @@ export function logChecksum({ position, requestId, bytes }: LogRecord): number {
   return checksumOf(`${position} ${bytes.length} ${requestId}`, bytes);
 }
 
-export function stateChecksum({ progress, documentsCount }: State): number {
-  return checksumOf(`${documentsCount} ${progress}`, undefined);
+export function stateChecksum({ progress, documentsCount, batchesCount }: State): number {
+  return checksumOf(`${documentsCount} ${batchesCount} ${progress}`, undefined);
 }
 
 /** @param row The {@link documentColumns}. */
@@ -60,9 +61,9 @@ export function logRecordOf([position, requestId, checksum, bytes]: Row): LogRec
 }
 
 export function stateOf(row: Row | undefined): State {
-  const [progress, documentsCount, checksum] = row ?? [];
+  const [progress, documentsCount, batchesCount, checksum] = row ?? [];
   if (progress instanceof Uint8Array) {
-    const state = { progress: textOf(progress), documentsCount: documentsCount as number };
+    const state = { progress: textOf(progress), documentsCount, batchesCount } as State;
     if (stateChecksum(state) === checksum) return state;
   }
   throw new DamagedStoreError("the progress is missing or has a wrong checksum");

@@ -11,13 +11,16 @@ export const databaseName: string = `shard-v${formatVersion}.db`;
 export const schema = `
   -- One row. The count is stored, so that opening a copy reads no documents.
   CREATE TABLE state (
-    progress BLOB NOT NULL, documents_count INTEGER NOT NULL, checksum INTEGER NOT NULL);
+    progress BLOB NOT NULL, documents_count INTEGER NOT NULL, batches_count INTEGER NOT NULL,
+    checksum INTEGER NOT NULL);
 
   -- A row without a body is the marker of a deleted document. The number is local to the copy.
   CREATE TABLE documents (
     number INTEGER PRIMARY KEY, id BLOB NOT NULL, sequence INTEGER NOT NULL, term INTEGER NOT NULL,
     version INTEGER NOT NULL, checksum INTEGER NOT NULL, body BLOB);
   CREATE UNIQUE INDEX documents_by_id ON documents (id);
+  -- A damaged page can hide an ID without an error, so an ID is missing only if both lack it.
+  CREATE UNIQUE INDEX documents_by_id_again ON documents (id);
   CREATE INDEX markers ON documents (sequence) WHERE body IS NULL;
 
   CREATE TABLE log (

@@ -7,6 +7,7 @@ import { DamagedStoreError } from "../../node-library/engine.js";
 import type {
   IndexIdentity,
   LogRecord,
+  OnDamage,
   ShardStore,
   StoreBatch,
 } from "../../node-library/engine.js";
@@ -20,7 +21,7 @@ export interface StoreTimes {
   readonly searchMsMax: number;
   /** A copy closes its files after one to two of these periods without a call. */
   readonly idleMs: number;
-  /** Average time between background checks of a copy. */
+  /** Maximum time from the opening or the last background check of a copy to the next one. */
   readonly checkIntervalMs: number;
 }
 
@@ -37,6 +38,7 @@ export interface StoreDeps {
   readonly threads: StoreThreads;
   readonly times: StoreTimes;
   readonly mappingTextOf: (index: IndexIdentity) => Promise<string>;
+  readonly onDamage: OnDamage | undefined;
 }
 
 /** After each step, a check pauses for this multiple of the step's duration. */
@@ -66,7 +68,7 @@ export class SqliteStore implements ShardStore {
       await store.close();
       throw error;
     }
-    store.#checks = store.#checkRegularly();
+    store.#checks = store.#checkRegularly(deps);
     return store;
   }
 
@@ -153,17 +155,19 @@ export class SqliteStore implements ShardStore {
     this.#users.clear();
   }
 
-  async #checkRegularly(): Promise<void> {
+  async #checkRegularly({ onDamage }: StoreDeps): Promise<void> {
     while (!this.#closing.signal.aborted && this.#damage === undefined) {
       // The random factor spreads the checks of copies that were opened together.
-      await this.#pause(this.#times.checkIntervalMs * 2 * Math.random());
-      // Later calls report damage. After any other failure, the next check tries again.
-      await this.#check(checkPauseFactor).catch(() => {});
+      await this.#pause(this.#times.checkIntervalMs * (1 - Math.random() ** 2));
+      await this.#check(checkPauseFactor).catch((error: unknown) => {
+        // After any other failure, the next check tries again.
+        if (error instanceof DamagedStoreError) onDamage?.(error);
+      });
     }
   }
 
   async #check(pauseFactor: number): Promise<void> {
-    let position: CheckPosition | undefined = { part: "structure", after: 0 };
+    let position: CheckPosition | undefined = { part: "indexes", pass: 0 };
     while (position !== undefined) {
       const startMs = monotonicMs();
       position = await this.#call<"checkStep">(this.#threads.checker, "checkStep", position);

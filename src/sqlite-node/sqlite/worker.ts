@@ -1,6 +1,7 @@
 /** A thread that runs SQLite. It answers each call before it reads the next one. */
 import { parentPort } from "node:worker_threads";
 import { failureOf } from "./failures.js";
+import { noteDamage } from "./notes.js";
 import { operations } from "./operations.js";
 import type { Call, Reply } from "./thread.js";
 
@@ -9,7 +10,9 @@ function replyTo({ name, path, rest }: Call): Reply {
     const operation = operations[name] as (path: string, ...rest: readonly unknown[]) => unknown;
     return { result: operation(path, ...rest) };
   } catch (error) {
-    return { failure: failureOf(error, path) };
+    const failure = failureOf(error, path);
+    if (failure.isDamage) noteDamage(path, error instanceof Error ? error.message : "");
+    return { failure };
   }
 }
 

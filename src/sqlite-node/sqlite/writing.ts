@@ -4,32 +4,38 @@ import { fieldValuesOfBody } from "../documents/body.js";
 import { storedValueOf } from "../queries/sql.js";
 import type { Connection } from "./connection.js";
 import { FieldNumbers } from "./field-numbers.js";
-import { readState, selectById } from "./reading.js";
-import { documentChecksum, documentNumberOf, documentOf } from "./rows.js";
-import { logChecksum, stateChecksum } from "./rows.js";
+import { documentWithId, readState, requireMissing, selectById } from "./reading.js";
+import { documentChecksum, documentNumberOf } from "./rows.js";
+import { logChecksum, type State, stateChecksum } from "./rows.js";
 
 /** SQLite reuses free pages. The file shrinks only if more than a quarter of it is free. */
 const freePagesMin = 256;
 
-/** Returns the number of documents after the batch. */
-export function applyBatch(connection: Connection, batch: StoreBatch): number {
+/** Returns the state after the batch. */
+export function applyBatch(connection: Connection, batch: StoreBatch): State {
   return connection.transaction("IMMEDIATE", () => {
     changeLog(connection, batch);
     if (batch.dropMarkersThrough !== undefined) {
-      const drop = "DELETE FROM documents WHERE body IS NULL AND sequence <= ?";
+      // SQLite trusts the index for the first condition. The last one reads the row.
+      const drop = `DELETE FROM documents
+        WHERE body IS NULL AND sequence <= ? AND typeof(body) = 'null'`;
       connection.run(drop, batch.dropMarkersThrough);
     }
-    const { progress } = batch;
-    const documentsCount =
-      readState(connection).documentsCount + changeDocuments(connection, batch);
+    const before = readState(connection);
+    const state = {
+      progress: batch.progress,
+      documentsCount: before.documentsCount + changeDocuments(connection, batch),
+      batchesCount: before.batchesCount + 1,
+    };
     connection.run(
-      "UPDATE state SET progress = ?, documents_count = ?, checksum = ?",
-      Buffer.from(progress),
-      documentsCount,
-      stateChecksum({ progress, documentsCount }),
+      "UPDATE state SET progress = ?, documents_count = ?, batches_count = ?, checksum = ?",
+      Buffer.from(state.progress),
+      state.documentsCount,
+      state.batchesCount,
+      stateChecksum(state),
     );
     shrink(connection);
-    return documentsCount;
+    return state;
   });
 }
 
@@ -58,6 +64,8 @@ function changeDocuments(connection: Connection, { removedIds, documents }: Stor
     ...removedIds,
     ...newest.keys(),
   ]);
+  // For the other IDs, the second index rejects the insertion if the first one has hidden a row.
+  for (const id of removedIds) requireMissing(connection, id);
   let addedCount = 0;
   for (const document of newest.values()) {
     insert(connection, fields, document);
@@ -82,7 +90,7 @@ function remove(
   for (const id of ids) {
     const row = connection.row(selectById, Buffer.from(id));
     if (row === undefined) continue;
-    const [number, { body }] = [documentNumberOf(row), documentOf(row)];
+    const [number, { body }] = [documentNumberOf(row), documentWithId(row, id)];
     connection.run("DELETE FROM documents WHERE number = ?", number);
     if (body === undefined) continue;
     const values = fieldValuesOfBody(body);

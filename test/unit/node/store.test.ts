@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { DatabaseSync } from "node:sqlite";
@@ -8,18 +9,23 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { createRandom } from "../../../src/base/random.js";
+import { createDeferred } from "../../../src/node-library/async.js";
 import { DamagedStoreError, type ShardStore } from "../../../src/node-library/engine.js";
 import { encodeRequest } from "../../../src/sqlite-node/queries/messages.js";
 import { Connection } from "../../../src/sqlite-node/sqlite/connection.js";
 import { failureOf } from "../../../src/sqlite-node/sqlite/failures.js";
+import { checkIndexes, type IndexPosition } from "../../../src/sqlite-node/sqlite/index-check.js";
+import { batchesName, damageName } from "../../../src/sqlite-node/sqlite/notes.js";
 import { readState } from "../../../src/sqlite-node/sqlite/reading.js";
 import { databaseName } from "../../../src/sqlite-node/sqlite/schema.js";
 import { applyBatch } from "../../../src/sqlite-node/sqlite/writing.js";
+import { casesCount } from "../../support/cases.js";
 import { testEngine, testFolder, TestShard } from "../../support/node/test-shard.js";
 
 const engine = testEngine();
 afterAll(() => engine.stop());
 
+const emptyBatch = { log: [], removedIds: [], documents: [], progress: "" };
 const ids = Array.from({ length: 40 }, (_, at) => `id${at}`);
 const each = (sourceOf: (id: string) => object | undefined): Record<string, object | undefined> =>
   Object.fromEntries(ids.map((id) => [id, sourceOf(id)]));
@@ -67,7 +73,8 @@ describe("a damaged store", () => {
     const random = createRandom(1);
     const used = [...intact.keys()].filter((offset) => intact[offset] !== 0);
     let reportsCount = 0;
-    for (let round = 0; round < 150; round++) {
+    const roundsCount = casesCount({ all: 150, long: 5000 });
+    for (let round = 0; round < roundsCount; round++) {
       const offset = used[random.below(used.length)] ?? 0;
       const damaged = Buffer.from(intact);
       damaged.writeUInt8(intact.readUInt8(offset) ^ (1 << random.below(8)), offset);
@@ -87,8 +94,8 @@ describe("a damaged store", () => {
         )
         .toBe(-1);
     }
-    expect(reportsCount).toBeGreaterThan(100);
-  });
+    expect(reportsCount).toBeGreaterThan((2 * roundsCount) / 3);
+  }, 300_000);
 
   it("fails all calls after the background check has found a changed word", async () => {
     const { folder, path } = await filledStore();
@@ -97,10 +104,63 @@ describe("a damaged store", () => {
     writeFileSync(path, bytes);
     const checking = testEngine({ checkIntervalMs: 1 });
     onTestFinished(() => checking.stop());
-    const { store } = await TestShard.open(checking, folder);
-    const outcome = (): Promise<unknown> => store.progress().catch((error: unknown) => error);
-    await expect.poll(outcome, { timeout: 20_000 }).toBeInstanceOf(DamagedStoreError);
+    const reported = createDeferred<Error>();
+    const store = await checking.open(folder, reported.resolve);
+    expect(await reported.promise).toBeInstanceOf(DamagedStoreError);
     await expect(store.read(ids, Infinity)).rejects.toThrow("the full-text index lacks a word");
+    await store.close();
+    await expect(engine.open(folder)).rejects.toThrow(/lacks a word.*remove damage.txt/);
+  });
+
+  it("is refused if a damaged write-ahead log has dropped batches", async () => {
+    const [running, folder] = [testFolder(), testFolder()];
+    const shard = await TestShard.open(engine, running);
+    for (const id of ["first", "second", "third"]) await shard.put({ [id]: {} });
+    cpSync(running, folder, { recursive: true });
+    const path = join(folder, `${databaseName}-wal`);
+    const bytes = readFileSync(path);
+    bytes.write("S", bytes.indexOf("second"));
+    writeFileSync(path, bytes);
+    await expect(engine.open(folder)).rejects.toThrow("it has lost its last 2 batches");
+    for (const name of [damageName, batchesName]) rmSync(join(folder, name));
+    expect(await (await TestShard.open(engine, folder)).find(undefined)).toEqual(["first"]);
+  });
+
+  it.each([
+    ["a read", (shard: TestShard) => shard.store.read(["id9"], Infinity)],
+    ["a snapshot", (shard: TestShard) => shard.store.scan("id7", 1e9)],
+    ["a deletion", (shard: TestShard) => shard.put({ id9: undefined })],
+    ["a repair", ({ store }: TestShard) => store.apply({ ...emptyBatch, removedIds: ["id9"] })],
+    ["the check", (shard: TestShard) => shard.store.check()],
+  ])("fails %s if a page of the index hides the last ID", async (_, call) => {
+    const { folder, path } = await filledStore();
+    const database = new DatabaseSync(path);
+    const select = "SELECT rootpage FROM sqlite_schema WHERE name = 'documents_by_id'";
+    const page = Number(database.prepare(select).get()?.["rootpage"]);
+    const pageBytes = Number(database.prepare("PRAGMA page_size").get()?.["page_size"]);
+    database.close();
+    const bytes = readFileSync(path);
+    const cellsCountOffset = (page - 1) * pageBytes + 3;
+    bytes.writeUInt16BE(bytes.readUInt16BE(cellsCountOffset) - 1, cellsCountOffset);
+    writeFileSync(path, bytes);
+    await expect(call(await TestShard.open(engine, folder))).rejects.toThrow(DamagedStoreError);
+  });
+
+  it("is checked in steps whose number grows with its size", async () => {
+    const folder = testFolder();
+    const shard = await TestShard.open(engine, folder);
+    await shard.put(Object.fromEntries(Array.from({ length: 4500 }, (_, n) => [`d${n}`, { n }])));
+    const connection = new Connection(join(folder, databaseName));
+    onTestFinished(() => {
+      connection.database.close();
+    });
+    const stepsCounts: number[] = [];
+    let position: IndexPosition | undefined = { pass: 0 };
+    for (; position !== undefined; position = checkIndexes(connection, position)) {
+      stepsCounts[position.pass] = (stepsCounts[position.pass] ?? 0) + 1;
+    }
+    // Two indexes of IDs and one of values, each in both directions, and the table for markers.
+    expect(stepsCounts.filter((count) => count > 1)).toEqual([3, 3, 3, 3, 3, 3, 3]);
   });
 
   it("is not mistaken for a new store if its file is empty", async () => {
@@ -174,7 +234,9 @@ describe("the files of a store", () => {
     for (const id of ["a", "b"]) {
       await shard.put({ [id]: {} });
       expect(await shard.find({ match_all: {} })).toContain(id);
-      await expect.poll(() => readdirSync(folder), { timeout: 20_000 }).toEqual([databaseName]);
+      await expect
+        .poll(() => readdirSync(folder), { timeout: 20_000 })
+        .toEqual([batchesName, databaseName]);
     }
   });
 
