@@ -8,6 +8,7 @@
  * capability `peer_recovery` knows shards only by index name and number, and cannot copy them.
  */
 import { findShardByKey, shardKey, type IndexAndShard } from "../placement/view/cluster-view.js";
+import { absentCopyDetails } from "../state/holdings.js";
 import {
   type ClusterState,
   hasCapability,
@@ -162,7 +163,7 @@ function reconcileReturned(
   if (context.held.requestedAtVersion < shard.version) return { stale: true };
   // Only after the node has opened the copy does it know whether the copy is usable.
   if (entry?.phase === "initializing") return { recovering: true, opening: true };
-  const problem = entry === undefined ? "the node rejoined without the shard" : entry.failure;
+  const problem = entry === undefined ? absentCopyDetails.returned : entry.failure;
   if (problem === "" || copy.reason === "copy_missing") return {};
   return { failed: missingCopyFailure(place, copy, problem) };
 }
@@ -234,7 +235,7 @@ function reconcileActive(
   const isFresh = context.held.requestedAtVersion >= place.shard.version;
   if (entry === undefined) {
     if (!isFresh) return { stale: true };
-    return { failed: missingCopyFailure(place, copy, "the node does not have the shard") };
+    return { failed: missingCopyFailure(place, copy, absentCopyDetails.active) };
   }
   if (entry.failure !== "") {
     if (!isFresh) return { stale: true };

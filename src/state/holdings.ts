@@ -22,6 +22,12 @@ export interface HeldShard {
  */
 export type HeldBy = (nodeId: string) => readonly HeldShard[];
 
+/** Details of `copy_missing` for a copy without files. Any other detail is the error of a copy. */
+export const absentCopyDetails = {
+  active: "the node does not have the shard",
+  returned: "the node rejoined without the shard",
+} as const;
+
 export function isFailedByPrimary(copy: ShardCopy): copy is UnassignedCopy {
   return copy.state === "UNASSIGNED" && copy.reason === "primary_failed";
 }

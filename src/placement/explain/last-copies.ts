@@ -6,6 +6,7 @@
 import { ownValue } from "../../base/own-value.js";
 import { compareStrings } from "../../base/sorted.js";
 import { danglingOn, isRemoved, isRunning } from "../../state/absence.js";
+import { absentCopyDetails } from "../../state/holdings.js";
 import {
   type ClusterState,
   type IndexRecord,
@@ -43,7 +44,7 @@ export interface LastCopy extends ShardRef {
 
 export interface LastCopyFacts {
   readonly view: ClusterView;
-  readonly leaderStats: Pick<LeaderStats, "lacks" | "isOpening">;
+  readonly leaderStats: Pick<LeaderStats, "lacks" | "hasFiles" | "isOpening">;
 }
 
 /**
@@ -94,10 +95,11 @@ export function lostWithout(
 }
 
 function lastCopyOf(
-  { view: { state }, leaderStats }: LastCopyFacts,
-  { nodeIds, isReliable = (id) => !isRemoved(state, id), isRestart = false }: Outage,
+  facts: LastCopyFacts,
+  { nodeIds, isReliable = (id) => !isRemoved(facts.view.state, id), isRestart = false }: Outage,
   { ref, shard, isDeleted }: { ref: ShardRef; shard: ShardRecord; isDeleted: boolean },
 ): LastCopy | undefined {
+  const { leaderStats } = facts;
   const mustServe = isRestart && !isDeleted;
   const key = mustServe ? shardKey(ref.indexName, ref.shard) : "";
   // The target of a move is open when the move ends.
@@ -115,16 +117,46 @@ function lastCopyOf(
   if (placements.length === 0) return undefined;
   const nodeSets = fatalSets(placements, nodeIds, counts);
   const isOutdated = nodeSets.length === 0;
-  if (isOutdated && !isRestart && !isDeleted) {
+  if (isOutdated && !isRestart) {
     for (const id of nodeIds) {
-      // A copy that was missing can be back, for example after its disk was mounted.
-      const mayBeBack = isRunning(state, id) && leaderStats.lacks?.(id, ref) === false;
-      if (hasOutdatedDataOnly(shard, id, mayBeBack)) nodeSets.push([id]);
+      const mayBeBack = mayHaveFiles(facts, { ref, shard }, id);
+      const isLast = isDeleted
+        ? mayBeBack && wasCompleteAtDeletion(facts.view.state, ref, id)
+        : hasOutdatedDataOnly(shard, id, mayBeBack);
+      if (isLast) nodeSets.push([id]);
     }
   }
   if (nodeSets.length === 0) return undefined;
   const { indexName, indexUuid } = ref;
   return { indexName, indexUuid, shard: ref.shard, nodeSets, isDeleted, isOutdated };
+}
+
+/**
+ * A copy that counts as missing can return: its disk may not have been mounted, or an error such as
+ * a full disk may have closed it.
+ */
+function mayHaveFiles(
+  { view: { state }, leaderStats }: LastCopyFacts,
+  { ref, shard }: { ref: ShardRef; shard: ShardRecord },
+  nodeId: string,
+): boolean {
+  if (isRemoved(state, nodeId)) return false;
+  const isUp = isRunning(state, nodeId);
+  const isReported = isUp ? leaderStats.hasFiles?.(nodeId, ref) : undefined;
+  const mayBeClosed = (copy: ShardCopy): boolean =>
+    copy.state === "UNASSIGNED" && copy.reason === "copy_missing"
+      ? !Object.values(absentCopyDetails).some((text) => copy.detail.endsWith(text))
+      : !isUp;
+  return isReported ?? shard.copies.some((copy) => copy.nodeId === nodeId && mayBeClosed(copy));
+}
+
+function wasCompleteAtDeletion(state: ClusterState, ref: ShardRef, nodeId: string): boolean {
+  const { kept, holders = {} } = state.tombstones.get(ref.indexUuid) ?? {};
+  const { copies = [], inSync = [] } = kept?.shards[ref.shard] ?? {};
+  return (
+    ownValue(holders, nodeId) !== undefined &&
+    copies.some((copy) => copy.nodeId === nodeId && inSync.includes(copy.allocationId))
+  );
 }
 
 /** If no copy of a placement counts, each node of the outage may have the only good one. */

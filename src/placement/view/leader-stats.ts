@@ -172,6 +172,8 @@ export interface LeaderStats {
   readonly isSilentSince?: (nodeId: string, sinceMs: number) => boolean;
   /** Returns true if the node has reported its shards, and has no usable copy of this one. */
   readonly lacks?: (nodeId: string, shard: ShardRef) => boolean;
+  /** Returns true if the node reports a copy, even a failed one. Undefined without a report. */
+  readonly hasFiles?: (nodeId: string, shard: ShardRef) => boolean | undefined;
   /** Returns the time until Go coordination nodes reach the node, or 0 if they do or none exist. */
   readonly primaryWaitMs?: (nodeId: string) => number;
   /** Returns the size of the node's files of deleted indices, which a purge would free. */

@@ -10,6 +10,7 @@ import { isLeaving, isRemoved, isRunning } from "../absence.js";
 import { boolean, list, natural, object, optional, string } from "../codec.js";
 import { deleteBlock, findIndex, staleEpoch, type Draft, type IndexTarget } from "../draft.js";
 import { limits } from "../limits.js";
+import { absentCopyDetails } from "../holdings.js";
 import {
   isActive,
   missingOn,
@@ -124,7 +125,7 @@ export const deletedIndexCommands: CommandTable<
   },
 };
 
-const missingCopy = { reason: "copy_missing", detail: "the node does not have the shard" } as const;
+const missingCopy = { reason: "copy_missing", detail: absentCopyDetails.active } as const;
 const leftNode = { reason: "node_left", detail: "" } as const;
 
 function purge(draft: Draft, { uuids, reasons }: IndexPurge): CommandResult {
