@@ -195,6 +195,20 @@ const bugs: readonly Bug[] = [
     foundBy: "kind",
   },
   {
+    name: "primary-moves-to-an-unreached-node",
+    file: "placement/rules/coordination.ts",
+    find: "if (waitMs <= 0) return yes;",
+    replace: "return yes;",
+    foundBy: "coordination",
+  },
+  {
+    name: "rollout-promotes-on-an-unreached-node",
+    file: "placement/explain/safe-to-restart.ts",
+    find: "if (this.#unreached.size > 0) this.#noteWaits(shard);",
+    replace: "",
+    foundBy: "coordination",
+  },
+  {
     name: "state-waits-for-a-removed-node",
     file: "state/commands/nodes.ts",
     find: "  forgetNode(draft, nodeId);\n",

@@ -41,7 +41,7 @@ export function drawSystem(
   library: Choices,
 ): Drawn & { config: SystemConfig } {
   const libraryRandom = streamOf(seed, "library");
-  const hasLibrary = chance(libraryRandom, 0.45);
+  const hasLibrary = chance(libraryRandom, 0.4);
   const kinds = [...common.kinds, ...(hasLibrary ? library.kinds : [])];
   const drills = [...common.drills, ...(hasLibrary ? library.drills : [])];
   const random = streamOf(seed, "system");
@@ -68,7 +68,7 @@ export function drawSystem(
     hasZones: chance(random, 0.5),
     recoveryMs: pick(random, [0, 500, 5000]),
     openingMs: pick(random, [0, 0, 20_000, 45_000]),
-    writeEveryMs: isLong ? 5000 : pick(random, [300, 1500]),
+    writeEveryMs: isLong ? 5000 : pick(random, hasLibrary ? [700, 2000] : [300, 1500]),
     stepEveryMs,
     stormMs: isLong ? 120 * minuteMs : Math.min(100 * stepEveryMs, 5 * minuteMs),
     drill: pick(random, drills),

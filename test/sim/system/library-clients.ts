@@ -66,7 +66,7 @@ export class LibraryClients {
   runWhile(random: Random, holds: () => boolean, only?: IndexRecord): void {
     const scene = this.#scene;
     if (scene.config.libraryNodesCount === 0) return;
-    const everyMs = only === undefined ? 3000 + 3 * scene.config.writeEveryMs : 1500;
+    const everyMs = only === undefined ? 2000 + 2 * scene.config.writeEveryMs : 2500;
     for (let number = 0; number < clientsCount; number += 1) {
       this.#start(async () => {
         while (holds()) {

@@ -2,8 +2,9 @@
 import { type IndexRecord, isActive } from "../../../../src/state/model.js";
 import { runSimulatedAdmin } from "../../../support/cli/simulated-admin.js";
 import { SimulatedRollout } from "../../../support/cli/simulated-rollout.js";
-import { between, pick, wholeBetween } from "../../seeded.js";
+import { between, chance, pick, wholeBetween } from "../../seeded.js";
 import { writeEverywhere } from "../clients.js";
+import { GoCoordinator } from "../go-coordinator.js";
 import { diverge } from "../library-faults.js";
 import type { Scene, Step } from "../scene.js";
 import { runningNodes, untilIdle } from "./shared-steps.js";
@@ -36,7 +37,10 @@ export async function promoteDuringResync(scene: Scene, step: Step): Promise<voi
   }
 }
 
-/** Without other faults, no request fails during a drain, a rebalancing, a join or a rollout. */
+/**
+ * Without other faults, no request fails during a drain, a rebalancing, a join or a rollout.
+ * In most runs, a Go coordination node searches, too.
+ */
 export async function moveUnderLoad(scene: Scene, step: Step): Promise<void> {
   const { clients } = scene;
   const { random } = step;
@@ -49,8 +53,15 @@ export async function moveUnderLoad(scene: Scene, step: Step): Promise<void> {
   clients.calmUuid = index.uuid;
   let isMoving = true;
   clients.runWhile(random, () => isMoving, index);
+  if (chance(random, 0.7)) {
+    const coordinator = new GoCoordinator(scene, random);
+    scene.run("coordination node", () => coordinator.searchWhile(calmName, () => isMoving));
+    // The leader learns of the first call with its next probe.
+    await scene.wait(10_000);
+    scene.coverage.count("claim: coordination node under load");
+  }
   for (let count = 0; count < 2; count += 1) {
-    await pick(random, [drainAndRefill, joinAndDrain, rollOut])(scene, step);
+    await pick(random, [drainAndRefill, joinAndDrain, returnAndDrain, rollOut])(scene, step);
   }
   isMoving = false;
   while (!clients.isIdle) await scene.wait(1000);
@@ -64,18 +75,14 @@ async function drainAndRefill(scene: Scene, { random }: Step): Promise<void> {
     runningNodes(scene).filter((id) => scene.machines.isLibrary(id)),
   );
   const drain = { kind: "NODE_INTENT_KIND_DRAIN", owner: "eve", node_id: nodeId };
-  const copiesCount = (): number =>
-    (scene.state.indices.get(calmName)?.shards ?? [])
-      .flatMap(({ copies }) => copies)
-      .filter((copy) => isActive(copy) && copy.nodeId === nodeId).length;
-  const before = copiesCount();
+  const before = copiesCountOn(scene, nodeId);
   await scene.call("SetNodeIntent", drain);
-  await scene.wait(between(random, 1000, 25_000));
-  const drained = copiesCount();
+  await scene.wait(between(random, 1000, 45_000));
+  const drained = copiesCountOn(scene, nodeId);
   await scene.call("ClearNodeIntent", drain);
   await scene.wait(15_000);
   if (drained < before) scene.coverage.count("claim: drain under load");
-  if (drained < copiesCount()) scene.coverage.count("claim: rebalancing under load");
+  if (drained < copiesCountOn(scene, nodeId)) scene.coverage.count("claim: rebalancing under load");
 }
 
 async function joinAndDrain(scene: Scene, step: Step): Promise<void> {
@@ -86,13 +93,36 @@ async function joinAndDrain(scene: Scene, step: Step): Promise<void> {
   scene.coverage.count("claim: join under load");
 }
 
+/** A node without a copy of the index stops for a long time. */
+async function returnAndDrain(scene: Scene, step: Step): Promise<void> {
+  const { machines } = scene;
+  const nodeId = machines.add();
+  const drain = { kind: "NODE_INTENT_KIND_DRAIN", owner: "eve", node_id: nodeId };
+  machines.start(nodeId);
+  await scene.wait(1000);
+  await scene.call("SetNodeIntent", drain);
+  await scene.wait(30_000);
+  if (copiesCountOn(scene, nodeId) === 0) await machines.stop(nodeId);
+  await scene.call("ClearNodeIntent", drain);
+  await scene.wait(between(step.random, 0, 150_000));
+  machines.start(nodeId, 0);
+  await drainAndRefill(scene, step);
+  await drainAndRefill(scene, step);
+}
+
+function copiesCountOn({ state }: Scene, nodeId: string): number {
+  return (state.indices.get(calmName)?.shards ?? [])
+    .flatMap(({ copies }) => copies)
+    .filter((copy) => isActive(copy) && copy.nodeId === nodeId).length;
+}
+
 /** A shard with one copy cannot be used while its node restarts, so each needs a second one. */
 async function rollOut(scene: Scene, step: Step): Promise<void> {
   const { machines, cluster } = scene;
   const shards = scene.state.indices.get(calmName)?.shards ?? [];
   if (shards.some(({ copies }) => copies.filter(isActive).length < 2))
     return drainAndRefill(scene, step);
-  const line = "--yes --allow-downtime --timeout 2m -- restart {node}";
+  const line = "--yes --allow-downtime --timeout 5m -- restart {node}";
   const rollout = new SimulatedRollout(cluster, line, async (nodeId) => {
     await machines.stop(nodeId);
     await scene.wait(pick(step.random, [0, 5000]));

@@ -40,5 +40,7 @@ export const requiredOfDrills: readonly string[] = [
   "claim: safe with a deleted index",
   "claim: rollout",
   "claim: moves have ended",
-  ...["drain", "rebalancing", "join", "rollout"].map((one) => `claim: ${one} under load`),
+  ...["drain", "rebalancing", "join", "coordination node", "rollout"].map(
+    (one) => `claim: ${one} under load`,
+  ),
 ];
