@@ -28,10 +28,10 @@ import type { ClusterView } from "./routing/cluster-view.js";
 import { Router } from "./routing/router.js";
 import { StateBarrier } from "./routing/state-barrier.js";
 import { StateWatch, type Watch } from "./routing/state-watch.js";
-import { startNode } from "./running-node.js";
+import { type NodeDeps, startNode } from "./running-node.js";
 
 /** The additions of a program that serves clients. */
-export interface Extension {
+export interface Extension extends Pick<NodeDeps, "linger"> {
   readonly plainRoles?: readonly PlainTextRole[];
   /** Can replace the handlers of DataService. */
   readonly dataCalls?: (calls: DataCalls) => DataCalls;
@@ -64,7 +64,7 @@ const noGate = { pass: (): Promise<void> => Promise.resolve() };
 /** @throws FatalError if the port, the directory or a certificate cannot be used. */
 export async function assembleNode(
   given: DataNodeOptions,
-  { plainRoles = ["node"], dataCalls = (calls) => calls }: Extension = {},
+  { plainRoles = ["node"], dataCalls = (calls) => calls, linger }: Extension = {},
 ): Promise<AssembledNode> {
   const options = { ...defaults, ...given };
   const { nodeId, dataDir, engine, logger, tls } = options;
@@ -73,7 +73,7 @@ export async function assembleNode(
   }
   const tuning = tuningOf(given.tuning);
   const security = tls && (await openNodeSecurity(tls, nodeId, logger, plainRoles));
-  const deps = { logger, security, onFatal: options.onFatal };
+  const deps = { logger, security, linger, onFatal: options.onFatal };
   const parts = { options, engine, tuning, logger, files: diskFiles, clock: nodeClock };
   const watch = new StateWatch(nodeClock);
   const { handle, surroundings, behaviour, server } = await startNode(options, deps, {

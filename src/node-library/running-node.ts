@@ -45,6 +45,8 @@ export interface NodeDeps {
   readonly security?: NodeSecurity | undefined;
   /** Called if the registration ends with an error, as when no address belongs to a master. */
   readonly onFatal?: ((error: unknown) => void) | undefined;
+  /** The port of a stopping node stays open from its unregistration until this has ended. */
+  readonly linger?: (() => Promise<void>) | undefined;
 }
 
 export interface Surroundings<Peers> extends Omit<NodeLinks<Peers>, "onPlainTextRule"> {
@@ -160,6 +162,7 @@ class RunningNode implements NodeHandle {
   stop(): Promise<void> {
     this.#ended ??= this.#end(async () => {
       await this.#unregister();
+      await this.#parts.deps.linger?.();
       this.#parts.nodePort.close(stopGraceMs);
       await shutdown(this.#parts.server);
       await this.#parts.behaviour.prepareStop();

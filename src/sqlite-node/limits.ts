@@ -29,6 +29,11 @@ export const searchWaitMs = 8000;
 export const searchedShardsCountMax = 32;
 /** OpenSearch reports a larger total only as a lower bound, unless the client wants more. */
 export const trackedHitsCount = 10_000;
+/**
+ * Time for which a stopping node still passes calls on to the new primaries. A Go coordination node
+ * may just have read the old routing, and repeats no call.
+ */
+export const coordinationLingerMs = 500;
 /** gRPC clients accept messages of 4 MiB by default. */
 export const coordinationMessageBytesMax: number = 4 * 2 ** 20 - 1024;
 

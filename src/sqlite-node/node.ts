@@ -1,4 +1,6 @@
 /** Starts and stops `quidditch-node`: the library, the SQLite engine, and the ports for clients. */
+import { setTimeout as sleep } from "node:timers/promises";
+
 import type { Logger } from "../base/log.js";
 import { type AssembledNode, assembleNode } from "../node-library/assembly.js";
 import { createDeferred, nodeClock as clock } from "../node-library/async.js";
@@ -11,7 +13,7 @@ import { addDocumentService } from "./grpc/document-service.js";
 import { BodyBudget } from "./http/bodies.js";
 import type { HttpDeps } from "./http/http-deps.js";
 import { startHttpServer } from "./http/server.js";
-import { masterCallMs, searchMsMax } from "./limits.js";
+import { coordinationLingerMs, masterCallMs, searchMsMax } from "./limits.js";
 import { createMetrics } from "./metrics.js";
 import { IndexNames } from "./requests/index-names.js";
 import { createSqliteEngine } from "./sqlite/engine.js";
@@ -49,7 +51,11 @@ export async function startQuidditchNode(config: NodeConfig, deps: NodeDeps): Pr
   });
   const node = await assembleNode(
     { ...config.node, engine, logger: log, onFatal },
-    { plainRoles: config.plainRoles, dataCalls: (calls) => withCoordinationAge(calls, phase) },
+    {
+      plainRoles: config.plainRoles,
+      dataCalls: (calls) => withCoordinationAge(calls, phase),
+      linger: () => sleep(phase.coordinationCallMs === undefined ? 0 : coordinationLingerMs),
+    },
   );
   const clientDeps = clientDepsOf(node, { log, phase, version: config.node.version ?? "" });
   const onCoordinationCall = (): void => {

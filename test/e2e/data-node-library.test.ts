@@ -1,11 +1,14 @@
 /** The library with real masters, gRPC and disks. */
 import { execFile } from "node:child_process";
+import { once } from "node:events";
 import { rmSync, writeFileSync } from "node:fs";
+import { connect } from "node:net";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
 import { afterEach, expect, it, onTestFinished } from "vitest";
 
+import { assembleNode } from "../../src/node-library/assembly.js";
 import { type DataNode, type Operation, startDataNode } from "../../src/node-library/data-node.js";
 import { createSqliteEngine } from "../../src/sqlite-node/sqlite/engine.js";
 import { silentLogger } from "../support/cluster/silent-logger.js";
@@ -151,3 +154,21 @@ it("runs the program of the manual with the built package, and exports its types
   expect(stdout.match(/^\S.*error TS/gm)).toEqual([expect.stringMatching(/^typed\.mts\(2,/)]);
   expect(stdout).toContain("engine");
 }, 90_000);
+
+it("a stopping node keeps its port open after it has unregistered, while it lingers", async () => {
+  const cluster = await startMasters(1);
+  const masters = [cluster.grpcAddress(0)];
+  const dataDir = join(cluster.directory, "n1");
+  const options = { nodeId: "n1", dataDir, masters, grpcPort: 0, engine, logger: silentLogger };
+  const seen: unknown[] = [];
+  const linger = async (): Promise<void> => {
+    const socket = connect(handle.port, "127.0.0.1");
+    await once(socket, "connect");
+    socket.destroy();
+    seen.push((await client(0).state("CONSISTENCY_LINEARIZABLE", 2000)).nodes);
+  };
+  const { handle } = await assembleNode(options, { linger });
+  await handle.registered();
+  await handle.stop();
+  expect(seen).toEqual([[]]);
+});

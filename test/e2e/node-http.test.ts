@@ -1,9 +1,13 @@
 /** The HTTP port of quidditch-node, with real masters. */
+import { execFile } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { promisify } from "node:util";
 import { gzipSync } from "node:zlib";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { jsonLines, NodeCluster, send } from "../support/node/node-cluster.js";
+import { blockText } from "../support/page-commands.js";
 
 let cluster: NodeCluster;
 
@@ -171,6 +175,18 @@ it("forwards other requests to a master, and serves its own metrics", async () =
   });
   expect((await send(cluster.node(), "HEAD /missing")).status).toBe(404);
   expect((await send(cluster.node(), "GET /metrics")).body).toContain("quidditch_node_ready 1");
+});
+
+it("runs the example of the manual, and has the metrics that the manual lists", async () => {
+  const example = blockText("docs/documents.md", "curl -X PUT");
+  const script = example.replaceAll("localhost:9200", cluster.node().url);
+  const { stdout } = await promisify(execFile)("bash", ["-ec", script]);
+  expect(stdout).toContain('"total":{"value":1,"relation":"eq"}');
+  const { body } = await send<string>(cluster.node(), "GET /metrics");
+  const served = body.match(/(?<=# TYPE )quidditch_node_\w+/g) ?? [];
+  const listed =
+    readFileSync("docs/documents.md", "utf8").match(/quidditch_node_(?!tls)\w+/g) ?? [];
+  expect(served.sort()).toEqual(listed.sort());
 });
 
 it("serves documents while the masters are down", async () => {

@@ -20,7 +20,7 @@ export interface Forwarded {
   readonly client: IncomingMessage;
   readonly method: string;
   readonly path: string;
-  /** Only those that describe the body and the wanted response. */
+  /** Only those that describe the body and the format of the response. */
   readonly headers?: OutgoingHttpHeaders;
   readonly body?: Uint8Array;
   readonly signal?: AbortSignal;

@@ -5,6 +5,7 @@ import { createUnzip } from "node:zlib";
 import { RestError } from "../../api/http/errors.js";
 import { decoded } from "../../config/encoding.js";
 import { heldBytesMax } from "../limits.js";
+import { itemError } from "../requests/errors.js";
 
 const noBytes = Buffer.alloc(0);
 const utf8Mark = Buffer.from("\ufeff");
@@ -55,7 +56,7 @@ export function readBytes(request: IncomingMessage, limits: BodyLimits): Promise
         // The rest is discarded, so that a client that is still sending gets the response.
         request.off("data", onData);
         chunks.length = 0;
-        reject(error);
+        reject(itemError(error));
       }
     };
     request.on("data", onData);

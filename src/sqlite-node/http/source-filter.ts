@@ -1,4 +1,4 @@
-/** Selects the fields of a document that a client wants: `_source` with includes and excludes. */
+/** Selects fields of a document: `_source` with includes and excludes. */
 import type { Query } from "../../api/http/parameters.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { parseJson } from "../../base/exact-number.js";

@@ -5,7 +5,14 @@ import { ClientAccess } from "../../../src/sqlite-node/cluster/client-access.js"
 const token = { connected: undefined, secret: "qm_a" };
 const anonymous = { connected: undefined, secret: undefined };
 
-function setUp() {
+interface FakeMaster {
+  isDown: boolean;
+  rejection: string;
+  callsCount: number;
+  nowMs: number;
+}
+
+function setUp(): { master: FakeMaster; access: ClientAccess } {
   const master = { isDown: false, rejection: "", callsCount: 0, nowMs: 0 };
   const clock = {
     monotonicMs: () => master.nowMs,
