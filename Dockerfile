@@ -1,4 +1,4 @@
-# The master (and the reference data node) on the Node that package.json pins. Both stages start
+# The master and the data nodes on the Node that package.json pins. Both stages start
 # from BASE, so that a machine without a registry can pass a base image of its own: any with
 # glibc, and for the first stage npm on a Node from 20.20 on.
 ARG BASE=node:24-bookworm-slim
@@ -25,13 +25,14 @@ COPY --from=build /build/package.json ./
 COPY --from=build /build/node_modules node_modules
 COPY --from=build /build/proto proto
 COPY --from=build /build/dist dist
-RUN set -e; for program in master admin devnode; do \
+RUN set -e; for program in master admin node devnode; do \
   ln -s "/usr/lib/quidditch-master/dist/quidditch-$program" "/usr/bin/quidditch-$program"; done
 USER quidditch
 # A container's loopback reaches nobody, so here the daemon listens on every address.
 ENV QUIDDITCH_BIND_ADDR=0.0.0.0 QUIDDITCH_DATA_DIR=/data
 VOLUME /data
-EXPOSE 9300 9301 9400
+# 9200 and 9303 are the ports of quidditch-node.
+EXPOSE 9200 9300 9301 9303 9400
 # Healthy = ready. The engine only shows it; what restarts unhealthy containers should ask /livez.
 HEALTHCHECK --interval=10s --timeout=10s --start-period=2m --retries=3 \
   CMD ["quidditch-master", "health", "--timeout", "8s"]

@@ -44,3 +44,17 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} cannot write its audit log"
+  - name: quidditch-nodes
+    rules:
+      - alert: QuidditchNodeNotReady
+        expr: quidditch_node_ready == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} runs, but has not joined the cluster"
+          command: quidditch-node health
+      - alert: QuidditchNodeCertificateExpires
+        expr: quidditch_node_tls_certificate_expiry_seconds < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"

@@ -19,7 +19,7 @@ for part in checks isolated boot; do . "$project/test/packaging/$part.sh"; done
 
 outside() {
   [ "$(id -u)" = 0 ] || left_out "needs root"
-  for program in systemd-nspawn mmdebstrap unshare nsenter ip dpkg-deb; do
+  for program in systemd-nspawn mmdebstrap unshare nsenter ip dpkg-deb curl; do
     command -v "$program" > /dev/null || left_out "$program is not installed"
   done
   ls "$project"/dist-packages/*_amd64.deb > /dev/null 2>&1 ||
@@ -89,11 +89,24 @@ install_cluster() {
   everywhere installs "gets the package, its configuration and a start"
   everywhere forms "sees the cluster form"
   everywhere adds_data_node "gets a data node"
-  check "master-1 makes an index" \
-    quietly on master-1 quidditch-admin index create books --shards 3 --replicas 1
+  check "master-1 creates an index and stores a document" quietly stores_document
   check "the cluster is green with three data nodes" within 60 green master-1 3
   echo "from three bare machines to a green cluster: $(commands_count) commands on each," \
     "$((SECONDS - began)) s"
+  check "a data node stops" on master-2 systemctl stop quidditch-node
+  check "its master keeps the local socket" on master-2 test -S /run/quidditch/admin.sock
+  check "the document is still there" within 20 has_document master-3
+  check "the data node starts again" on master-2 systemctl start quidditch-node
+  check "the cluster is green again" within 60 green master-1 3
+}
+# The machines have no curl, so the programs of this machine run in their network.
+stores_document() {
+  "$node" test/support/run-block.mjs docs/install.md "books/_doc/1" \
+    -- nsenter --target "${init_of[master-1]}" --net | grep '"result":"created"'
+}
+has_document() { # NAME
+  nsenter --target "${init_of[$1]}" --net curl -s --max-time 5 localhost:9200/books/_doc/1 |
+    grep -q '"title":"Treasure Island"'
 }
 installs() {
   "$node" test/support/run-block.mjs docs/install.md "systemctl start" -- "${terminal[@]}"
@@ -102,7 +115,7 @@ forms() {
   "$node" test/support/run-block.mjs docs/install.md "quidditch-admin status" -- "${terminal[@]}"
 }
 adds_data_node() {
-  "$node" test/support/run-block.mjs docs/install.md "systemd-run" -- "${terminal[@]}"
+  "$node" test/support/run-block.mjs docs/install.md "enable --now quidditch-node" -- "${terminal[@]}"
 }
 removes() {
   "$node" test/support/run-block.mjs docs/install.md "apt-get remove" -- "${terminal[@]}"
@@ -114,6 +127,7 @@ purges() {
 commands_count() {
   awk '
     /^## / { here = /Debian/ }
+    /^Create an index/ { here = 0 }
     /^```/ { code = $0 == "```sh"; next }
     !here || !code { next }
     text { text = $0 != "YAML"; next }
@@ -156,6 +170,7 @@ upgrade_under_load() {
   check "the masters are upgraded" quietly upgrades
   for name in "${masters[@]}"; do
     check "$name runs the newer release" within 30 runs_version "$name" 9.9.9
+    check "so does its data node" within 30 node_runs_version "$name" 9.9.9
   done
   check "the cluster is green again" within 60 green master-1 3
   touch "$work/enough"
@@ -207,6 +222,9 @@ runs_version() {
   on "$1" journalctl --unit quidditch-master |
     grep '"event":"starting","version":"'"$2" > /dev/null
 }
+node_runs_version() {
+  on "$1" journalctl --unit quidditch-node | grep '"event":"started","version":"'"$2" > /dev/null
+}
 
 lose_leader() {
   local old other
@@ -247,7 +265,9 @@ remove_and_return() {
   check "its configuration is gone" [ ! -e "$root/etc/quidditch/master.yml" ]
   check "the data is kept" [ "$(identity)" = "$id" ]
   check "is installed again" quietly installs
+  check "gets its data node again" quietly adds_data_node
   check "goes on with its data" within 60 green master-3 3
+  check "has the document" has_document master-3
 }
 
 # Two machines are lost permanently. Between the losses, nobody runs a command.

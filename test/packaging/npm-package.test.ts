@@ -61,7 +61,7 @@ it("has what runs, and nothing else", async () => {
   const programs = paths.filter((path) => !/^dist\/library\/types\/.*\.d\.ts$/.test(path));
   expect(paths).toContain("dist/library/types/node-library/data-node.d.ts");
   expect(programs.filter((path) => /\.(map|ts|tsbuildinfo)$|^dist\/demo\//.test(path))).toEqual([]);
-  const names = ["admin", "devnode", "master"].map((name) => `dist/quidditch-${name}`);
+  const names = ["admin", "devnode", "master", "node"].map((name) => `dist/quidditch-${name}`);
   expect(paths).toEqual(expect.arrayContaining([...names, "dist/proto/api.binpb"]));
 }, 60_000);
 

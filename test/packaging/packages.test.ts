@@ -50,18 +50,21 @@ function filesBelow(below: string): string[] {
     .sort();
 }
 
+const programs = ["admin", "devnode", "master", "node"];
+
 /** What the package has beside the program's own folder and the pages of the documentation. */
 const placed = [
   "etc/quidditch/master.yml",
+  "etc/quidditch/node.yml",
   "install.sh",
-  ...["admin", "devnode", "master"].map((name) => `usr/bin/quidditch-${name}`),
+  ...programs.map((name) => `usr/bin/quidditch-${name}`),
   ...readdirSync(join(root, "systemd"))
     .filter((name) => !name.endsWith(".sysusers"))
     .map((name) => `usr/lib/systemd/system/${name}`),
   "usr/lib/sysusers.d/quidditch.conf",
   "usr/share/bash-completion/completions/quidditch-admin",
   "usr/share/fish/vendor_completions.d/quidditch-admin.fish",
-  ...["admin", "devnode", "master"].map((name) => `usr/share/man/man1/quidditch-${name}.1.gz`),
+  ...programs.map((name) => `usr/share/man/man1/quidditch-${name}.1.gz`),
   "usr/share/zsh/vendor-completions/_quidditch-admin",
 ];
 
@@ -107,7 +110,7 @@ describe("the packages", () => {
     );
     expect(others.filter((path) => !path.startsWith("dashboard/"))).toEqual([
       ...["licenses.txt", "node", "package.json", "proto/api.binpb"],
-      ...["admin", "devnode", "master"].map((p) => `quidditch-${p}`),
+      ...programs.map((p) => `quidditch-${p}`),
       "run-bundle.js",
     ]);
     expect(dist.filter((path) => /^(demo|packaging)\//.test(path))).toEqual([]);
@@ -119,6 +122,15 @@ describe("the packages", () => {
     expect(files.filter((path) => path.endsWith(".node"))).toEqual([
       expect.stringContaining("classic-level/prebuilds/linux-x64/"),
     ]);
+  });
+
+  it("restrict the service of the data node like that of the master", () => {
+    const [master = "", node = ""] = ["master", "node"].map((name) =>
+      readFileSync(join(unpacked, `usr/lib/systemd/system/quidditch-${name}.service`), "utf8"),
+    );
+    const restrictions = master.slice(master.indexOf("NoNewPrivileges="));
+    expect(restrictions).toContain("ProtectSystem=strict");
+    expect(node).toContain(restrictions);
   });
 
   it("list their parts as npm does, and the runtime", () => {
@@ -149,7 +161,7 @@ describe("the packages", () => {
 
   it("have manual pages that man shows without complaint", async (context) => {
     if (spawnSync("man", ["--version"]).status !== 0) skipOptional(context, "there is no man");
-    for (const name of ["admin", "devnode", "master"]) {
+    for (const name of programs) {
       const page = join(unpacked, `usr/share/man/man1/quidditch-${name}.1.gz`);
       const { stdout, stderr } = await run("man", ["--warnings", "-E", "UTF-8", "-l", page]);
       expect(stdout).toMatch(/^QUIDDITCH-/);
@@ -187,10 +199,13 @@ describe("on a machine", () => {
         find /usr/lib/quidditch-master* -name old.js
         cat /etc/quidditch/master.yml
         systemctl is-enabled quidditch-master
-        quidditch-master --version`);
+        quidditch-master --version
+        systemctl is-enabled quidditch-node || id -un quidditch-node
+        quidditch-node --version`);
     expect(said).toContain("The default action is to keep your current version.");
     expect(said).toContain("/usr/lib/quidditch-master.by-hand/dist/old.js");
     expect(said).toMatch(/^peers: \[\]\nenabled\nquidditch-master \d/m);
+    expect(said).toMatch(/^disabled\nquidditch-node\nquidditch-node \d/m);
   }, 60_000);
 
   it("the package keeps configuration and data until somebody deletes them", async (context) => {
@@ -201,15 +216,16 @@ describe("on a machine", () => {
         echo 'peers: []' > /etc/quidditch/master.yml
         mkdir -p /var/lib/quidditch/master
         touch /var/lib/quidditch/master/identity
+        echo 'masters: [m1]' > /etc/quidditch/node.yml
         dpkg -i ${debian}
         dpkg -r quidditch-master
-        cat /etc/quidditch/master.yml
+        cat /etc/quidditch/master.yml /etc/quidditch/node.yml
         test ! -e /usr/lib/quidditch-master
         dpkg -P quidditch-master
         test ! -e /etc/quidditch
         ls /var/lib/quidditch/master/identity`);
     expect(said).toContain("1. list the masters of the cluster in /etc/quidditch/master.yml");
-    expect(said).toContain("\npeers: []\n");
+    expect(said).toContain("\npeers: []\nmasters: [m1]\n");
     expect(said).toContain("data is kept; to delete it: rm -r /var/lib/quidditch");
   }, 60_000);
 
@@ -219,11 +235,12 @@ describe("on a machine", () => {
       before: `cd ${packages}
         mkdir -p /usr/lib/quidditch-master
         touch /usr/lib/quidditch-master/old.js
-        trap 'ls /usr/lib/quidditch-master; systemctl is-enabled quidditch-master; quidditch-master --version' EXIT`,
+        trap 'ls /usr/lib/quidditch-master; systemctl is-enabled quidditch-master; quidditch-master --version; ls /etc/quidditch' EXIT`,
       within: ownRoot(work, folder),
       timeoutMs: 60_000,
     });
     expect(stdout).toContain("2. systemctl start quidditch-master");
     expect(stdout).toMatch(/dist\nnode_modules\npackage.json\nproto\nenabled\nquidditch-master \d/);
+    expect(stdout).toContain("master.yml\nnode.yml\n");
   }, 60_000);
 });

@@ -1,6 +1,6 @@
 /**
  * What people read of the settings, made from their table: the tables of docs/configuration.md and
- * the lines of config/master.yml. The words around them are kept as they are in the files.
+ * the lines of config/master.yml and node.yml. The words around them are kept.
  */
 import { format } from "prettier";
 
@@ -8,6 +8,7 @@ import { wrapped } from "../../src/base/text.js";
 import { defaultText, labelOf, type AnySetting, type Topic } from "../../src/config/setting.js";
 import { keysWithoutEffect } from "../../src/config/load.js";
 import { topics } from "../../src/config/settings.js";
+import { allSettings as nodeSettings } from "../../src/sqlite-node/config/node-config.js";
 
 /** The page with its tables made anew. @throws when it has no table under one of the headings */
 export async function configurationPage(page: string): Promise<string> {
@@ -15,6 +16,7 @@ export async function configurationPage(page: string): Promise<string> {
     ...topics.map((topic) => [topic.title, topicTable(topic)] as const),
     ["Other names", otherNames()],
     ["Keys without effect", withoutEffect()],
+    ["Settings of a data node", tableOf(settingColumns, nodeSettings.map(settingCells))],
   ]);
   let made = page;
   for (const [title, table] of tables) {
@@ -31,20 +33,29 @@ export function sampleFile(file: string): string {
   return `${[head, ...topics.map(topicLines)].join("\n\n")}\n`;
 }
 
+/** Keeps the first paragraph of config/node.yml, and generates the rest. */
+export function nodeSampleFile(file: string): string {
+  const [head = ""] = file.split("\n\n", 1);
+  return `${[head, ...nodeSettings.map(settingLines)].join("\n\n")}\n`;
+}
+
+const settingColumns = ["setting", "meaning", "takes", "default"];
+
 function topicTable({ settings }: Topic): string {
-  const rows = settings.map((setting) => {
-    const { flag, env, parse, isReloaded } = setting;
-    const names = [labelOf(setting), ...(flag === undefined ? [] : [`--${flag}`]), env[0] ?? ""];
-    const value = defaultText(setting);
-    return [
-      names.map((name) => `\`${name}\``).join("<br>"),
-      sentences(setting),
-      parse.allowed,
-      value === undefined ? (setting.without ?? "-") : `\`${value}\``,
-      isReloaded ? "reload" : "restart",
-    ];
-  });
-  return tableOf(["setting", "meaning", "takes", "default", "changes with"], rows);
+  const rows = settings.map((one) => [...settingCells(one), one.isReloaded ? "reload" : "restart"]);
+  return tableOf([...settingColumns, "changes with"], rows);
+}
+
+function settingCells(setting: AnySetting): readonly string[] {
+  const { flag, env, parse } = setting;
+  const names = [labelOf(setting), ...(flag === undefined ? [] : [`--${flag}`]), env[0] ?? ""];
+  const value = defaultText(setting);
+  return [
+    names.map((name) => `\`${name}\``).join("<br>"),
+    sentences(setting),
+    parse.allowed,
+    value === undefined ? (setting.without ?? "-") : `\`${value}\``,
+  ];
 }
 
 function otherNames(): string {
@@ -68,13 +79,15 @@ function tableOf(head: readonly string[], rows: readonly (readonly string[])[]):
 }
 
 function topicLines({ title, settings }: Topic): string {
-  const each = settings.map((setting) => {
-    const { without } = setting;
-    const text = `${sentences(setting)}${without === undefined ? "" : ` Default: ${without}.`}`;
-    const value = setting.example ?? defaultText(setting) ?? "";
-    return `${commentOf(text)}\n#${labelOf(setting)}: ${value}`;
-  });
-  return [`# == ${title} ==`, ...each].join("\n\n");
+  return [`# == ${title} ==`, ...settings.map(settingLines)].join("\n\n");
+}
+
+function settingLines(setting: AnySetting): string {
+  const { without } = setting;
+  const absence = without === "required" ? " Required." : ` Default: ${without ?? ""}.`;
+  const text = `${sentences(setting)}${without === undefined ? "" : absence}`;
+  const value = setting.example ?? defaultText(setting) ?? "";
+  return `${commentOf(text)}\n#${labelOf(setting)}: ${value}`;
 }
 
 function sentences({ help, more }: AnySetting): string {

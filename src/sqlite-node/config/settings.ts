@@ -76,7 +76,7 @@ export const settings: SettingsTable = {
     show: (list) => listText(list.map(hostPortText)),
     without: "required",
     example: "[master-1:9301, master-2:9301, master-3:9301]",
-    help: "gRPC addresses of the masters",
+    help: "addresses of the masters, with their gRPC ports",
   },
   dataDir: {
     ...named("data_dir", "DIR"),

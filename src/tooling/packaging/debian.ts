@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { configurationPath, projectText } from "./installed-files.js";
+import { configurationFiles, projectText } from "./installed-files.js";
 import { type Manifest, setTimes, stage } from "./stage.js";
 
 export interface DebianTarget {
@@ -69,10 +69,11 @@ export function makeDebianPackage(path: string, folder: string, target: DebianTa
     },
   ]);
   const sums = md5Sums(folder);
+  const conffiles = [...configurationFiles.keys()].map((file) => `/${file}\n`);
   stage(folder, [
     ...scripts,
     { path: "DEBIAN/control", text: control(target, folder) },
-    { path: "DEBIAN/conffiles", text: `/${configurationPath}\n` },
+    { path: "DEBIAN/conffiles", text: conffiles.join("") },
     { path: "DEBIAN/md5sums", text: sums },
   ]);
   setTimes(folder, seconds);
@@ -105,7 +106,8 @@ function control({ manifest, arch }: DebianTarget, folder: string): string {
     "Description: control plane of the Quidditch search engine",
     " Masters keep the state of an OpenSearch-compatible search cluster with Raft,",
     " and allocate its shards to data nodes. The package contains the master,",
-    " quidditch-admin, a reference data node, and the Node.js runtime.",
+    " quidditch-admin, the data node quidditch-node, a data node for tests, and the",
+    " Node.js runtime.",
     "",
   ].join("\n");
 }
@@ -124,7 +126,7 @@ function changelog({ version, author }: Manifest, seconds: number): string {
 
 function md5Sums(folder: string): string {
   const lines = filesBelow(folder)
-    .filter((path) => path !== configurationPath)
+    .filter((path) => !configurationFiles.has(path))
     .map((path) => {
       const sum = createHash("md5")
         .update(readFileSync(join(folder, path)))

@@ -10,14 +10,16 @@ unit=quidditch-master.service
 rm -rf /usr/lib/quidditch-master
 cp -R --no-dereference --preserve=mode,timestamps "$here/usr" /
 mkdir -p /etc/quidditch
-[ -e /etc/quidditch/master.yml ] || cp "$here/etc/quidditch/master.yml" /etc/quidditch/
+for file in master.yml node.yml; do
+  [ -e /etc/quidditch/$file ] || cp "$here/etc/quidditch/$file" /etc/quidditch/
+done
 
 systemd-sysusers quidditch.conf
 systemctl enable --quiet $unit
 # systemd is not running while an image is built.
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload
-  systemctl try-restart $unit
+  systemctl try-restart $unit quidditch-node.service
 fi
 systemctl --quiet is-active $unit 2> /dev/null || {
   echo "quidditch-master is installed, but not started. Next:"

@@ -23,11 +23,16 @@ import type { Manifest, StagedFile } from "./stage.js";
 import { flagHelps as daemonFlags } from "../../config/args.js";
 import type { FlagHelp } from "../../config/command-line.js";
 import { flagHelps as devnodeFlags } from "../../devnode/options.js";
+import { flagHelps as nodeFlags } from "../../sqlite-node/config/node-config.js";
 
 const program = "usr/lib/quidditch-master";
 const documents = "usr/share/doc/quidditch-master";
 
-export const configurationPath = "etc/quidditch/master.yml";
+/** The installed configuration files, each with its source. An upgrade keeps their changes. */
+export const configurationFiles: ReadonlyMap<string, string> = new Map([
+  ["etc/quidditch/master.yml", "src/tooling/packaging/master.yml"],
+  ["etc/quidditch/node.yml", "config/node.yml"],
+]);
 
 export function installedFiles(
   root: string,
@@ -66,7 +71,7 @@ export function installedFiles(
       .filter((name) => /\.(service|timer)$/.test(name))
       .map((name) => from(`usr/lib/systemd/system/${name}`, `systemd/${name}`)),
     from("usr/lib/sysusers.d/quidditch.conf", "systemd/quidditch.sysusers"),
-    from(configurationPath, "src/tooling/packaging/master.yml"),
+    ...[...configurationFiles].map(([path, source]) => from(path, source)),
     ...shellFiles(),
     ...manualFiles(manifest.version),
     ...documentFiles(root).map((path) => from(`${documents}/${path}`, path)),
@@ -75,7 +80,7 @@ export function installedFiles(
   ];
 }
 
-const launchers = ["quidditch-master", "quidditch-admin", "quidditch-devnode"];
+const launchers = ["quidditch-master", "quidditch-admin", "quidditch-node", "quidditch-devnode"];
 
 function withDependencies(
   path: string,
@@ -114,6 +119,7 @@ function manualFiles(version: string): readonly StagedFile[] {
   const pages = {
     "quidditch-master": masterPage(version),
     "quidditch-admin": manualPage(version),
+    "quidditch-node": nodePage(version),
     "quidditch-devnode": devnodePage(version),
   };
   return Object.entries(pages).map(([name, text]) => ({
@@ -124,7 +130,8 @@ function manualFiles(version: string): readonly StagedFile[] {
 
 function documentFiles(root: string): readonly string[] {
   return [
-    ...["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "SECURITY.md", "config/master.yml"],
+    ...["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "SECURITY.md"],
+    ...["config/master.yml", "config/node.yml"],
     ...["docs", "config/monitoring"].flatMap((folder) => filesBelow(root, folder)),
   ];
 }
@@ -171,6 +178,33 @@ function masterPage(version: string): string {
   ]);
 }
 
+function nodePage(version: string): string {
+  return page(version, "quidditch-node", "data node of a Quidditch search cluster", [
+    ...[".SH SYNOPSIS", ".B quidditch\\-node", "[flags]", ".br"],
+    ...[".B quidditch\\-node health", "[flags]", ".br"],
+    ...[".B quidditch\\-node config check", "[flags]"],
+    ".SH DESCRIPTION",
+    "Stores, replicates and searches documents until it receives a signal. Each setting can also",
+    "come from an environment variable or the configuration file.",
+    ...[".TP", ".B health", "Exits with status 0 if a running node is ready."],
+    ...[".TP", ".B config check"],
+    "Shows the configuration and its errors, then exits.",
+    ".SH FLAGS",
+    ...nodeFlags.flatMap(flagLines),
+    ".SH EXIT STATUS",
+    ...entry("0", "Normal stop."),
+    ...entry("1", "A bug. A restart can help."),
+    ...entry("64", "Wrong command line."),
+    ...entry("75", "A temporary failure, such as a port that is in use. A restart can help."),
+    ...entry("78", "Wrong configuration, or a file that this user cannot read."),
+    ...entry("79", "Rejected data directory."),
+    ".SH FILES",
+    ...entry("/etc/quidditch/node.yml", "Configuration file."),
+    ...entry("/var/lib/quidditch/node", "Data directory."),
+    ...entry("/usr/share/doc/quidditch-master", "Documentation."),
+  ]);
+}
+
 function devnodePage(version: string): string {
   return page(version, "quidditch-devnode", "reference data node of a Quidditch search cluster", [
     ...[".SH SYNOPSIS", ".B quidditch\\-devnode", "[flags]"],
@@ -185,7 +219,7 @@ function page(
   summary: string,
   sections: readonly string[],
 ): string {
-  const others = ["quidditch-master", "quidditch-admin", "quidditch-devnode"]
+  const others = launchers
     .filter((name) => name !== program)
     .map((name) => `.BR ${literal(name)} (1)`);
   return [

@@ -1,6 +1,6 @@
 /**
- * docs/configuration.md and config/master.yml say what the table of settings says. After a change
- * of the table `UPDATE_GOLDEN=1 npm test -- test/unit/docs/configuration.test.ts` writes both anew.
+ * docs/configuration.md, config/master.yml and config/node.yml match the tables of settings.
+ * `UPDATE_GOLDEN=1 npm test -- test/unit/docs/configuration.test.ts` regenerates them.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -9,12 +9,14 @@ import { describe, expect, it } from "vitest";
 import { usageText } from "../../../src/config/args.js";
 import { loadConfig } from "../../../src/config/load.js";
 import { topics } from "../../../src/config/settings.js";
-import { configurationPage, sampleFile } from "../../support/config-texts.js";
+import { allSettings, loadNodeConfig } from "../../../src/sqlite-node/config/node-config.js";
+import { configurationPage, nodeSampleFile, sampleFile } from "../../support/config-texts.js";
 import { runBlock } from "../../support/page-commands.js";
 
 const { UPDATE_GOLDEN: update } = globalThis.process.env;
 const pagePath = fileURLToPath(new URL("../../../docs/configuration.md", import.meta.url));
 const filePath = fileURLToPath(new URL("../../../config/master.yml", import.meta.url));
+const nodeFilePath = fileURLToPath(new URL("../../../config/node.yml", import.meta.url));
 
 async function compare(
   path: string,
@@ -63,5 +65,31 @@ describe("config/master.yml", () => {
     const taken = text.replace(/^#(?=\w)/gm, "").replace("mode: off", "mode: required");
     expect(taken.split("\n").filter((line) => /^\w/.test(line)).length).toBeGreaterThan(35);
     expect(check(taken)).toMatchObject({ mistakes: [], warnings: [] });
+  });
+});
+
+describe("config/node.yml", () => {
+  const check = (yaml: string): ReturnType<typeof loadNodeConfig> =>
+    loadNodeConfig(
+      {
+        argv: ["config", "check", "--config=node.yml"],
+        env: {},
+        hostname: "host-a",
+        readFile: () => yaml,
+        mayEnter: () => true,
+      },
+      "1.0.0",
+    );
+
+  it("matches the table of settings", () => compare(nodeFilePath, nodeSampleFile));
+
+  it("has a valid line for each setting", () => {
+    const taken = readFileSync(nodeFilePath, "utf8").replace(/^#(?=\w)/gm, "");
+    expect(taken.match(/^\w/gm)).toHaveLength(allSettings.length);
+    expect(check(taken)).toMatchObject({ warnings: [] });
+  });
+
+  it("starts no node until it lists the masters", () => {
+    expect(() => check(readFileSync(nodeFilePath, "utf8"))).toThrow("masters: no master is given");
   });
 });

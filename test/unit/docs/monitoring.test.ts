@@ -1,4 +1,4 @@
-/** The alert rules and the Grafana dashboard ask for metrics that masters have. */
+/** The alert rules and the Grafana dashboard ask for metrics that masters or nodes have. */
 import { execFileSync, spawnSync } from "node:child_process";
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -12,7 +12,10 @@ const sources = readdirSync(join(root, "src"), { recursive: true, encoding: "utf
   .filter((file) => file.endsWith(".ts") && !file.startsWith("wire/gen"))
   .map((file) => readFileSync(join(root, "src", file), "utf8"))
   .join("\n");
-const groups = [/^quidditch_(master_)?/, /^quidditch_(master_)?(raft|wal)_(replication_lag_)?/];
+const groups = [
+  /^quidditch_(master_|node_)?/,
+  /^quidditch_(master_)?(raft|wal)_(replication_lag_)?/,
+];
 const hasPromtool = spawnSync("promtool", ["--version"]).status === 0;
 
 describe("config/monitoring", () => {
