@@ -14,6 +14,12 @@ x-tls-master: &master
 
 x-tls-data-node: &data-node
   depends_on: *certificate
+  # For quidditch-node and its health check. quidditch-devnode reads only the flags.
+  environment:
+    QUIDDITCH_NODE_TLS_CA_FILE: /etc/quidditch/tls/ca.crt
+    QUIDDITCH_NODE_TLS_CERT_FILE: /etc/quidditch/tls/tls.crt
+    QUIDDITCH_NODE_TLS_KEY_FILE: /etc/quidditch/tls/tls.key
+    QUIDDITCH_NODE_TLS_REVOKED_FILE: /etc/quidditch/tls/revoked.txt
   command:
     - --master=master-1:9301,master-2:9301,master-3:9301
     - --bind-addr=0.0.0.0
@@ -37,7 +43,9 @@ services:
         for name in master-1 master-2 master-3; do
           quidditch-admin tls issue master $$name --dir . --host $$name --host localhost
         done
-        for name in data-1 data-2 data-3; do quidditch-admin tls issue node $$name --dir .; done
+        for name in data-1 data-2 data-3; do
+          quidditch-admin tls issue node $$name --dir . --host $$name --host localhost
+        done
         quidditch-admin tls issue client admin --dir .
         chown -R quidditch master-? data-?
     healthcheck: { disable: true }

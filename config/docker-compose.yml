@@ -1,4 +1,4 @@
-# Three masters and three reference data nodes: docker compose -f config/docker-compose.yml up
+# Three masters and three data nodes: docker compose -f config/docker-compose.yml up
 # docker-compose.tls.yml adds TLS. Set BASE_IMAGE if the default base image is not available. See
 # docs/docker.md.
 x-image: &image
@@ -13,17 +13,32 @@ x-image: &image
 x-master: &master
   <<: *image
   # The ports are published only to this host. --http-writes is still needed, because in a
-  # container, requests from the host do not come from localhost.
+  # container, requests from the host or from a data node do not come from localhost.
   command: ["--http-writes", "--peers", "master-1:9300,master-2:9300,master-3:9300"]
 
 x-data-node: &data-node
   <<: *image
+  # Earlier releases ran quidditch-devnode, whose volumes quidditch-node cannot read. Only
+  # quidditch-node writes data-node.json. Both programs accept the flags in `command`.
+  entrypoint:
+    - sh
+    - -euc
+    - |
+      set -- --node-id="$$QUIDDITCH_NODE_ID" --advertise-addr="$$QUIDDITCH_NODE_ID" "$$@"
+      if [ -d /data/shards ] && [ ! -e /data/data-node.json ]; then
+        echo "this volume is from quidditch-devnode, which keeps running; to delete all data and" \
+          "switch to quidditch-node: docker compose down --volumes"
+        exec quidditch-devnode "$$@"
+      fi
+      exec quidditch-node --http-bind-addr=0.0.0.0 "$$@"
+    - data-node
   command:
     - --master=master-1:9301,master-2:9301,master-3:9301
     - --bind-addr=0.0.0.0
     - --data-dir=/data
+  # quidditch-devnode has no health check.
   healthcheck:
-    disable: true
+    test: "[ -d /data/shards ] && [ ! -e /data/data-node.json ] || quidditch-node health"
   depends_on: [master-1, master-2, master-3]
 
 services:
@@ -52,18 +67,21 @@ services:
   data-1:
     <<: *data-node
     hostname: data-1
-    entrypoint: [quidditch-devnode, --node-id=data-1, --advertise-addr=data-1]
+    environment: { QUIDDITCH_NODE_ID: data-1 }
     volumes: ["data-1:/data"]
+    ports: ["127.0.0.1:9200:9200"]
   data-2:
     <<: *data-node
     hostname: data-2
-    entrypoint: [quidditch-devnode, --node-id=data-2, --advertise-addr=data-2]
+    environment: { QUIDDITCH_NODE_ID: data-2 }
     volumes: ["data-2:/data"]
+    ports: ["127.0.0.1:9201:9200"]
   data-3:
     <<: *data-node
     hostname: data-3
-    entrypoint: [quidditch-devnode, --node-id=data-3, --advertise-addr=data-3]
+    environment: { QUIDDITCH_NODE_ID: data-3 }
     volumes: ["data-3:/data"]
+    ports: ["127.0.0.1:9202:9200"]
 
 volumes:
   master-1:

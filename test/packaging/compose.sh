@@ -69,6 +69,10 @@ another_leads() { # SEEN_BY THAN
   now=$(leader "$1") && [ -n "$now" ] && [ "$now" != "$2" ]
 }
 
+has_document() { # PORT
+  curl -fsS --max-time 5 "${certificate[@]}" "$scheme://localhost:$1/books/_doc/1" |
+    grep -q '"title":"Treasure Island"'
+}
 takes_no_plain_text() { ! curl -fsS --max-time 2 http://localhost:9400/ready 2> /dev/null; }
 
 the_page() {
@@ -85,6 +89,10 @@ the_page() {
     docker inspect --format '{{json .State.Health}}' "$(container_of master-1)"
     return 0
   }
+  check "has stored the document" has_document 9202
+  check "creates a missing index" quietly curl -fsS http://localhost:9200/notes/_doc \
+    -H content-type:application/json -d '{}'
+  check "deletes it" quietly curl -fsS -X DELETE http://localhost:9200/notes
   check "runs as a user of its own" [ "$(in_master id -un)" = quidditch ]
   check "process 1 is the daemon" \
     [ "$(in_master cat /proc/1/cmdline | tr '\0' ' ' | cut -d' ' -f1)" = quidditch-master ]
@@ -116,6 +124,7 @@ the_page() {
   certificate=(--cacert quidditch-tls/ca.crt --cert quidditch-tls/tls.crt
     --key quidditch-tls/tls.key)
   check "is green with TLS, and has kept its data" within 60 green 9410 12
+  check "has kept the document" has_document 9200
   check "takes no plain text" takes_no_plain_text
   local folder=/etc/quidditch/tls old_certificate
   check "keeps keys to itself" [ "$(in_master stat -c '%U %a' $folder/tls.key)" = "quidditch 600" ]
