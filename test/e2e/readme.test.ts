@@ -93,25 +93,36 @@ afterAll(() => {
 
 describe("the README, on a fresh clone", () => {
   it(
-    "installs, builds, and shows shards until Ctrl-C, which leaves nothing",
+    "installs, builds, and serves documents until Ctrl-C, which leaves nothing",
     async () => {
       const session = new TerminalSession(blockText("README.md", "npm start"));
       try {
         const isUp = (): true | undefined =>
-          session.lines.some((line) => line.includes("Ctrl-C stops everything")) ? true : undefined;
+          session.lines.some((line) => line.includes("data nodes (gRPC): ")) ? true : undefined;
         const failed = session.ended.then((code) => {
           throw new Error(`it ended with ${String(code)}:\n${session.lines.slice(-40).join("\n")}`);
         });
         await Promise.race([eventually("the demo is up", isUp, patienceMs), failed]);
-        const shown = session.lines.map((line) => line.trim());
+        const shown = session.lines
+          .join("\n")
+          .replaceAll("\\\n", "")
+          .split("\n")
+          .map((line) => line.trim());
+        const readme = readFileSync(join(root, "README.md"), "utf8");
+        const [, promised = ""] = /^```text\n(.*?)\n```$/ms.exec(readme) ?? [];
+        expect(promised).toContain("a search for");
+        expect(shown).toEqual(expect.arrayContaining(promised.split("\n")));
         const commands = new Set(
           shown.filter((line) => /^(curl|dist\/quidditch-admin) /.test(line)),
         );
-        expect(commands.size).toBe(4);
+        expect(commands.size).toBe(7);
+        const outputs: string[] = [];
         for (const command of commands) {
           const { stdout } = await run("bash", ["-c", command], { cwd: clone, env });
           expect(stdout, command).not.toBe("");
+          outputs.push(stdout);
         }
+        expect(outputs.join()).toMatch(/Treasure Island.*"created".*Doctor Moreau/s);
         expect(leftOver().length).toBeGreaterThan(6);
       } finally {
         session.type(controlC);

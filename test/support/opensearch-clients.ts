@@ -1,5 +1,5 @@
 /** Runs the programs that `test/opensearch/clients/install.sh` downloads. */
-import { execFile } from "node:child_process";
+import { type ChildProcessWithoutNullStreams, execFile, spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { basename, join } from "node:path";
@@ -13,6 +13,7 @@ const folder = fileURLToPath(new URL("../opensearch/clients", import.meta.url));
 const { XDG_CACHE_HOME: caches = join(homedir(), ".cache") } = globalThis.process.env;
 const cache = join(caches, "quidditch-clients");
 const jars = join(cache, "java/*");
+const pythonVariables = { PYTHONPATH: join(cache, "python"), PYTHONDONTWRITEBYTECODE: "1" };
 
 /** The file that lists the packages of each language or tool, and the programs that it needs. */
 const downloads = {
@@ -49,6 +50,15 @@ export function needClients(context: TestContext, name: keyof typeof downloads):
   }
 }
 
+/** Starts a script of `test/opensearch/clients` that uses the client for Python. */
+export function startPython(
+  script: string,
+  args: readonly string[],
+): ChildProcessWithoutNullStreams {
+  const env = { ...globalThis.process.env, ...pythonVariables };
+  return spawn("python3", ["-W", "ignore", script, ...args], { cwd: folder, env });
+}
+
 interface JavaLines {
   readonly main: string;
   readonly lines: readonly string[];
@@ -57,10 +67,7 @@ interface JavaLines {
 /** Each function returns a line for each call: its name, and the status or the error. */
 export const programs = {
   python: (urls: readonly string[]): Promise<readonly string[]> =>
-    linesOf("python3", ["-W", "ignore", "calls.py", ...urls], {
-      PYTHONPATH: join(cache, "python"),
-      PYTHONDONTWRITEBYTECODE: "1",
-    }),
+    linesOf("python3", ["-W", "ignore", "calls.py", ...urls], pythonVariables),
   go: (urls: readonly string[]): Promise<readonly string[]> => linesOf("go", ["run", ".", ...urls]),
   /** Runs both clients for Java. Writes compiled classes to the folder `classes`. */
   java: async (urls: readonly string[], classes: string): Promise<readonly JavaLines[]> => {

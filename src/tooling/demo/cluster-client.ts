@@ -7,7 +7,7 @@ import type { ShardCopy__Output } from "../../net/protocol/gen/quidditch/master/
 import { wire } from "../../net/protocol/load.js";
 import { credentialsOf, type OutgoingSecurity } from "../../net/protocol/security.js";
 import type { ClusterView, CopyView, ShardView } from "./cluster-view.js";
-import { callDeadlineMs, demoShards } from "./plan.js";
+import { callDeadlineMs, demoIndex, demoShards } from "./plan.js";
 
 /** The part of the displayed state that a master reports, without the list of child processes. */
 export type ClusterFacts = Omit<ClusterView, "masters" | "nodes">;
@@ -21,8 +21,6 @@ export const unknownFacts: ClusterFacts = {
   registered: [],
   shards: [],
 };
-
-const demoIndex = "demo";
 
 /** Calls one master after the other, starting with the one that responded last. */
 export class ClusterClient {

@@ -2,7 +2,8 @@
  * Checks whether the demo cluster is green, and renders it as text: a full screen, one line for
  * each change, or example commands.
  */
-import { type DemoPlan, demoShards } from "./plan.js";
+import { demoIndex, type DemoPlan, demoShards, documentPortsOf } from "./plan.js";
+import { exampleSearch } from "./document-client.js";
 import { flagsOf, type HolderFiles } from "./children.js";
 
 export interface CopyView {
@@ -167,10 +168,13 @@ export function exampleCommands(
   const flags = tlsFiles === undefined ? "" : ` ${flagsOf(tlsFiles).join(" ")}`;
   const curl = `curl -s${flags.replace("--ca ", "--cacert ")}`;
   const grpcurl = `grpcurl ${flags === "" ? "-plaintext" : flags.slice(1).replace("--ca ", "--cacert ")}`;
-  const http = `${flags === "" ? "http" : "https"}://${host}:${first.httpPort}`;
+  const origin = `${flags === "" ? "http" : "https"}://${host}`;
+  const http = `${origin}:${first.httpPort}`;
+  const nodeUrls = documentPortsOf(plan).map((port) => `${origin}:${port}`);
   const endpoint = `--endpoint ${host}:${first.grpcPort}${flags}`;
   return [
     `The dashboard is at ${http}/; Ctrl-C stops everything. Or try:`,
+    ...documentCommands(curl, nodeUrls),
     `  dist/quidditch-admin status ${endpoint}`,
     `  dist/quidditch-admin index create books --shards 2 ${endpoint}`,
     "  kill -9 PID   of the leader or of a data node; it restarts automatically",
@@ -180,8 +184,23 @@ export function exampleCommands(
       ? []
       : [`  kubectl --kubeconfig ${kubeconfig} get qidx,qnode,qmaster`]),
     `  ${grpcurl} ${host}:${first.grpcPort} list`,
+    ...(nodeUrls.length === 0 ? [] : [`documents: ${nodeUrls.join(", ")}`]),
     `masters (gRPC): ${listOf(plan.masters, host)}`,
     `data nodes (gRPC): ${listOf(plan.nodes, host)}`,
+  ];
+}
+
+/** Uses the nodes in turn, because each of them serves all documents. */
+function documentCommands(curl: string, urls: readonly string[]): string[] {
+  if (urls.length === 0) return [];
+  const index = (at: number): string => `${urls[at % urls.length] ?? ""}/${demoIndex}`;
+  const header = "-H content-type:application/json";
+  return [
+    `  ${curl} ${index(0)}/_search ${header} \\`,
+    `    -d '${JSON.stringify(exampleSearch)}'`,
+    `  ${curl} ${index(1)}/_doc/6 ${header} \\`,
+    `    -d '{"title":"The Island of Doctor Moreau","year":1896}'`,
+    `  ${curl} '${index(2)}/_doc/6?pretty'`,
   ];
 }
 

@@ -1,7 +1,7 @@
 /**
- * `npm start`: starts masters, data nodes and an index on this machine, and shows the leader and
- * the shards. Here, a placement is not about shards: it is the directory of the demo and its plan
- * (the IDs and ports of its processes).
+ * `npm start`: starts masters and data nodes on this machine, stores some documents, and shows the
+ * leader and the shards. Here, a placement is not about shards: it is the directory of the demo and
+ * its plan (the IDs and ports of its processes).
  */
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -19,11 +19,11 @@ import {
 } from "./children.js";
 import { systemClock } from "../../host/system-clock.js";
 import {
-  childRestartMs,
   contentOf,
   createLoopbackPorts,
   type DemoArguments,
   type DemoPlan,
+  documentPortsOf,
   greenBudgetMs,
   parseDemoArguments,
   placeDemo,
@@ -40,9 +40,13 @@ import {
   type ProcessView,
   whatIsMissing,
 } from "./cluster-view.js";
+import { DocumentClient } from "./document-client.js";
 import { createTerminal, type Terminal } from "./terminal.js";
 
 const host = "127.0.0.1";
+const devnodeNotice =
+  "this data is from quidditch-devnode, which keeps running and has no HTTP port; " +
+  "to switch to quidditch-node, delete the directory or choose another with --dir";
 
 async function main(): Promise<number> {
   const options = parseDemoArguments(process.argv.slice(2), process.cwd());
@@ -80,12 +84,16 @@ class Demo {
   readonly #tls: DemoTls | undefined;
   readonly #children: Children;
   readonly #client: ClusterClient;
+  /** Undefined if the nodes run quidditch-devnode. */
+  readonly #documents: DocumentClient | undefined;
   readonly #terminal: Terminal = createTerminal(process.stdout);
   readonly #apiServer: ApiServer | undefined;
   readonly #replicas: number;
   readonly #stopping = new AbortController();
   #failure: string | undefined;
   #wasGreen = false;
+  /** Last failure of a step that is repeated until it succeeds. */
+  #problem: string | undefined;
   #view: ClusterView | undefined;
 
   constructor(options: DemoArguments, placement: Placement, tls: DemoTls | undefined) {
@@ -96,6 +104,8 @@ class Demo {
     this.#tls = tls;
     this.#replicas = Math.min(1, options.nodes - 1);
     this.#client = new ClusterClient(this.#masterAddresses(), tls?.security);
+    const [port] = documentPortsOf(placement.plan);
+    this.#documents = port === undefined ? undefined : new DocumentClient(host, port, tls?.guest);
     this.#children = new Children((id, how) => {
       this.#childEnded(id, how);
     });
@@ -113,6 +123,7 @@ class Demo {
     });
     const { directory, reused } = this.#placement;
     console.log(`data and logs are in ${directory}${reused ? " (from an earlier demo)" : ""}`);
+    if (this.#documents === undefined) console.log(devnodeNotice);
     try {
       if (this.#apiServer !== undefined) console.log("starting etcd and kube-apiserver");
       await this.#apiServer?.start();
@@ -143,8 +154,9 @@ class Demo {
     let hasIndex = false;
     while (!this.#isOver()) {
       const view = await this.#refreshView();
-      if (!hasIndex && canCreateIndex(view)) hasIndex = await this.#createIndex();
-      const green = hasIndex && isAllGreen(view, this.#replicas);
+      if (!hasIndex && canCreateIndex(view)) hasIndex = await this.#createIndex(view);
+      const hasCopies = hasIndex && isAllGreen(view, this.#replicas);
+      const green = hasCopies && (this.#wasGreen || (await this.#storeDocuments()));
       if (green && this.#options.once) {
         this.#terminal.say(`all ${view.shards.length} shards are started with all their copies`);
         return;
@@ -155,11 +167,14 @@ class Demo {
         const kubeconfig = this.#apiServer?.kubeconfig;
         this.#terminal.footer(exampleCommands(plan, host, kubeconfig, this.#tls?.guest));
       }
-      if (!green && this.#options.once && performance.now() > endMs) {
-        this.#failure ??= `not green after ${greenBudgetMs / 1000} s: ${whatIsMissing(view, this.#replicas)}`;
-      }
+      if (this.#options.once && performance.now() > endMs) this.#giveUp(view);
       await this.#pause(pollIntervalMs);
     }
+  }
+
+  #giveUp(view: ClusterView): void {
+    const missing = this.#problem ?? whatIsMissing(view, this.#replicas);
+    this.#failure ??= `not green after ${greenBudgetMs / 1000} s: ${missing}`;
   }
 
   async #refreshView(): Promise<ClusterView> {
@@ -175,10 +190,32 @@ class Demo {
     return view;
   }
 
-  async #createIndex(): Promise<boolean> {
-    const problem = await this.#client.createIndex(this.#replicas);
-    if (problem !== undefined) this.#terminal.say(`the index is not created yet: ${problem}`);
-    return problem === undefined;
+  #createIndex(view: ClusterView): Promise<boolean> {
+    return this.#attempt("the index is not created yet", async () => {
+      // A later run keeps the settings, which the user may have changed.
+      if (view.shards.length === 0) await this.#documents?.lowerWatermarks();
+      const problem = await this.#client.createIndex(this.#replicas);
+      if (problem !== undefined) throw new Error(problem);
+    });
+  }
+
+  #storeDocuments(): Promise<boolean> {
+    return this.#attempt("the documents are not stored yet", async () => {
+      for (const line of (await this.#documents?.storeAndFind()) ?? []) this.#terminal.say(line);
+    });
+  }
+
+  /** Returns true if the step succeeded. A repeated failure is shown only once. */
+  async #attempt(failureText: string, step: () => Promise<void>): Promise<boolean> {
+    try {
+      await step();
+      this.#problem = undefined;
+    } catch (error) {
+      const problem = `${failureText}: ${error instanceof Error ? error.message : String(error)}`;
+      if (problem !== this.#problem) this.#terminal.say(problem);
+      this.#problem = problem;
+    }
+    return this.#problem === undefined;
   }
 
   #processView(one: { readonly id: string; readonly grpcPort: number }): ProcessView {
@@ -199,11 +236,12 @@ class Demo {
       this.#failure ??= `${id} exited with ${how}`;
       return;
     }
-    this.#terminal.say(`${id} exited with ${how}; it restarts in ${childRestartMs / 1000} s`);
+    const { restartMs } = this.#options;
+    this.#terminal.say(`${id} exited with ${how}; it restarts in ${restartMs / 1000} s`);
     const plan = this.#childPlans().find((child) => child.id === id);
     setTimeout(() => {
       if (plan !== undefined) this.#children.start(plan);
-    }, childRestartMs).unref();
+    }, restartMs).unref();
   }
 
   #childPlans(): ChildPlan[] {
@@ -268,11 +306,11 @@ function childrenOf(placement: Placement, { configFile, tls }: ChildrenOptions):
     ...plan.masters.map((one) =>
       child(one.id, "quidditch-master", masterArgs(one, plan, configFile)),
     ),
-    ...plan.nodes.map((one) =>
-      child(one.id, "quidditch-devnode", [
-        ...["--grpc-port", String(one.grpcPort)],
-        // The allocation must not depend on the free disk space of this machine.
-        ...["--disk-bytes", "100gb"],
+    ...plan.nodes.map(({ id, grpcPort, httpPort }) =>
+      child(id, httpPort === undefined ? "quidditch-devnode" : "quidditch-node", [
+        ...["--grpc-port", String(grpcPort)],
+        // With a simulated disk, the allocation does not depend on the free space of this machine.
+        ...(httpPort === undefined ? ["--disk-bytes", "100gb"] : ["--http-port", String(httpPort)]),
         ...["--master", plan.masters.map((master) => `${host}:${master.grpcPort}`).join(",")],
       ]),
     ),

@@ -1,8 +1,9 @@
 /**
  * Parses the arguments of the demo, and chooses its directory and ports. The first process of each
- * kind gets the default port, and each further one a port that is higher by ten. If a port is in
- * use, a free one replaces it. The plan (the IDs and ports of all processes) is stored with the
- * data, because masters know each other by address and so need the same ports in the next run.
+ * kind gets the default port, and each further one a port that is higher by ten. The HTTP ports of
+ * the data nodes are consecutive, as in OpenSearch. If a port is in use, a free one replaces it.
+ * The plan (the IDs and ports of all processes) is stored with the data, because masters know each
+ * other by address and so need the same ports in the next run.
  */
 import { existsSync } from "node:fs";
 import { readFile, readdir } from "node:fs/promises";
@@ -22,6 +23,8 @@ export interface MasterPlan {
 export interface NodePlan {
   readonly id: string;
   readonly grpcPort: number;
+  /** Absent in plans of release 0.5 and older, whose nodes must keep running quidditch-devnode. */
+  readonly httpPort?: number;
 }
 
 /** Stored as demo.json. */
@@ -42,15 +45,15 @@ export type FolderContent =
   { readonly kind: "nothing" | "foreign" } | { readonly kind: "plan"; readonly plan: DemoPlan };
 
 export const planFile = "demo.json";
-const firstPorts = { raft: 9300, master: 9301, node: 9303, http: 9400 } as const;
+const firstPorts = { raft: 9300, master: 9301, node: 9303, http: 9400, documents: 9200 } as const;
 const stride = 10;
 
 export async function makePlan(
   counts: Pick<DemoArguments, "mode" | "masters" | "nodes">,
   ports: Ports,
 ): Promise<DemoPlan> {
-  const pick = async (first: number, index: number): Promise<number> => {
-    const preferred = first + index * stride;
+  const pick = async (first: number, index: number, step = stride): Promise<number> => {
+    const preferred = first + index * step;
     return (await ports.isFree(preferred)) ? preferred : ports.anyFree();
   };
   const masters: MasterPlan[] = [];
@@ -64,7 +67,11 @@ export async function makePlan(
   }
   const nodes: NodePlan[] = [];
   for (let index = 0; index < counts.nodes; index++) {
-    nodes.push({ id: `n${index + 1}`, grpcPort: await pick(firstPorts.node, index) });
+    nodes.push({
+      id: `n${index + 1}`,
+      grpcPort: await pick(firstPorts.node, index),
+      httpPort: await pick(firstPorts.documents, index, 1),
+    });
   }
   return { mode: counts.mode, masters, nodes };
 }
@@ -73,7 +80,13 @@ export function portsOf(plan: DemoPlan): readonly number[] {
   return [
     ...plan.masters.flatMap((master) => [master.raftPort, master.grpcPort, master.httpPort]),
     ...plan.nodes.map((node) => node.grpcPort),
+    ...documentPortsOf(plan),
   ];
+}
+
+/** Returns the HTTP ports of the data nodes. Empty if they run quidditch-devnode. */
+export function documentPortsOf(plan: DemoPlan): readonly number[] {
+  return plan.nodes.flatMap((node) => node.httpPort ?? []);
 }
 
 export interface Placement {
@@ -147,8 +160,10 @@ function parseMaster(value: unknown): MasterPlan | undefined {
 
 function parseNode(value: unknown): NodePlan | undefined {
   if (!isRecord(value)) return undefined;
-  const { id, grpcPort } = value;
-  return typeof id === "string" && isPort(grpcPort) ? { id, grpcPort } : undefined;
+  const { id, grpcPort, httpPort } = value;
+  if (typeof id !== "string" || !isPort(grpcPort)) return undefined;
+  if (httpPort === undefined) return { id, grpcPort };
+  return isPort(httpPort) ? { id, grpcPort, httpPort } : undefined;
 }
 
 function isRecord(value: unknown): value is Record<string, unknown> {
@@ -170,19 +185,22 @@ export interface DemoArguments {
   readonly masters: number;
   readonly nodes: number;
   readonly tls: boolean;
+  /** Time after which a process that has exited is started again. */
+  readonly restartMs: number;
 }
 
 export const usage = `usage: npm start -- [flags]
 
-Start masters, data nodes and an index on this machine.
+Start masters and data nodes on this machine, and store and find some documents.
 
-  --once        exit with status 0 when all copies are started, or with 1 after 60 s
+  --once        exit with status 0 when the documents are found, or with 1 after 60 s
   --dir DIR     directory for data and logs (.quidditch/demo)
   --mode MODE   storage of the cluster state: raft, or kubernetes, which requires etcd and
                 kube-apiserver (raft)
   --masters N   number of masters: 1, 3, 5 or 7 (3)
   --nodes N     number of data nodes: 1 to 9 (3)
   --tls         require TLS, and create certificates for all processes
+  --restart N   seconds after which a killed process restarts: 1 to 9999 (10)
   --help, -h    show this help`;
 
 /**
@@ -203,7 +221,11 @@ export function parseDemoArguments(
   if (values.tls && mode !== "raft") {
     throw new FatalError(exitCode.usage, "--tls requires --mode raft");
   }
-  return { once: values.once, directory, mode, masters, nodes, tls: values.tls };
+  if (!/^[1-9]\d{0,3}$/.test(values.restart)) {
+    throw new FatalError(exitCode.usage, `--restart '${values.restart}': must be from 1 to 9999`);
+  }
+  const restartMs = Number(values.restart) * 1000;
+  return { once: values.once, directory, mode, masters, nodes, tls: values.tls, restartMs };
 }
 
 interface FlagValues {
@@ -213,6 +235,7 @@ interface FlagValues {
   readonly masters: string;
   readonly nodes: string;
   readonly tls: boolean;
+  readonly restart: string;
   readonly help: boolean;
 }
 
@@ -228,6 +251,7 @@ function parseFlags(args: readonly string[]): FlagValues {
         masters: { type: "string", default: "3" },
         nodes: { type: "string", default: "3" },
         tls: { type: "boolean", default: false },
+        restart: { type: "string", default: "10" },
         help: { type: "boolean", short: "h", default: false },
       },
     }).values;
@@ -286,9 +310,10 @@ function tryListen(port: number): Promise<number | undefined> {
 export const greenBudgetMs = 60_000;
 export const pollIntervalMs = 250;
 export const callDeadlineMs = 2000;
+export const httpDeadlineMs = 10_000;
 export const childStopBudgetMs = 4000;
-export const childRestartMs = 10_000;
 export const logTailLines = 15;
+export const demoIndex = "demo";
 /**
  * Number of shards of the demo index, each with one replica if there are two or more data nodes.
  */

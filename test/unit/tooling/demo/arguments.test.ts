@@ -12,6 +12,7 @@ describe("the demo's command line", () => {
       masters: 3,
       nodes: 3,
       tls: false,
+      restartMs: 10_000,
     });
   });
 
@@ -24,12 +25,17 @@ describe("the demo's command line", () => {
       masters: 5,
       nodes: 1,
       tls: false,
+      restartMs: 10_000,
     });
   });
 
   it("takes TLS with masters that have a cluster of their own", () => {
     expect(parseDemoArguments(["--tls"], "/")).toMatchObject({ tls: true });
     expect(() => parseDemoArguments(["--tls", "--mode=k8s"], "/")).toThrow("--tls requires");
+  });
+
+  it("takes the delay of a restart in seconds", () => {
+    expect(parseDemoArguments(["--restart", "3"], "/")).toMatchObject({ restartMs: 3000 });
   });
 
   it("asks for help", () => {
@@ -41,6 +47,8 @@ describe("the demo's command line", () => {
     [["--nodes", "10"], "--nodes '10'"],
     [["--nodes", "03"], "--nodes '03'"],
     [["--mode", "etcd"], "--mode 'etcd'"],
+    [["--restart", "0"], "--restart '0'"],
+    [["--restart", "3s"], "--restart '3s'"],
     [["--twice"], "--twice"],
     [["extra"], "extra"],
   ])("refuses %j", (args, text) => {

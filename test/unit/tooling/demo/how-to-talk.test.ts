@@ -10,11 +10,21 @@ const masters = [1, 2, 3].map((number) => ({
   grpcPort: 9291 + 10 * number,
   httpPort: 9390 + 10 * number,
 }));
-const plan: DemoPlan = { mode: "raft", masters, nodes: [{ id: "n1", grpcPort: 9303 }] };
+const plan: DemoPlan = {
+  mode: "raft",
+  masters,
+  nodes: [{ id: "n1", grpcPort: 9303, httpPort: 9200 }],
+};
 
 describe("how to talk to the demo", () => {
   it("begins with the dashboard, which a low terminal shows, too", () => {
     expect(exampleCommands(plan, "127.0.0.1")[0]).toContain("http://127.0.0.1:9400/");
+  });
+
+  it("has commands for documents, unless the nodes run quidditch-devnode", () => {
+    expect(exampleCommands(plan, "127.0.0.1")[1]).toContain("http://127.0.0.1:9200/demo/_search");
+    const older = { ...plan, nodes: [{ id: "n1", grpcPort: 9303 }] };
+    expect(exampleCommands(older, "127.0.0.1").join()).not.toMatch(/_search|documents/);
   });
 
   it("fits a terminal of 80 columns, which cuts longer lines", () => {

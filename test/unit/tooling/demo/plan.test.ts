@@ -23,10 +23,10 @@ function portsWith(taken: readonly number[]): Ports {
 }
 
 const counts = { mode: "raft", masters: 3, nodes: 3 } as const;
-const wanted = { ...counts, once: false, tls: false, directory: "/d/demo" };
+const wanted = { ...counts, once: false, tls: false, restartMs: 10_000, directory: "/d/demo" };
 
 describe("the ports of a demo", () => {
-  it("are the documented ones, ten further for each process", async () => {
+  it("are the documented ones", async () => {
     const plan = await makePlan(counts, portsWith([]));
     expect(plan.masters).toEqual([
       { id: "m1", raftPort: 9300, grpcPort: 9301, httpPort: 9400 },
@@ -34,22 +34,22 @@ describe("the ports of a demo", () => {
       { id: "m3", raftPort: 9320, grpcPort: 9321, httpPort: 9420 },
     ]);
     expect(plan.nodes).toEqual([
-      { id: "n1", grpcPort: 9303 },
-      { id: "n2", grpcPort: 9313 },
-      { id: "n3", grpcPort: 9323 },
+      { id: "n1", grpcPort: 9303, httpPort: 9200 },
+      { id: "n2", grpcPort: 9313, httpPort: 9201 },
+      { id: "n3", grpcPort: 9323, httpPort: 9202 },
     ]);
   });
 
   it("are others where one is taken", async () => {
-    const plan = await makePlan(counts, portsWith([9301, 9323]));
+    const plan = await makePlan(counts, portsWith([9301, 9323, 9202]));
     expect(plan.masters[0]).toEqual({ id: "m1", raftPort: 9300, grpcPort: 40_000, httpPort: 9400 });
-    expect(plan.nodes[2]).toEqual({ id: "n3", grpcPort: 40_001 });
-    expect(new Set(portsOf(plan)).size).toBe(12);
+    expect(plan.nodes[2]).toEqual({ id: "n3", grpcPort: 40_001, httpPort: 40_002 });
+    expect(new Set(portsOf(plan)).size).toBe(15);
   });
 
   it("never collide for the largest demo", async () => {
     const plan = await makePlan({ ...counts, masters: 7, nodes: 9 }, portsWith([]));
-    expect(new Set(portsOf(plan)).size).toBe(7 * 3 + 9);
+    expect(new Set(portsOf(plan)).size).toBe(7 * 3 + 9 * 2);
   });
 });
 
@@ -81,6 +81,7 @@ describe("the folder of a demo", () => {
     expect(await place({ "/d/demo": { kind: "plan", plan: other } })).toMatchObject(fresh);
     expect(await place({ "/d/demo": { kind: "foreign" } })).toMatchObject(fresh);
     expect(await place({ "/d/demo": { kind: "plan", plan } }, [9311])).toMatchObject(fresh);
+    expect(await place({ "/d/demo": { kind: "plan", plan } }, [9201])).toMatchObject(fresh);
   });
 
   it("is foreign if it cannot be listed, or has no plan", async () => {
@@ -114,6 +115,7 @@ describe("a kept plan", () => {
     { masters: [] },
     { masters: [{ id: "m1" }], nodes: [] },
     { masters: [], nodes: [{ id: "n1", grpcPort: 70_000 }] },
+    { masters: [], nodes: [{ id: "n1", grpcPort: 7, httpPort: "9200" }] },
     { masters: [], nodes: [{ id: 1, grpcPort: 7 }] },
   ])("is none when it is %j", (value) => {
     expect(parsePlan(value)).toBeUndefined();

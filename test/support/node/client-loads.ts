@@ -1,0 +1,67 @@
+/** Loads and searches documents with OpenSearch's clients, which have their default retries. */
+import { once } from "node:events";
+import { createInterface } from "node:readline";
+import { Readable } from "node:stream";
+import { text } from "node:stream/consumers";
+import { pipeline } from "node:stream/promises";
+
+import { Client } from "@opensearch-project/opensearch";
+
+import type { DebianPackage } from "../debian-packages.js";
+import { startPython } from "../opensearch-clients.js";
+
+export interface LoadPlan {
+  readonly urls: readonly string[];
+  readonly index: string;
+  readonly documents: AsyncIterable<DebianPackage>;
+  /** After the load, the client searches the descriptions for this word. */
+  readonly word: string;
+}
+
+export interface Load {
+  acknowledgedCount(): number;
+  /** IDs of the hits. Rejects if the client gave up a document. */
+  readonly found: Promise<readonly string[]>;
+}
+
+export function loadWithPython({ urls, index, documents, word }: LoadPlan): Load {
+  const child = startPython("load.py", [index, word, ...urls]);
+  let count = 0;
+  let hits: readonly string[] = [];
+  createInterface({ input: child.stdout }).on("line", (line) => {
+    const { found } = JSON.parse(line) as { readonly found?: readonly string[] };
+    if (found === undefined) count += 1;
+    else hits = found;
+  });
+  const lines = Readable.from(documents).map((one) => `${JSON.stringify(one)}\n`);
+  // If the script ends early, its exit status reports that.
+  pipeline(lines, child.stdin).catch(() => undefined);
+  const found = Promise.all([text(child.stderr), once(child, "close")]).then(([errors]) => {
+    if (child.exitCode !== 0) throw new Error(`load.py failed: ${errors.slice(0, 4000)}`);
+    return hits;
+  });
+  return { acknowledgedCount: () => count, found };
+}
+
+export function loadWithJavaScript({ urls, index, documents, word }: LoadPlan): Load {
+  const client = new Client({ nodes: [...urls] });
+  const dropped: unknown[] = [];
+  const bulk = client.helpers.bulk<DebianPackage>({
+    datasource: Readable.from(documents),
+    // About 500 documents, as in Python. With the default, a short load would be one request.
+    flushBytes: 125_000,
+    onDocument: ({ name }) => ({ index: { _index: index, _id: name } }),
+    onDrop: (item) => dropped.push(item),
+  });
+  const search = async (): Promise<readonly string[]> => {
+    await bulk;
+    if (dropped.length > 0) throw new Error(`the helper dropped ${JSON.stringify(dropped[0])}`);
+    const query = { match: { description: word } };
+    const { body } = await client.search({ index, body: { query, size: 10_000 } });
+    return body.hits.hits.map((hit) => hit._id ?? "");
+  };
+  return {
+    acknowledgedCount: () => bulk.stats.successful,
+    found: search().finally(() => client.close()),
+  };
+}
