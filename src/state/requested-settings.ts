@@ -193,9 +193,23 @@ function settingError(text: string, setting: string): MasterError {
   return new MasterError("invalid_argument", text, { setting });
 }
 
+const onlyNode = "applies only to requests on the HTTP port of quidditch-node";
+const noPipelines =
+  "must be [_none] or unset for quidditch-node, which has no pipelines and rejects";
+
+/** The masters only store these settings, and quidditch-node reads them. */
+const warningsOfNodeSettings: ReadonlyMap<string, string> = new Map([
+  ["action.auto_create_index", onlyNode],
+  ["index.max_result_window", `${onlyNode}, and only up to 10000`],
+  ["index.default_pipeline", `${noPipelines} writes`],
+  ["index.final_pipeline", `${noPipelines} writes`],
+  ["index.search.default_pipeline", `${noPipelines} searches`],
+]);
+
 function warningsOf({ key, value, hasEffect, row }: NamedSetting): string[] {
   if (hasEffect || value === null || isTransientMark(key)) return [];
-  if (row?.warning !== undefined) return [`[${key}] ${row.warning}`];
+  const warning = row?.warning ?? warningsOfNodeSettings.get(key);
+  if (warning !== undefined) return [`[${key}] ${warning}`];
   return [`[${key}] has no effect here: the masters only store it for programs that read it`];
 }
 

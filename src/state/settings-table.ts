@@ -341,9 +341,14 @@ export const indexSettings: SettingsTable<{
     "if true, clients cannot delete the index",
   ),
   readBlock: {
-    ...row("index.blocks.read", switchForm, false, "stored only: masters do not block searches"),
+    ...row(
+      "index.blocks.read",
+      switchForm,
+      false,
+      "if true, quidditch-node rejects reads and searches",
+    ),
     isStoredOnly: true,
-    warning: "does not block searches: masters only store it",
+    warning: "blocks reads and searches only on quidditch-node",
   },
   metadataBlock: {
     ...row(

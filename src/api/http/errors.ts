@@ -50,12 +50,12 @@ export interface ErrorBody {
 }
 
 /**
- * Returns the error for a request that needs documents, which only coordination nodes (the nodes
- * that route searches and writes) serve. `url` is the address of the coordination nodes, if known.
+ * Returns the error for a request that needs documents, which masters do not have. `url` is the
+ * address that serves them, if known.
  */
 export function coordinationError(what: string, url: string | undefined): RestError {
-  const address = url === undefined ? "" : `; send this request to ${url}`;
-  const text = `${what}: coordination nodes serve documents and searches${address}; ${listOfPaths}`;
+  const address = url === undefined ? ", by default on port 9200" : `; send this request to ${url}`;
+  const text = `${what}: quidditch-node and coordination nodes serve documents and searches${address}; ${listOfPaths}`;
   const details = url === undefined ? {} : { coordination_url: url };
   return new RestError(501, "unsupported_operation_exception", text, details);
 }

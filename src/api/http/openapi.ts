@@ -16,8 +16,8 @@ export function openApiDocument(routes: readonly ApiRoute[], version: string): S
     }
   }
   const description =
-    "A master serves the part of OpenSearch's REST API that manages the cluster. Coordination " +
-    "nodes serve documents and searches.";
+    "A master serves the part of OpenSearch's REST API that manages the cluster. " +
+    "quidditch-node and coordination nodes serve documents and searches.";
   const common = Object.entries(commonParameters).map(([name]) => [name, toParameter(name)]);
   return {
     openapi: "3.1.0",

@@ -741,7 +741,7 @@ describe("a path that no master serves says what fits it", () => {
     ["POST", "/logs/_forcemerge", "GET /_cat/shards"],
     ["GET", "/_plugins/_ism/policies", "Quidditch has no plugins"],
     ["POST", "/logs/_search", "coordination nodes serve documents and searches"],
-    ["GET", "/logs/_doc/1", "coordination nodes serve documents and searches"],
+    ["GET", "/logs/_doc/1", "serve documents and searches, by default on port 9200"],
   ])("%s %s: %s", async (method, path, text) => {
     const response = await fetch(`http://127.0.0.1:${String(port)}${path}`, { method });
     const said = await response.text();

@@ -112,3 +112,13 @@ it.each(scopes)("checks the number and length of %s names before their spelling"
   const tooLong = await change(scope, { [`${scope}.routing.${"x".repeat(9000)}`]: "1" });
   expect(JSON.stringify(tooLong.json)).toContain("characters; use at most 255");
 });
+
+it.each([
+  ["cluster", "action.auto_create_index", "false"],
+  ["index", "index.max_result_window", "500"],
+  ["index", "index.blocks.read", "true"],
+  ["index", "index.default_pipeline", "p"],
+] as const)("says that quidditch-node reads the %s setting %s", async (scope, key, value) => {
+  const { headers } = await change(scope, { [key]: value });
+  expect(headers.get("warning")).toContain("quidditch-node");
+});

@@ -54,7 +54,7 @@ describe("a QuidditchIndex", () => {
     expect(mappings).toMatchObject({ author: { properties: { name: { type: "keyword" } } } });
     expect(kubectl.condition("products", "Synced")).toBe("True InForce");
     expect(kubectl.events("products").at(-1)).toMatch(
-      /^Warning Outlook: \[index.max_result_window\] has no effect here/,
+      /^Warning Outlook: \[index.max_result_window\] applies only to .* quidditch-node/,
     );
     kubectl.patch("products", { spec: { settings: null } });
     await kubectl.pass(2_000);
