@@ -74,7 +74,7 @@ export function* jsonFaultSteps(text: string, rules: JsonRules): Steps<JsonFault
   return scan.faultAtEnd();
 }
 
-const tokensPerStepCount = 512;
+export const tokensPerStepCount = 512;
 
 class Scan {
   readonly #text: string;

@@ -16,6 +16,8 @@ export const resultBytesMax: number = 15 * 2 ** 20;
 export const queryLevelsMax = 20;
 /** Maximum number of clauses and of words in a query. */
 export const clausesMax = 1024;
+/** Maximum length of the text of `multi_match`, times the number of its fields. */
+export const matchedLengthMax: number = 8 * 2 ** 20;
 /** SQLite allows 32,766 parameters in a statement. */
 export const queryValuesMax = 30_000;
 export const sortKeysMax = 16;
@@ -41,7 +43,9 @@ export const coordinationMessageBytesMax: number = 4 * 2 ** 20 - 1024;
 export const bulkBytesMax: number = 100 * 2 ** 20;
 /** Maximum size of other bodies. */
 export const bodyBytesMax: number = 8 * 2 ** 20;
-/** Maximum size of the bodies of all running requests. */
+/** Maximum number of values, keys and punctuation marks in the JSON of a search or of `_mget`. */
+export const bodyTokensMax = 400_000;
+/** Maximum size of the bodies of all running requests, and of the documents that they return. */
 export const heldBytesMax: number = 256 * 2 ** 20;
 export const bulkItemsMax = 200_000;
 export const multiGetItemsMax = 10_000;
@@ -67,8 +71,14 @@ export const accessCacheCountMax = 10_000;
 export const forwardIdleMs = 600_000;
 /** Maximum number of names and patterns in `_source`. */
 export const sourcePatternsMax = 1000;
-/** Number of lines or items after which a request lets other work run. */
-export const itemsPerSliceCount = 2000;
+/** Time after which a request lets other work run. */
+export const sliceMs = 10;
+/** Maximum size of a line of a bulk request that is not a document. */
+export const actionBytesMax = 16_384;
+/** Longer than each valid name. Each item of a response can repeat the name several times. */
+export const pathIndexLengthMax = 300;
+/** A longer response is not indented, because deep nesting can make it 100 times as long. */
+export const prettyLengthMax: number = 2 ** 20;
 /** Number of documents that `_mget` reads at the same time. */
-export const multiGetPartCount = 100;
+export const multiGetPartCount = 32;
 export const healthTimeoutMs = 3000;

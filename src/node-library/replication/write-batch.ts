@@ -91,7 +91,8 @@ export class WriteBatch {
       if (!("body" in decision)) {
         const outcome = { ...outcomeOf("", known), ...decision };
         outcomes.push(outcome);
-        bytes += bytesOfErrors([outcome]);
+        // An update without an effect has still parsed its document, which blocks the event loop.
+        bytes += bytesOfErrors([outcome]) + (mergeInto?.length ?? 0);
         continue;
       }
       const { body, result } = decision;
@@ -142,13 +143,16 @@ function decide(operation: WireOperation, known: Known, prepare: () => Prepared)
   if (rejection !== undefined) return rejection;
   const { action } = operation;
   if (action === "update" && !known.exists) return { result: "missing" };
-  if (isConflict(operation, known)) return { result: "conflict" };
+  const hasConflict = isConflict(operation, known);
+  // A whole document is validated before its condition is checked.
+  if (hasConflict && action !== "index" && action !== "create") return { result: "conflict" };
   if (action === "delete") {
     return { result: known.exists ? "deleted" : "not_found", body: undefined };
   }
   const found = prepare();
-  if (found.kind === "unchanged") return { result: "unchanged" };
   if (found.kind === "invalid") return invalid(found.reason, found.type);
+  if (hasConflict) return { result: "conflict" };
+  if (found.kind === "unchanged") return { result: "unchanged" };
   const { length } = found.body;
   if (length === 0) return invalid("the document is empty");
   if (length > bodyBytesMax) return invalid(tooLarge(length, bodyBytesMax));

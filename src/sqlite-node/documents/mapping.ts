@@ -26,6 +26,7 @@ export class Mapping {
   readonly #fields = new Map<string, MappedField>();
   readonly #multiFields = new Map<string, MappedField>();
   readonly #copyTargets = new Set<unknown>();
+  readonly #nameLengthMax: number;
   readonly #hasDynamicTemplates: boolean;
   readonly #hasDefaultAnalyzer: boolean;
   /** Names the part of the mapping that no write could obey. */
@@ -38,13 +39,18 @@ export class Mapping {
     this.#hasDefaultAnalyzer = json[defaultAnalyzerKey] === true;
     this.writeProblem = writeProblemOf(json);
     this.#add("", json, "true");
+    this.#nameLengthMax = [...this.#fields.keys()].reduce(
+      (max, { length }) => Math.max(max, length),
+      0,
+    );
   }
 
   /** Returns the treatment of a field in a source. */
   sourceField(name: string): Field {
     const mapped = this.#fields.get(name);
     if (mapped !== undefined) return mapped;
-    let parent = name;
+    // Each step copies the name, so a long name with many dots would take very long.
+    let parent = name.slice(0, this.#nameLengthMax + 1);
     let around: MappedField | undefined;
     while (around === undefined) {
       parent = parent.slice(0, Math.max(0, parent.lastIndexOf(".")));

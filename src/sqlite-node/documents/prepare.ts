@@ -1,8 +1,7 @@
 /** Validates documents against a mapping, and merges partial updates. */
 import { isUtf8 } from "node:buffer";
-import { isDeepStrictEqual } from "node:util";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
-import { parseJson } from "../../base/exact-number.js";
+import { isJsonNumber, parseJson, plainNumberOf } from "../../base/exact-number.js";
 import { faultText, findJsonFault } from "../../base/json-fault.js";
 import { ownValue } from "../../base/own-value.js";
 import type { Prepare, Prepared, Proposal } from "../../node-library/engine.js";
@@ -39,7 +38,7 @@ function prepare({ source, mergeInto }: Proposal, mapping: Mapping): Prepared {
   }
   const present = parseJson(textOf(sourceOf(mergeInto))) as JsonObject;
   const merged = merge(present, given);
-  if (isDeepStrictEqual(merged, present)) return { kind: "unchanged" };
+  if (isSame(merged, present)) return { kind: "unchanged" };
   const mergedSource = Buffer.from(JSON.stringify(merged));
   checkSize(mergedSource);
   return { kind: "body", body: bodyOf(treatmentsOf(merged, mapping), mergedSource) };
@@ -73,6 +72,22 @@ function merge(present: JsonObject, changes: JsonObject): JsonObject {
     return [key, isJsonObject(old) && isJsonObject(value) ? merge(old, value) : value] as const;
   });
   return { ...present, ...Object.fromEntries(changed) };
+}
+
+/** As in OpenSearch, 0.5 equals 0.50, but the integer 2 differs from 2.0. */
+function isSame(one: unknown, other: unknown): boolean {
+  if (one === other) return true;
+  if (Array.isArray(one) && Array.isArray(other)) {
+    return one.length === other.length && one.every((element, at) => isSame(element, other[at]));
+  }
+  if (isJsonObject(one) && isJsonObject(other)) {
+    const keys = Object.keys(one);
+    const isSameAt = (key: string): boolean => isSame(one[key], ownValue(other, key));
+    return keys.length === Object.keys(other).length && keys.every(isSameAt);
+  }
+  if (!isJsonNumber(one) || !isJsonNumber(other)) return false;
+  const formOf = (text: string): string => `${/[.e]/i.test(text)} ${String(plainNumberOf(text))}`;
+  return formOf(String(one)) === formOf(String(other));
 }
 
 /** Validates all values, and returns the treatments of the mapped fields. */

@@ -9,7 +9,7 @@ import { wire } from "../../net/protocol/load.js";
 import { coordinationMessageBytesMax, hitsMax } from "../limits.js";
 import { encodeRequest, type Hit, type ShardRequest } from "../queries/messages.js";
 import { illegalArgument, unsupported } from "../requests/errors.js";
-import { objectOf, sortOfTexts } from "../requests/options.js";
+import { requestOf, sortOfTexts } from "../requests/options.js";
 import { searchShard } from "../requests/searches.js";
 import type { WriteDeps } from "../requests/writes.js";
 import { structOfSource } from "./struct.js";
@@ -48,7 +48,7 @@ async function run(
   deps: WriteDeps,
 ): Promise<{ readonly total: number; readonly hits: readonly Hit[] }> {
   if (filter.length > 0) throw unsupported("filter_expression", "use a query without [expr]");
-  const body = objectOf(bytes);
+  const body = requestOf(bytes);
   const query = "query" in body || Object.keys(body).length === 0 ? body["query"] : body;
   const index = await deps.names.forRead(name);
   if (index.name !== name) throw unsupported("an alias as index_name", "use the name of the index");

@@ -2,18 +2,24 @@
  * `_bulk`. An invalid action line rejects the whole request, because the meaning of the next line
  * is unknown. An invalid document rejects only its own item.
  */
-import { setImmediate as nextIteration } from "node:timers/promises";
-
 import { RestError } from "../../api/http/errors.js";
 import { assertDefined } from "../../base/assert.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
-import { isJsonNumber } from "../../base/exact-number.js";
-import { bulkBytesMax, bulkItemsMax, itemsPerSliceCount } from "../limits.js";
+import { mapSteps, type Steps } from "../../base/steps.js";
+import { actionBytesMax, bodyBytesMax, bulkBytesMax, bulkItemsMax } from "../limits.js";
 import { illegalArgument, invalidRequest, itemError } from "../requests/errors.js";
 import { applyWrites, newDocumentId } from "../requests/writes.js";
 import type { NotWritten, Write, Written } from "../requests/writes.js";
 import { causeOf } from "./errors.js";
-import { objectOf, requireKeys } from "../requests/options.js";
+import {
+  countInBodyOf,
+  objectOf,
+  requiredBody,
+  requireKeys,
+  requireShortIndex,
+  scalarTextOf,
+} from "../requests/options.js";
+import { runSliced } from "../requests/sliced.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
 import { conditionOf, fieldsOf, requireShortId, statusOf, updateOf } from "./write-format.js";
 import { writeOptionsOf, writeParameters } from "./write-format.js";
@@ -34,6 +40,7 @@ const carriageReturn = 0x0d;
 
 interface Item extends Write {
   readonly verb: (typeof verbs)[number];
+  readonly hasGivenId: boolean;
 }
 
 interface Action {
@@ -43,38 +50,49 @@ interface Action {
 
 async function bulk(request: RouteRequest, deps: RouteDeps): Promise<RouteResponse> {
   const options = writeOptionsOf(request);
-  const items = await itemsOf(request);
+  const items = await runSliced(itemsOf(request), deps.clock);
   const results = await applyWrites(deps, items, options);
-  const texts: string[] = [];
-  for (const [at, item] of items.entries()) {
+  const textOf = (item: Item, at: number): string => {
     const result = assertDefined(results[at], "each item has a result");
-    texts.push(`{"${item.verb}":${JSON.stringify(itemFields(item, result, request))}}`);
-    if (texts.length % itemsPerSliceCount === 0) await nextIteration();
-  }
+    return `{"${item.verb}":${JSON.stringify(itemFields(item, result, request))}}`;
+  };
+  const texts = await runSliced(mapSteps(items, textOf), deps.clock);
   const hasErrors = results.some((result) => "error" in result);
   return { text: `{"took":${request.tookMs()},"errors":${hasErrors},"items":[${texts.join()}]}` };
 }
 
-function itemFields({ id }: Item, result: Written | NotWritten, { query }: RouteRequest): object {
-  if (!("error" in result)) return { ...fieldsOf(id, result, query), status: statusOf(result) };
-  const { indexName, error } = result;
-  return { _index: indexName, _id: id, status: error.statusCode, error: causeOf(error) };
+function itemFields(
+  { id, hasGivenId }: Item,
+  result: Written | NotWritten,
+  { query }: RouteRequest,
+): object {
+  if (!("error" in result))
+    return { ...fieldsOf(id, result, { query, isBulk: true }), status: statusOf(result) };
+  const { indexName, error, isUnrouted = false } = result;
+  return {
+    _index: indexName,
+    _id: isUnrouted && !hasGivenId ? null : id,
+    status: error.statusCode,
+    error: causeOf(error),
+  };
 }
 
-async function itemsOf({ body, index }: RouteRequest): Promise<Item[]> {
-  if (body.length === 0) throw new RestError(400, "parse_exception", "request body is required");
+function* itemsOf(request: RouteRequest): Steps<Item[]> {
+  const { index } = request;
+  requireShortIndex(index);
+  const body = requiredBody(request);
   if (body.at(-1) !== lineFeed) {
     throw illegalArgument("The bulk request must be terminated by a newline [\\n]");
   }
   const items: Item[] = [];
   const lines = linesOf(body);
   for (const { bytes, number } of lines) {
-    if (number % itemsPerSliceCount < 2) await nextIteration();
+    yield;
     const action = actionOf(bytes, number);
     if (action === undefined) continue;
     const source = action.verb === "delete" ? undefined : lines.next().value?.bytes;
     if (action.verb !== "delete" && source === undefined) {
-      throw illegalArgument(`the action in line [${number}] needs a document in the next line`);
+      throw invalidRequest(`the action in line [${number}] needs a document in the next line`);
     }
     if (items.push(itemOf(action, source, index)) > bulkItemsMax) {
       const text = `the request has more than ${bulkItemsMax} actions; split it into smaller requests`;
@@ -97,47 +115,60 @@ function* linesOf(body: Buffer): Generator<{ bytes: Buffer; number: number }, un
 
 /** Returns undefined for an empty line. */
 function actionOf(line: Buffer, number: number): Action | undefined {
-  if (line.every((byte) => byte <= 0x20)) return undefined;
   const malformed = (problem: string): RestError =>
     illegalArgument(`Malformed action/metadata line [${number}], ${problem}`);
+  if (line.length > actionBytesMax) throw malformed(`it has more than ${actionBytesMax} bytes`);
+  if (line.every((byte) => byte <= 0x20)) return undefined;
   let members: [string, unknown][];
   try {
     members = Object.entries(objectOf(line));
   } catch (error) {
-    throw malformed(itemError(error).message);
+    const { type, message } = itemError(error);
+    const inLine = malformed(message);
+    throw type.startsWith("json") ? new RestError(400, type, inLine.message) : inLine;
   }
-  const [name, options] = members[0] ?? [];
+  const [name, given] = members[0] ?? [];
   const verb = verbs.find((one) => one === name);
-  if (verb === undefined || members.length > 1 || !isJsonObject(options)) {
+  if (verb === undefined || members.length > 1 || !isJsonObject(given)) {
     throw malformed(`expected one of [${verbs.join(", ")}], with an object as its value`);
   }
+  const options = Object.values(given).includes(null)
+    ? Object.fromEntries(Object.entries(given).filter(([, value]) => value !== null))
+    : given;
   requireKeys(options, optionKeys, malformed);
   const isName = (value: unknown): boolean =>
-    value === undefined || value === null || typeof value === "string" || isJsonNumber(value);
+    value === undefined || scalarTextOf(value) !== undefined;
   if (isName(options["_id"]) && isName(options["_index"])) return { verb, options };
   throw malformed("[_index] and [_id] must be strings");
 }
 
 function itemOf({ verb, options }: Action, source: Buffer | undefined, pathIndex: string): Item {
-  const index = nameOf(options["_index"]) ?? pathIndex;
-  const givenId = nameOf(options["_id"]);
+  const index = scalarTextOf(options["_index"]) ?? pathIndex;
+  const givenId = scalarTextOf(options["_id"]);
   if (index === "") throw invalidRequest("index is missing");
   if ((verb === "update" || verb === "delete") && (givenId ?? "") === "") {
     throw invalidRequest("id is missing");
   }
-  const item = { verb, action: verb, index, id: givenId ?? newDocumentId() };
-  const condition = conditionOf(verb, options);
+  const item = {
+    verb,
+    action: verb,
+    index,
+    id: givenId ?? newDocumentId(),
+    hasGivenId: givenId !== undefined,
+  };
+  const condition = conditionOf(verb, options, countInBodyOf);
   if (source === undefined) return { ...item, ...condition };
   try {
     requireShortId(item.id);
     if (verb !== "update") return { ...item, ...condition, source };
+    if (source.length > bodyBytesMax) {
+      throw illegalArgument(
+        `the update has ${source.length} bytes, and the maximum is ${bodyBytesMax}`,
+      );
+    }
     const update = updateOf(source);
-    return { ...item, ...update, ...conditionOf(update.action, options) };
+    return { ...item, ...update, ...conditionOf(update.action, options, countInBodyOf) };
   } catch (error) {
     return { ...item, error: itemError(error) };
   }
-}
-
-function nameOf(given: unknown): string | undefined {
-  return typeof given === "string" || isJsonNumber(given) ? String(given) : undefined;
 }

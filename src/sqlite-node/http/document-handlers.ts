@@ -4,12 +4,16 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { RestError } from "../../api/http/errors.js";
 import { filtered } from "../../api/http/filter-path.js";
 import { flagOf, type Query, queryOf } from "../../api/http/parameters.js";
-import { parseJson } from "../../base/exact-number.js";
-import { illegalArgument, unsupported } from "../requests/errors.js";
+import { parseJsonSteps } from "../../base/exact-number.js";
+import type { Steps } from "../../base/steps.js";
+import { bodyBytesMax, prettyLengthMax } from "../limits.js";
+import { preview } from "../request-error.js";
+import { unsupported } from "../requests/errors.js";
 import { readText } from "./bodies.js";
 import { creatorFor } from "./forwarding.js";
 import { credentialsOf, type HttpDeps } from "./http-deps.js";
 import { wordOf } from "../requests/options.js";
+import { runSliced } from "../requests/sliced.js";
 import type { Route } from "./route.js";
 import { routes, unsupportedPaths } from "./routes.js";
 
@@ -52,18 +56,14 @@ async function respond(
   const query = parametersOf(route, request);
   const { index = "", id = "" } = params as Readonly<Record<string, string>>;
   const response = await deps.budget.holding(async (hold) => {
-    if (route.bodyBytesMax === undefined && Number(raw.headers["content-length"] ?? 0) > 0) {
-      throw illegalArgument(
-        `request [${method} ${routeOptions.url}] does not support having a body`,
-      );
-    }
-    const body = await readText(raw, { bytesMax: route.bodyBytesMax ?? 0, hold });
+    const body = await readText(raw, { bytesMax: route.bodyBytesMax ?? bodyBytesMax, hold });
     const create = creatorFor(raw, deps);
-    return route.respond({ index, id, query, body, create, tookMs }, deps);
+    return route.respond({ index, id, query, body, create, hold, tookMs }, deps);
   });
   if (response.location !== undefined) reply.header("location", response.location);
   reply.code(response.status ?? 200).type("application/json; charset=UTF-8");
-  return formatted(response.text, query);
+  const isFormatted = flagOf(query, "pretty") || query["filter_path"] !== undefined;
+  return isFormatted ? runSliced(formatted(response.text, query), deps.clock) : response.text;
 }
 
 function parametersOf({ parameters }: Route, { query: given, url }: FastifyRequest): Query {
@@ -74,14 +74,22 @@ function parametersOf({ parameters }: Route, { query: given, url }: FastifyReque
   }
   const query = queryOf(given, parameters, url);
   wordOf("format", query["format"], ["json"]);
+  requireAnyCopy(query["preference"]);
   // An invalid filter must be rejected before the request has an effect.
   filtered({}, query);
   return query;
 }
 
-function formatted(text: string, query: Query): string {
-  const isPretty = flagOf(query, "pretty");
+/** Reads use the primary, which meets each preference that does not exclude shards or copies. */
+function requireAnyCopy(preference = ""): void {
+  if (/^(?!_)|^_(?:local|primary|primary_first|replica_first)$|^_prefer_nodes:/.test(preference))
+    return;
+  throw unsupported(`the preference [${preview(preference)}]`);
+}
+
+function* formatted(text: string, query: Query): Steps<string> {
+  const isPretty = flagOf(query, "pretty") && text.length <= prettyLengthMax;
   if (!isPretty && query["filter_path"] === undefined) return text;
-  const value = filtered(parseJson(text), query);
+  const value = filtered(yield* parseJsonSteps(text), query);
   return isPretty ? `${JSON.stringify(value, undefined, 2)}\n` : JSON.stringify(value);
 }

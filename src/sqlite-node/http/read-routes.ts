@@ -1,15 +1,32 @@
 /** The routes that read documents by their IDs. */
 import { RestError } from "../../api/http/errors.js";
+import type { Query } from "../../api/http/parameters.js";
 import { assertDefined } from "../../base/assert.js";
-import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
-import { isJsonNumber } from "../../base/exact-number.js";
+import { isJsonObject } from "../../base/canonical-json.js";
+import type { Steps } from "../../base/steps.js";
 import type { ReadResult } from "../../node-library/documents.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
 import { sourceOf, textOf } from "../documents/body.js";
 import { bodyBytesMax, multiGetItemsMax, multiGetPartCount, responseBytesMax } from "../limits.js";
-import { errorOfFailure, illegalArgument, invalidRequest, itemError } from "../requests/errors.js";
+import { withoutDefaults } from "../queries/syntax.js";
+import {
+  blockedIndexOf,
+  errorOfFailure,
+  illegalArgument,
+  invalidRequest,
+  itemError,
+} from "../requests/errors.js";
+import { runSliced } from "../requests/sliced.js";
 import { errorBodyOf } from "./errors.js";
-import { objectOf, parsingError, requireKeys } from "../requests/options.js";
+import {
+  requestOf,
+  parsingError,
+  requiredBody,
+  requireKeys,
+  requireShortIndex,
+  scalarTextOf,
+  switchOf,
+} from "../requests/options.js";
 import {
   type Route,
   type RouteDeps,
@@ -46,6 +63,11 @@ export const readRoutes: readonly Route[] = [
   },
 ];
 
+const itemDefaults = {
+  ...{ routing: null, stored_fields: null, _source: null },
+  ...{ version: -3, version_type: "internal" },
+};
+
 interface Wanted {
   /** An index or an alias. */
   readonly name: string;
@@ -57,13 +79,16 @@ async function get(
   { index: name, id, query }: RouteRequest,
   deps: RouteDeps,
 ): Promise<RouteResponse> {
-  const filter = filterOfQuery(query) ?? wholeSource;
+  const filter = commonFilterOf(query);
   const index = await deps.names.forRead(name);
   const [first] = await deps.router.read(index.name, [id]);
   const result = assertDefined(first, "the read has a result");
   if ("reason" in result) throw errorOfFailure(result, index);
   const status = result.result === "found" ? 200 : 404;
-  return { status, text: documentText(index, { name, id, filter }, result) };
+  return {
+    status,
+    text: await runSliced(documentText(index, { name, id, filter }, result), deps.clock),
+  };
 }
 
 async function multiGet(request: RouteRequest, deps: RouteDeps): Promise<RouteResponse> {
@@ -77,14 +102,27 @@ async function multiGet(request: RouteRequest, deps: RouteDeps): Promise<RouteRe
       const part = group.slice(from, from + multiGetPartCount);
       const read = await readPart(deps, index, part);
       for (const [at, wanted] of part.entries()) texts.set(wanted, read.texts[at] ?? "");
-      length += read.texts.reduce((sum, text) => sum + text.length, 0);
+      const partLength = read.texts.reduce((sum, text) => sum + text.length, 0);
+      length += partLength;
       // Each further part would wait for the unavailable shard again.
       index = read.error ?? index;
-      if (length <= responseBytesMax) continue;
-      throw illegalArgument(`the documents have more than ${responseBytesMax} bytes; get fewer`);
+      if (length > responseBytesMax) {
+        throw illegalArgument(`the documents have more than ${responseBytesMax} bytes; get fewer`);
+      }
+      request.hold(partLength);
     }
   }
   return { text: `{"docs":[${all.map((wanted) => texts.get(wanted)).join()}]}` };
+}
+
+/** Also validates the other parameters. */
+function commonFilterOf(query: Query): SourceFilter {
+  for (const name of ["realtime", "refresh"]) switchOf(name, query[name]);
+  return filterOfQuery(query) ?? wholeSource;
+}
+
+function itemSyntaxError(reason: string): RestError {
+  return new RestError(400, "parse_exception", reason);
 }
 
 function groupsOf(all: readonly Wanted[]): Map<string, Wanted[]> {
@@ -98,7 +136,7 @@ function groupsOf(all: readonly Wanted[]): Map<string, Wanted[]> {
 }
 
 async function readPart(
-  { router }: RouteDeps,
+  { router, clock }: RouteDeps,
   index: IndexView | RestError,
   part: readonly Wanted[],
 ): Promise<{ readonly texts: string[]; readonly error?: RestError | undefined }> {
@@ -106,52 +144,69 @@ async function readPart(
   const ids = part.map(({ id }) => id);
   const results = await router.read(index.name, ids);
   let error: RestError | undefined;
-  const texts = part.map((wanted, at) => {
-    const result = assertDefined(results[at], "each read has a result");
-    if (!("reason" in result)) return documentText(index, wanted, result);
-    error = errorOfFailure(result, index);
-    return errorText(wanted, error);
-  });
+  function* textsOf(of: IndexView): Steps<string[]> {
+    const texts: string[] = [];
+    for (const [at, wanted] of part.entries()) {
+      const result = assertDefined(results[at], "each read has a result");
+      if ("reason" in result) {
+        error = errorOfFailure(result, of);
+        texts.push(errorText(wanted, error));
+      } else if (wanted.id === "")
+        texts.push(errorText(wanted, illegalArgument("the ID is empty")));
+      else texts.push(yield* documentText(of, wanted, result));
+    }
+    return texts;
+  }
+  const texts = await runSliced(textsOf(index), clock);
   return { texts, error };
 }
 
-function documentText(index: IndexView, { id, filter }: Wanted, result: ReadResult): string {
+function* documentText(
+  index: IndexView,
+  { id, filter }: Wanted,
+  result: ReadResult,
+): Steps<string> {
   const names = { _index: index.name, _id: id };
   if (result.result !== "found") return JSON.stringify({ ...names, found: false });
   const { version, sequence, term, body } = result;
   const fields = { ...names, _version: version, _seq_no: sequence, _primary_term: term };
-  const source = filter === false ? undefined : filter(textOf(sourceOf(body)));
+  const source = filter === false ? undefined : yield* filter(textOf(sourceOf(body)));
   return withRawMember({ ...fields, found: true }, "_source", source);
 }
 
 function errorText({ name, id }: Wanted, error: RestError): string {
-  return JSON.stringify({ _index: name, _id: id, error: errorBodyOf(error).error });
+  return JSON.stringify({
+    _index: blockedIndexOf(error) ?? name,
+    _id: id,
+    error: errorBodyOf(error).error,
+  });
 }
 
-function wantedOf({ body, index, query }: RouteRequest): Wanted[] {
-  const fields = objectOf(body);
+function wantedOf(request: RouteRequest): Wanted[] {
+  const { index, query } = request;
+  const fields = requestOf(requiredBody(request));
   requireKeys(fields, ["docs", "ids"]);
   const documents = Object.entries(fields).flatMap(([key, list]): unknown[] => {
     if (!Array.isArray(list)) throw parsingError(`[${key}] must be an array`);
-    return key === "docs" ? list : list.map((id: unknown) => ({ _id: id }));
+    if (key === "docs") return list;
+    if (list.every((id) => scalarTextOf(id) !== undefined))
+      return list.map((id: unknown) => ({ _id: id }));
+    throw illegalArgument("[ids] must contain strings");
   });
   if (documents.length === 0) throw invalidRequest("no documents to get");
   if (documents.length > multiGetItemsMax) {
     throw illegalArgument(`[_mget] gets at most ${multiGetItemsMax} documents; split the request`);
   }
-  const common = filterOfQuery(query) ?? wholeSource;
-  return documents.map((document, at) => {
-    if (!isJsonObject(document)) throw illegalArgument("[docs] must contain objects");
-    requireKeys(document, ["_index", "_id", "_source"]);
-    const name = textIn(document, "_index") ?? index;
-    const id = textIn(document, "_id");
+  const common = commonFilterOf(query);
+  requireShortIndex(index);
+  return documents.map((given, at) => {
+    if (!isJsonObject(given)) throw illegalArgument("[docs] must contain objects");
+    const document = withoutDefaults(given, itemDefaults);
+    requireKeys(document, ["_index", "_id", "_source"], itemSyntaxError);
+    const name = scalarTextOf(document["_index"]) ?? index;
+    const id = scalarTextOf(document["_id"]);
     if (name === "") throw invalidRequest(`index is missing for doc ${at}`);
     if (id === undefined) throw invalidRequest(`id is missing for doc ${at}`);
-    return { name, id, filter: filterOfBody(document["_source"]) ?? common };
+    return { name, id, filter: filterOfBody(document["_source"], itemSyntaxError) ?? common };
   });
-}
-
-function textIn(document: JsonObject, key: string): string | undefined {
-  const value = document[key];
-  return typeof value === "string" || isJsonNumber(value) ? String(value) : undefined;
 }

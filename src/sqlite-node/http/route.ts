@@ -17,6 +17,8 @@ export interface RouteRequest {
   /** Uncompressed UTF-8. Empty if the request has none. */
   readonly body: Buffer;
   readonly create: CreateIndex;
+  /** Counts a part of the response as used memory. @throws RestError if the node has too little */
+  readonly hold: (bytes: number) => void;
   /** Time since the request has arrived, in whole milliseconds. */
   readonly tookMs: () => number;
 }
@@ -35,7 +37,7 @@ export interface Route {
   readonly paths: readonly string[];
   readonly permission: NodePermission;
   readonly parameters: readonly string[];
-  /** Omitted if the route takes no body. */
+  /** Omitted if the route does not use its body. */
   readonly bodyBytesMax?: number;
   /** @throws RestError or MasterError */
   readonly respond: (request: RouteRequest, deps: RouteDeps) => Promise<RouteResponse>;

@@ -3,11 +3,14 @@ import { durationMsOf } from "../../api/http/parameters.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { trackedHitsCount } from "../limits.js";
 import type { ShardRequest } from "../queries/messages.js";
+import { withoutDefaults } from "../queries/syntax.js";
 import { preview } from "../request-error.js";
 import { illegalArgument, invalidRequest } from "../requests/errors.js";
 import {
+  countInBodyOf,
   countOf,
-  objectOf,
+  parsingError,
+  requestOf,
   requireKeys,
   sortOfTexts,
   switchOf,
@@ -32,10 +35,15 @@ const sharedKeys = [
   "timeout",
 ];
 
-/** The last three have nothing to change: there are no replica reads, caches or aggregations. */
+/** These tune parts of OpenSearch that do not exist here, and change no result. */
+const tuningParameters = [
+  ...["preference", "request_cache", "typed_keys", "max_concurrent_shard_requests"],
+  ...["batched_reduce_size", "ccs_minimize_roundtrips", "pre_filter_shard_size"],
+];
+
 export const searchParameters: readonly string[] = [
   ...[...sharedKeys, ...sourceParameters, "sort", "rest_total_hits_as_int", "search_type"],
-  ...["allow_partial_search_results", "preference", "request_cache", "typed_keys"],
+  ...["allow_partial_search_results", ...tuningParameters],
 ];
 
 export interface SearchOptions {
@@ -53,20 +61,29 @@ export interface SearchOptions {
 
 /** @throws RestError or MasterError */
 export function searchOptionsOf({ body: bytes, query }: RouteRequest): SearchOptions {
-  const body = objectOf(bytes);
+  const body = withoutDefaults(requestOf(bytes), {
+    explain: false,
+    profile: false,
+    track_scores: false,
+  });
   requireKeys(body, ["query", "sort", "search_after", "_source", ...sharedKeys]);
   const given: JsonObject = { ...body, ...query };
   wordOf("search_type", query["search_type"], ["query_then_fetch"]);
-  const from = countOf("from", given["from"]) ?? 0;
-  const size = countOf("size", given["size"]) ?? 10;
-  const { search_after: searchAfter } = body;
+  for (const name of ["allow_partial_search_results", "request_cache"]) switchOf(name, query[name]);
+  const from = countOf("from", query["from"]) ?? countInBodyOf("from", body["from"]) ?? 0;
+  const size = countOf("size", query["size"]) ?? countInBodyOf("size", body["size"]) ?? 10;
+  const searchAfter = searchAfterOf(body["search_after"]);
   if (searchAfter !== undefined && from > 0) {
     throw invalidRequest("[from] parameter must be set to 0 when [search_after] is used");
   }
-  const sort = [body["sort"] ?? [], sortOfTexts(query["sort"]?.split(",") ?? [])].flat();
+  const sort = sortOf(body["sort"], query["sort"]);
   const filter = filterOfQuery(query) ?? filterOfBody(body["_source"]) ?? wholeSource;
   const isTotalNumber =
     switchOf("rest_total_hits_as_int", query["rest_total_hits_as_int"]) === true;
+  const trackedCount = trackedCountOf(given["track_total_hits"]);
+  if (isTotalNumber && given["track_total_hits"] !== undefined && Number.isFinite(trackedCount)) {
+    throw illegalArgument("[rest_total_hits_as_int] needs [track_total_hits] to be true or false");
+  }
   const isSortedByScore = sort.length === 0 || (sort.length === 1 && isBestFirst(sort[0]));
   return {
     shardRequest: {
@@ -75,16 +92,35 @@ export function searchOptionsOf({ body: bytes, query }: RouteRequest): SearchOpt
       timeoutMs: timeoutMsOf(given["timeout"]),
     },
     ...{ from, filter, isTotalNumber, isSortedByScore, hasSortValues: !isSortedByScore },
-    trackedCount: trackedCountOf(given["track_total_hits"]),
+    trackedCount,
     hasVersions: switchOf("version", given["version"]) === true,
     hasSequences: switchOf("seq_no_primary_term", given["seq_no_primary_term"]) === true,
   };
 }
 
+function sortOf(inBody: unknown, parameter = ""): unknown[] {
+  const added = sortOfTexts(parameter.split(","));
+  if (added.some((key) => typeof key === "string" && key.includes(":"))) {
+    throw illegalArgument("the order in the parameter [sort] must be [asc] or [desc]");
+  }
+  const keys: unknown[] = [inBody ?? [], added].flat();
+  return keys.filter((key) => !isJsonObject(key) || Object.keys(key).length > 0);
+}
+
+function searchAfterOf(given: unknown): unknown {
+  if (given === undefined) return undefined;
+  if (!Array.isArray(given) || given.some((one) => isJsonObject(one) || Array.isArray(one))) {
+    throw parsingError("[search_after] must be an array of sort values");
+  }
+  if (given.length === 0) throw illegalArgument("[search_after] must have at least one value");
+  return given;
+}
+
 function isBestFirst(key: unknown): boolean {
   if (!isJsonObject(key)) return key === "_score";
   const { _score: options } = key;
-  return (isJsonObject(options) ? (options["order"] ?? "desc") : options) === "desc";
+  const order = isJsonObject(options) ? (options["order"] ?? "desc") : options;
+  return Object.keys(key).length === 1 && preview(order).toLowerCase() === "desc";
 }
 
 function trackedCountOf(given: unknown): number | undefined {

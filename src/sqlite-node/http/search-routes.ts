@@ -2,12 +2,16 @@
 import { RestError } from "../../api/http/errors.js";
 import { selectionParameters } from "../../api/http/index-expressions.js";
 import type { Query } from "../../api/http/parameters.js";
-import { bodyBytesMax, hitsMax } from "../limits.js";
-import { illegalArgument } from "../requests/errors.js";
+import type { Steps } from "../../base/steps.js";
+import { bodyBytesMax } from "../limits.js";
+import type { ShardRequest } from "../queries/messages.js";
+import { syntaxErrorOf } from "../queries/search-syntax.js";
+import { itemError } from "../requests/errors.js";
 import type { SearchedIndex } from "../requests/index-names.js";
 import { type Found, type FoundHit, search, type ShardFailure } from "../requests/searches.js";
+import { runSliced } from "../requests/sliced.js";
 import { causeOf } from "./errors.js";
-import { objectOf, requireKeys, switchOf } from "../requests/options.js";
+import { requestOf, parsingError, requireKeys, switchOf } from "../requests/options.js";
 import {
   type Route,
   type RouteDeps,
@@ -36,7 +40,14 @@ export const searchRoutes: readonly Route[] = [
   },
   {
     ...reading,
-    paths: ["/_refresh", "/:index/_refresh", "/_flush", "/:index/_flush"],
+    paths: ["/_refresh", "/:index/_refresh"],
+    permission: "read",
+    parameters: selectionParameters,
+    respond: countCopies,
+  },
+  {
+    ...reading,
+    paths: ["/_flush", "/:index/_flush"],
     permission: "read",
     parameters: [...selectionParameters, "force", "wait_if_ongoing"],
     respond: countCopies,
@@ -45,29 +56,59 @@ export const searchRoutes: readonly Route[] = [
 
 async function respondToSearch(request: RouteRequest, deps: RouteDeps): Promise<RouteResponse> {
   const options = searchOptionsOf(request);
-  const indices = await deps.names.forSearch(request.index, request.query);
-  requireWindow(options.shardRequest.size, indices);
+  const indices = await indicesOf(request, deps, options.shardRequest);
   const found = await search(deps, indices, options.shardRequest);
-  requireResults(found, request.query);
-  const isScored = options.isSortedByScore && found.hits.length > 0;
+  requireResults(found, options.shardRequest, request.query);
+  const bestScore = options.isSortedByScore ? found.hits[0]?.score : undefined;
   const fields = {
     total: totalOf(found.total, options),
-    max_score: isScored ? found.hits[0]?.score : null,
+    max_score: found.shardsCount === 0 ? 0 : (bestScore ?? null),
   };
-  const hits = found.hits.slice(options.from).map((hit) => hitText(hit, options));
+  const page = found.hits.slice(options.from);
+  request.hold(page.reduce((sum, { source = "" }) => sum + source.length, 0));
+  const hits = await runSliced(hitTexts(page, options), deps.clock);
   const isLate = found.failures.some(({ error }) => error.type === "timeout_exception");
   const head = { took: request.tookMs(), timed_out: isLate, _shards: shardsOf(found) };
   return { text: withRawMember(head, "hits", withRawMember(fields, "hits", `[${hits.join()}]`)) };
 }
 
 async function count(request: RouteRequest, deps: RouteDeps): Promise<RouteResponse> {
-  const body = objectOf(request.body);
-  requireKeys(body, ["query"]);
-  const indices = await deps.names.forSearch(request.index, request.query);
-  const shardRequest = { query: body["query"], size: 0, includesSources: false };
+  const shardRequest = countRequestOf(request.body);
+  const indices = await indicesOf(request, deps, shardRequest);
   const found = await search(deps, indices, shardRequest);
-  requireResults(found, request.query);
+  requireResults(found, shardRequest, request.query);
   return { text: JSON.stringify({ count: found.total, _shards: shardsOf(found) }) };
+}
+
+/** For `_count`, OpenSearch has one type for all errors in the syntax. */
+function countRequestOf(bytes: Buffer): ShardRequest {
+  try {
+    const body = requestOf(bytes);
+    requireKeys(body, ["query"]);
+    const request = { query: body["query"], size: 0, includesSources: false };
+    requireSyntax(request);
+    return request;
+  } catch (error) {
+    throw parsingError(itemError(error).message);
+  }
+}
+
+/** Checks the syntax of a search that will reach no shard. */
+async function indicesOf(
+  { index, query }: RouteRequest,
+  { names }: RouteDeps,
+  shardRequest: ShardRequest,
+): Promise<SearchedIndex[]> {
+  const indices = await names.forSearch(index, query).catch(itemError);
+  if (!(indices instanceof RestError) && indices.length > 0) return indices;
+  requireSyntax(shardRequest);
+  if (indices instanceof RestError) throw indices;
+  return indices;
+}
+
+function requireSyntax(request: ShardRequest): void {
+  const error = syntaxErrorOf(request);
+  if (error !== undefined) throw new RestError(400, error.type, error.message);
 }
 
 /** An acknowledged document is on disk and searchable, so there is no other work. */
@@ -85,24 +126,15 @@ async function countCopies(
   return { text: JSON.stringify({ _shards: counts }) };
 }
 
-function requireWindow(size: number, indices: readonly SearchedIndex[]): void {
-  for (const { index } of indices) {
-    const setting = Number(index.settings.custom["index.max_result_window"] ?? hitsMax);
-    const max = Math.min(setting, hitsMax);
-    if (size <= max) continue;
-    const reason =
-      `Result window is too large, from + size must be less than or equal to: [${max}] but was ` +
-      `[${size}]; use [search_after] to get more hits`;
-    throw searchFailed([{ index, number: 0, error: illegalArgument(reason) }], "all shards failed");
-  }
-}
-
 /** @throws RestError unless some shard has a result, and the client accepts a partial one. */
-function requireResults({ failures, shardsCount }: Found, query: Query): void {
-  // OpenSearch finds errors in the syntax before it sends a search to the shards.
-  const syntax = failures.find(({ error }) => error.type.includes("pars"));
-  if (syntax !== undefined) throw syntax.error;
+function requireResults(
+  { failures, shardsCount }: Found,
+  request: ShardRequest,
+  query: Query,
+): void {
   if (failures.length === 0) return;
+  // OpenSearch finds errors in the syntax before it sends a search to the shards.
+  requireSyntax(request);
   if (failures.length === shardsCount) throw searchFailed(failures, "all shards failed");
   const name = "allow_partial_search_results";
   if (switchOf(name, query[name]) === false) throw searchFailed(failures, "Partial shards failure");
@@ -135,7 +167,13 @@ function totalOf(total: number, { trackedCount, isTotalNumber }: SearchOptions):
   return { value: Math.min(total, trackedCount), relation: total > trackedCount ? "gte" : "eq" };
 }
 
-function hitText(hit: FoundHit, options: SearchOptions): string {
+function* hitTexts(hits: readonly FoundHit[], options: SearchOptions): Steps<string[]> {
+  const texts: string[] = [];
+  for (const hit of hits) texts.push(yield* hitText(hit, options));
+  return texts;
+}
+
+function* hitText(hit: FoundHit, options: SearchOptions): Steps<string> {
   const { filter, hasVersions, hasSequences, hasSortValues } = options;
   const fields = {
     _index: hit.indexName,
@@ -148,6 +186,6 @@ function hitText(hit: FoundHit, options: SearchOptions): string {
   return withRawMember(
     fields,
     "_source",
-    filter === false ? undefined : filter(hit.source ?? "{}"),
+    filter === false ? undefined : yield* filter(hit.source ?? "{}"),
   );
 }

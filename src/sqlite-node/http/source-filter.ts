@@ -1,8 +1,10 @@
 /** Selects fields of a document: `_source` with includes and excludes. */
+import type { RestError } from "../../api/http/errors.js";
 import type { Query } from "../../api/http/parameters.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
-import { parseJson } from "../../base/exact-number.js";
+import { parseJsonSteps } from "../../base/exact-number.js";
 import { globOf } from "../../base/glob.js";
+import type { Steps } from "../../base/steps.js";
 import { sourcePatternsMax } from "../limits.js";
 import { parsingError, requireKeys } from "../requests/options.js";
 
@@ -11,9 +13,12 @@ export const sourceParameters: readonly string[] = [
 ];
 
 /** Takes and returns JSON. False means that the response has no `_source`. */
-export type SourceFilter = false | ((source: string) => string);
+export type SourceFilter = false | ((source: string) => Steps<string>);
 
-export const wholeSource: SourceFilter = (source) => source;
+export const wholeSource: SourceFilter = function* (source) {
+  yield;
+  return source;
+};
 
 type Matcher = (path: string) => boolean;
 
@@ -31,19 +36,21 @@ export function filterOfQuery(query: Query): SourceFilter | undefined {
 }
 
 /** @throws RestError */
-export function filterOfBody(given: unknown): SourceFilter | undefined {
+export function filterOfBody(
+  given: unknown,
+  errorOf: (reason: string) => RestError = parsingError,
+): SourceFilter | undefined {
   if (given === undefined) return undefined;
   if (typeof given === "boolean") return given && wholeSource;
+  const patternsOf = (names: unknown): string[] => {
+    const list: unknown[] = [names].flat();
+    if (list.every((one) => typeof one === "string")) return list;
+    throw errorOf("[_source] must be true, false, or names of fields");
+  };
   if (!isJsonObject(given)) return filterOf(patternsOf(given), []);
-  requireKeys(given, ["includes", "excludes", "include", "exclude"]);
+  requireKeys(given, ["includes", "excludes", "include", "exclude"], errorOf);
   const { includes = given["include"] ?? [], excludes = given["exclude"] ?? [] } = given;
   return filterOf(patternsOf(includes), patternsOf(excludes));
-}
-
-function patternsOf(given: unknown): string[] {
-  const list: unknown[] = [given].flat();
-  if (list.every((one) => typeof one === "string")) return list;
-  throw parsingError("[_source] must be true, false, or names of fields");
 }
 
 function filterOf(includes: readonly string[], excludes: readonly string[]): SourceFilter {
@@ -52,9 +59,16 @@ function filterOf(includes: readonly string[], excludes: readonly string[]): Sou
   if (count > sourcePatternsMax) {
     throw parsingError(`[_source] has more than ${sourcePatternsMax} names; use patterns`);
   }
-  const isIncluded = includes.length === 0 ? (): boolean => true : matcherOf(includes);
-  const rules = { isIncluded, isExcluded: matcherOf(excludes) };
-  return (source) => JSON.stringify(selectFields(parseJson(source) as JsonObject, "", rules));
+  return function* (source) {
+    const isIncluded = includes.length === 0 ? (): boolean => true : matcherOf(includes);
+    const rules = {
+      isIncluded,
+      isExcluded: matcherOf(excludes),
+      mayExcludeInside: innerMatcherOf(excludes),
+    };
+    const object = (yield* parseJsonSteps(source)) as JsonObject;
+    return JSON.stringify(yield* selectFields(object, "", rules));
+  };
 }
 
 /** A pattern also matches the fields inside the objects that it matches. */
@@ -63,26 +77,55 @@ function matcherOf(patterns: readonly string[]): Matcher {
   return (path) => globs.some((matches) => matches(path));
 }
 
+/** The matcher is true if a pattern can match a field inside the path. */
+function innerMatcherOf(patterns: readonly string[]): Matcher {
+  return (path) =>
+    patterns.some((pattern) => {
+      const star = pattern.indexOf("*");
+      const isInside = pattern.startsWith(`${path}.`);
+      return isInside || (star >= 0 && `${path}.`.startsWith(pattern.slice(0, star)));
+    });
+}
+
 interface Rules {
   readonly isIncluded: Matcher;
   readonly isExcluded: Matcher;
+  readonly mayExcludeInside: Matcher;
 }
 
-function selectFields(object: JsonObject, prefix: string, rules: Rules): JsonObject {
-  const members = Object.entries(object).flatMap(([key, value]) => {
+interface Field {
+  readonly path: string;
+  readonly isIncluded: boolean;
+}
+
+function* selectFields(object: JsonObject, prefix: string, rules: Rules): Steps<JsonObject> {
+  const members: [string, unknown][] = [];
+  for (const key of Object.keys(object)) {
+    yield;
     const path = `${prefix}${key}`;
-    if (rules.isExcluded(path)) return [];
-    return select(value, path, rules).map((selected) => [key, selected] as const);
-  });
+    if (rules.isExcluded(path)) continue;
+    const isIncluded = rules.isIncluded(path);
+    const isWhole = isIncluded && !rules.mayExcludeInside(path);
+    const part = isWhole ? object[key] : yield* select(object[key], { path, isIncluded }, rules);
+    if (part !== undefined && (isIncluded || !isEmpty(part))) members.push([key, part]);
+  }
   return Object.fromEntries(members);
 }
 
-/** Returns the selected part of a value in a list, which is empty if nothing is selected. */
-function select(value: unknown, path: string, rules: Rules): unknown[] {
-  const isIncluded = rules.isIncluded(path);
-  if (!isJsonObject(value) && !Array.isArray(value)) return isIncluded ? [value] : [];
-  const part = Array.isArray(value)
-    ? value.flatMap((element: unknown) => select(element, path, rules))
-    : selectFields(value, `${path}.`, rules);
-  return isIncluded || Object.keys(part).length > 0 ? [part] : [];
+/** Returns undefined for a scalar that is not selected. Arrays lose their empty elements. */
+function* select(value: unknown, field: Field, rules: Rules): Steps<unknown> {
+  if (isJsonObject(value)) return yield* selectFields(value, `${field.path}.`, rules);
+  if (!Array.isArray(value)) return field.isIncluded ? value : undefined;
+  const parts: unknown[] = [];
+  for (const element of value) {
+    const part = yield* select(element, field, rules);
+    if (part !== undefined && !isEmpty(part)) parts.push(part);
+    yield;
+  }
+  return parts;
+}
+
+function isEmpty(value: unknown): boolean {
+  if (Array.isArray(value)) return value.length === 0;
+  return isJsonObject(value) && Object.keys(value).length === 0;
 }

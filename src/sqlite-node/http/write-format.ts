@@ -4,17 +4,24 @@ import { durationMsOf, type Query } from "../../api/http/parameters.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import type { Operation } from "../../node-library/documents.js";
 import { idBytesMax } from "../../node-library/replication/limits.js";
+import { withoutDefaults } from "../queries/syntax.js";
 import { invalidRequest } from "../requests/errors.js";
 import type { WriteOptions, Written } from "../requests/writes.js";
-import { countOf, objectOf, requireKeys, switchOf, wordOf } from "../requests/options.js";
+import { type countOf, objectOf, requireKeys, wordOf } from "../requests/options.js";
 import type { RouteRequest } from "./route.js";
 
-export const writeParameters: readonly string[] = ["refresh", "timeout", "wait_for_active_shards"];
+export const writeParameters: readonly string[] = [
+  "refresh",
+  "timeout",
+  "wait_for_active_shards",
+  "require_alias",
+];
 
 /** `refresh` needs no work, because an acknowledged document is searchable. @throws RestError */
 export function writeOptionsOf({ query, create }: RouteRequest): WriteOptions {
   wordOf("refresh", query["refresh"], ["true", "false", "wait_for", ""]);
   wordOf("wait_for_active_shards", query["wait_for_active_shards"], ["1", "0"]);
+  wordOf("require_alias", query["require_alias"], ["false"]);
   return { create, waitMs: durationMsOf(query, "timeout") };
 }
 
@@ -22,9 +29,12 @@ export function writeOptionsOf({ query, create }: RouteRequest): WriteOptions {
 export function conditionOf(
   action: Operation["action"],
   options: JsonObject,
+  parse: typeof countOf,
 ): Pick<Operation, "expected"> {
-  const sequence = countOf("if_seq_no", options["if_seq_no"]);
-  const term = countOf("if_primary_term", options["if_primary_term"]) ?? 0;
+  const sequence = parse("if_seq_no", options["if_seq_no"]);
+  const term = parse("if_primary_term", options["if_primary_term"]) ?? 0;
+  // The primary merges an update in one step, so it never needs a retry.
+  const retriesCount = parse("retry_on_conflict", options["retry_on_conflict"]) ?? 0;
   if (sequence === undefined) {
     if (term === 0) return {};
     throw invalidRequest(`ifSeqNo is unassigned, but primary term is [${term}]`);
@@ -35,6 +45,9 @@ export function conditionOf(
   }
   if (action === "upsert")
     throw invalidRequest("compare and write operations can not be used with upsert");
+  if (action === "update" && retriesCount > 0) {
+    throw invalidRequest("compare and write operations can not be retried");
+  }
   return { expected: { sequence, term } };
 }
 
@@ -47,16 +60,21 @@ export function requireShortId(id: string): void {
   );
 }
 
+const updateDefaults = { detect_noop: true, scripted_upsert: false, _source: false };
+
 /** Parses the body of an update. @throws RestError */
 export function updateOf(body: Buffer): Pick<Operation, "action" | "source"> {
-  const fields = objectOf(body);
   const errorOf = (reason: string): RestError =>
     new RestError(400, "x_content_parse_exception", reason);
+  const fields = withoutDefaults(objectOf(body, errorOf), updateDefaults);
   requireKeys(fields, ["doc", "doc_as_upsert"], errorOf);
-  const { doc } = fields;
+  const { doc, doc_as_upsert: upsert = false } = fields;
   if (doc === undefined) throw invalidRequest("script or doc is missing");
   if (!isJsonObject(doc)) throw errorOf("[doc] must be an object");
-  const isUpsert = switchOf("doc_as_upsert", fields["doc_as_upsert"]) === true;
+  const isUpsert = upsert === true || upsert === "true";
+  if (!isUpsert && upsert !== false && upsert !== "false") {
+    throw errorOf("[doc_as_upsert] must be true or false");
+  }
   return { action: isUpsert ? "upsert" : "update", source: Buffer.from(JSON.stringify(doc)) };
 }
 
@@ -65,9 +83,14 @@ export function statusOf({ result }: Written): number {
   return result === "not_found" ? 404 : 200;
 }
 
-export function fieldsOf(id: string, written: Written, { refresh }: Query): object {
+export function fieldsOf(
+  id: string,
+  written: Written,
+  { query: { refresh }, isBulk }: { readonly query: Query; readonly isBulk: boolean },
+): object {
   const { index, result, copiesCount } = written;
-  const isNoop = result === "noop";
+  // In a bulk request, OpenSearch reports the copies also for an update without effect.
+  const isNoop = result === "noop" && !isBulk;
   const total = isNoop ? 0 : index.replicasCount + 1;
   return {
     _index: index.name,

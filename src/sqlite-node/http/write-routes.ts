@@ -1,11 +1,10 @@
 /** The routes that write one document. */
-import { RestError } from "../../api/http/errors.js";
 import { assertDefined } from "../../base/assert.js";
 import type { Operation } from "../../node-library/documents.js";
 import { bodyBytesMax } from "../limits.js";
 import { invalidRequest } from "../requests/errors.js";
 import { applyWrites, newDocumentId } from "../requests/writes.js";
-import { countOf, wordOf } from "../requests/options.js";
+import { countOf, requiredBody, wordOf } from "../requests/options.js";
 import type { Route, RouteDeps, RouteRequest, RouteResponse } from "./route.js";
 import { conditionOf, fieldsOf, requireShortId, statusOf, updateOf } from "./write-format.js";
 import { writeOptionsOf, writeParameters } from "./write-format.js";
@@ -20,7 +19,7 @@ export const writeRoutes: readonly Route[] = [
     paths: ["/:index/_doc/:id"],
     parameters: [...parameters, "op_type"],
     respond: (request, deps) => {
-      const action = wordOf("op_type", request.query["op_type"], ["index", "create"]) ?? "index";
+      const action = actionOf(request, ["index", "create"]) ?? "index";
       return write(request, deps, { action, source: requiredBody(request) });
     },
   },
@@ -28,9 +27,9 @@ export const writeRoutes: readonly Route[] = [
     ...withBody,
     methods: ["POST"],
     paths: ["/:index/_doc"],
-    parameters: [...writeParameters, "op_type"],
+    parameters: [...parameters, "op_type"],
     respond: (request, deps) => {
-      wordOf("op_type", request.query["op_type"], ["index", "create"]);
+      actionOf(request, ["index", "create"]);
       const operation = { action: "create", source: requiredBody(request) } as const;
       return write({ ...request, id: newDocumentId() }, deps, operation);
     },
@@ -41,7 +40,7 @@ export const writeRoutes: readonly Route[] = [
     paths: ["/:index/_create/:id"],
     parameters: [...parameters, "op_type"],
     respond: (request, deps) => {
-      wordOf("op_type", request.query["op_type"], ["create"]);
+      actionOf(request, ["create"]);
       return write(request, deps, { action: "create", source: requiredBody(request) });
     },
   },
@@ -49,10 +48,9 @@ export const writeRoutes: readonly Route[] = [
     ...withBody,
     methods: ["POST"],
     paths: ["/:index/_update/:id"],
-    parameters: [...parameters, "retry_on_conflict"],
+    parameters: [...parameters, "retry_on_conflict", "_source"],
     respond: (request, deps) => {
-      // The primary merges an update in one step, so it never conflicts with another write.
-      countOf("retry_on_conflict", request.query["retry_on_conflict"]);
+      wordOf("_source", request.query["_source"], ["false"]);
       return write(request, deps, updateOf(request.body));
     },
   },
@@ -65,9 +63,11 @@ export const writeRoutes: readonly Route[] = [
   },
 ];
 
-function requiredBody({ body }: RouteRequest): Buffer {
-  if (body.length > 0) return body;
-  throw new RestError(400, "parse_exception", "request body is required");
+function actionOf<Action extends string>(
+  { query }: RouteRequest,
+  actions: readonly Action[],
+): Action | undefined {
+  return wordOf("op_type", query["op_type"]?.toLowerCase(), actions);
 }
 
 async function write(
@@ -78,11 +78,14 @@ async function write(
   const { index, id, query } = request;
   if (id === "") throw invalidRequest("id is missing");
   if (operation.action !== "delete") requireShortId(id);
-  const one = { ...operation, ...conditionOf(operation.action, query), index, id };
+  const one = { ...operation, ...conditionOf(operation.action, query, countOf), index, id };
   const [first] = await applyWrites(deps, [one], writeOptionsOf(request));
   const result = assertDefined(first, "the write has a result");
   if ("error" in result) throw result.error;
-  const response = { status: statusOf(result), text: JSON.stringify(fieldsOf(id, result, query)) };
+  const response = {
+    status: statusOf(result),
+    text: JSON.stringify(fieldsOf(id, result, { query, isBulk: false })),
+  };
   if (result.result !== "created") return response;
   const location = `/${encodeURIComponent(result.index.name)}/_doc/${encodeURIComponent(id)}`;
   return { ...response, location };

@@ -10,6 +10,7 @@ import { RequestError } from "../request-error.js";
 import type { BoolClause, Bound, Clause } from "./clause.js";
 import { prefixBounds } from "./field-clauses.js";
 import { joined, raw, sql, storedValueOf, type FieldNumberOf, type Sql } from "./sql.js";
+import { tooManyClauses } from "./syntax.js";
 
 type ClauseOf<Name> = Extract<Clause, { is: Name }>;
 
@@ -76,9 +77,7 @@ class Translation {
 
   #count(count: number): void {
     this.#clausesCount += count;
-    if (this.#clausesCount <= clausesMax) return;
-    const reason = `the query has more than ${clausesMax} clauses and words`;
-    throw new RequestError("too_many_clauses", reason);
+    if (this.#clausesCount > clausesMax) throw tooManyClauses();
   }
 
   #valueCondition(clause: ClauseOf<"exists" | "values" | "range">): Sql {

@@ -4,10 +4,11 @@ import type { Mapping } from "../documents/mapping.js";
 import { integerBounds, kindOfType, numberOf, valueOf } from "../documents/values.js";
 import type { FieldRule, FieldType, Scalar, Value } from "../documents/values.js";
 import { wordsOf } from "../documents/words.js";
+import { clausesMax } from "../limits.js";
 import { preview, RequestError } from "../request-error.js";
 import { atLeast, bestOf, none } from "./clause.js";
 import type { Bound, Clause, Comparison, IndexedField } from "./clause.js";
-import { shouldCountOf } from "./syntax.js";
+import { shouldCountOf, tooManyClauses } from "./syntax.js";
 
 export interface Target {
   readonly field: IndexedField;
@@ -69,6 +70,7 @@ export function matchClause(target: Target, text: Scalar, options: MatchOptions)
   const { mode, minimumShouldMatch } = options;
   const words = wordsOf(String(text));
   if (words.length === 0) return none;
+  if (words.length > clausesMax) throw tooManyClauses();
   if (minimumShouldMatch === undefined || words.length === 1) {
     return { is: "words", field, words, mode };
   }

@@ -32,6 +32,7 @@ function keySql(key: SortKey, numberOf: FieldNumberOf): Sql {
   if (key.by === "_score") return sql`score`;
   if (key.by === "_id") return sql`(SELECT id FROM documents WHERE number = hit.document)`;
   if (key.by === "_doc") return sql`(SELECT sequence FROM documents WHERE number = hit.document)`;
+  if ("constant" in key.by) return sql`${storedValueOf(key.by.constant)}`;
   return sql`coalesce((SELECT ${raw(key.mode)}(value) FROM field_values
     WHERE document = hit.document AND field = ${numberOf(key.by) ?? 0}), ${missingValueOf(key)})`;
 }

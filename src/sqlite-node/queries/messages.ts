@@ -14,6 +14,10 @@ export interface ShardRequest {
   /** If given, the hits end before their sources exceed this size. */
   readonly hitsBytesMax?: number;
   readonly timeoutMs?: number | undefined;
+  /** The value of the sort key `_index`. */
+  readonly indexName?: string;
+  /** Queries of aliases. If there are any, a document must also match one of them. */
+  readonly filters?: readonly unknown[];
 }
 
 /**
@@ -55,6 +59,15 @@ export type ShardResult =
 
 export function encodeRequest(request: ShardRequest): Uint8Array {
   return Buffer.from(JSON.stringify(request));
+}
+
+/** Adds members to an encoded request, so that a large query is converted only once. */
+export function withIndex(
+  request: Uint8Array,
+  members: Required<Pick<ShardRequest, "indexName" | "filters">>,
+): Uint8Array {
+  const rest = Buffer.from(`,${JSON.stringify(members).slice(1)}`);
+  return Buffer.concat([request.subarray(0, -1), rest]);
 }
 
 export function decodeRequest(bytes: Uint8Array): ShardRequest {

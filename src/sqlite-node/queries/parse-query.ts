@@ -4,18 +4,28 @@ import { ownValue } from "../../base/own-value.js";
 import { isSupportedDateFormat } from "../documents/dates.js";
 import type { Mapping } from "../documents/mapping.js";
 import { numberOf, type Scalar } from "../documents/values.js";
-import { queryLevelsMax } from "../limits.js";
+import { clausesMax, matchedLengthMax, queryLevelsMax } from "../limits.js";
 import { preview } from "../request-error.js";
 import { atLeast, bestOf, type Clause, type Comparison } from "./clause.js";
 import { matchClause, prefixClause, rangeClause, targetsOf, termsClause } from "./field-clauses.js";
 import type { MatchOptions, Target } from "./field-clauses.js";
-import { choiceOf, listOf, onlyMemberOf, optionsOf, scalarOf } from "./syntax.js";
-import { shouldCountOf, syntaxError } from "./syntax.js";
+import {
+  asContent,
+  choiceOf,
+  invalidValue,
+  listOf,
+  onlyMemberOf,
+  optionsOf,
+  scalarOf,
+} from "./syntax.js";
+import { shouldCountOf, syntaxError, tooManyClauses } from "./syntax.js";
 
 interface Context {
   readonly mapping: Mapping;
   /** Number of `bool` queries around this one. */
   readonly level: number;
+  /** Counts queries, so that a large request is rejected before it is converted. */
+  readonly count: (queriesCount: number) => void;
 }
 
 const parsers: Readonly<Record<string, (body: unknown, context: Context) => Clause>> = {
@@ -29,14 +39,36 @@ const parsers: Readonly<Record<string, (body: unknown, context: Context) => Clau
   range: parseRange,
   prefix: parsePrefix,
   exists: parseExists,
-  bool: parseBool,
+  bool: (body, context) => asContent(() => parseBool(body, context)),
 };
 
 /** @throws RequestError */
-export function parseQuery(query: unknown, mapping: Mapping, level = 0): Clause {
+export function parseQuery(query: unknown, mapping: Mapping): Clause {
+  let total = 0;
+  const count = (queriesCount: number): void => {
+    total += queriesCount;
+    if (total > clausesMax) throw tooManyClauses();
+  };
+  return parseClause(query, { mapping, level: 0, count });
+}
+
+/** A document must also match one of the filters, if there are any. @throws RequestError */
+export function parseFilteredQuery(
+  query: unknown,
+  filters: readonly unknown[],
+  mapping: Mapping,
+): Clause {
+  const clause = parseQuery(query, mapping);
+  if (filters.length === 0) return clause;
+  const filter = [bestOf(filters.map((one) => parseQuery(one, mapping)))];
+  return { is: "bool", must: [clause], filter, should: [], mustNot: [], shouldCountMin: 0 };
+}
+
+function parseClause(query: unknown, context: Context): Clause {
+  context.count(1);
   const [name, body] = onlyMemberOf("query", query);
   const parse = ownValue(parsers, name);
-  if (parse !== undefined) return parse(body, { mapping, level });
+  if (parse !== undefined) return parse(body, context);
   const supported = Object.keys(parsers).join(", ");
   throw syntaxError(`query [${preview(name)}] is not supported; use one of [${supported}]`);
 }
@@ -45,7 +77,7 @@ function boosted(clause: Clause, { boost: given }: JsonObject): Clause {
   if (given === undefined) return clause;
   const boost = Number(numberOf(scalarOf("boost", given)));
   if (boost >= 0 && boost <= 1e9) return { is: "boosted", clause, boost };
-  throw syntaxError("[boost] must be a number from 0 to 1000000000");
+  throw invalidValue("[boost] must be a number from 0 to 1000000000");
 }
 
 /** Reads `{ FIELD: VALUE }` or `{ FIELD: { KEY: VALUE, ... } }`. KEY is the first of `keys`. */
@@ -57,6 +89,9 @@ function fieldQueryOf(
   const [name, given] = onlyMemberOf(owner, body);
   const long = isJsonObject(given) ? given : { [keys[0]]: given };
   const options = optionsOf(owner, long, [...keys, "boost"]);
+  if (keys[0] === "value" && (options["value"] ?? null) === null) {
+    throw invalidValue(`[${owner}] needs a value`);
+  }
   return { name, value: scalarOf(`${owner}.${keys[0]}`, options[keys[0]]), options };
 }
 
@@ -90,7 +125,7 @@ function parseMatchPhrase(body: unknown, { mapping }: Context): Clause {
   return boosted(match(name, mapping, value, { mode: "phrase" }), options);
 }
 
-function parseMultiMatch(body: unknown, { mapping }: Context): Clause {
+function parseMultiMatch(body: unknown, { mapping, count }: Context): Clause {
   const keys = ["query", "fields", "type", "operator", "minimum_should_match", "boost"];
   const options = optionsOf("multi_match", body, keys);
   const text = scalarOf("multi_match.query", options["query"]);
@@ -99,6 +134,10 @@ function parseMultiMatch(body: unknown, { mapping }: Context): Clause {
   const fields = listOf(options["fields"]).map((field) => String(scalarOf("fields", field)));
   if (fields.length === 0 || fields.some((field) => field.includes("*"))) {
     throw syntaxError("[multi_match] needs a list of [fields], and does not support patterns");
+  }
+  count(fields.length - 1);
+  if (String(text).length * fields.length > matchedLengthMax) {
+    throw syntaxError("the text of [multi_match] is too long for so many [fields]");
   }
   const clauses = fields.map((field) => {
     const [name = "", boost] = field.split("^");
@@ -133,28 +172,44 @@ const comparisons: Readonly<Record<string, Comparison>> = {
   lte: "<=",
 };
 
+const olderRangeKeys = ["from", "to", "include_lower", "include_upper"];
+
 function parseRange(body: unknown, { mapping }: Context): Clause {
   const [name, given] = onlyMemberOf("range", body);
-  const options = optionsOf("range", given, [...Object.keys(comparisons), "format", "boost"]);
+  const options = optionsOf("range", given, [
+    ...Object.keys(comparisons),
+    ...olderRangeKeys,
+    "format",
+    "boost",
+  ]);
   const { format } = options;
   if (format !== undefined && !(typeof format === "string" && isSupportedDateFormat(format))) {
     throw syntaxError(`[range] does not support the date format [${preview(format)}]`);
   }
-  // Of two bounds on the same side, the last one counts.
-  const sides = new Map<string, [Comparison, unknown]>();
-  for (const [key, value] of Object.entries(options)) {
-    const comparison = comparisons[key];
-    if (comparison !== undefined) sides.set(comparison.charAt(0), [comparison, value]);
-  }
-  const bounds = [...sides.values()]
-    .filter(([, value]) => value !== null)
-    .map(([comparison, value]): [Comparison, Scalar] => [comparison, scalarOf("range", value)]);
+  const bounds = [...boundOf(">", options), ...boundOf("<", options)];
   if (bounds.length === 0) return boosted(exists(name, mapping), options);
   const clause = onField(name, mapping, (target) => {
     const rule = format === undefined ? target.rule : { ...target.rule, format };
     return rangeClause({ ...target, rule }, bounds);
   });
   return boosted(clause, options);
+}
+
+/** Of two options for the same side, the last one counts. */
+function boundOf(side: ">" | "<", options: JsonObject): [Comparison, Scalar][] {
+  const [valueKey, inclusionKey] =
+    side === ">" ? ["from", "include_lower"] : ["to", "include_upper"];
+  let comparison: Comparison = `${side}=`;
+  let bound: unknown = null;
+  for (const [key, value] of Object.entries(options)) {
+    const named = comparisons[key];
+    if (named?.startsWith(side) === true) [comparison, bound] = [named, value];
+    if (key === valueKey) bound = value;
+    if (key !== inclusionKey) continue;
+    const isIncluded = choiceOf(key, preview(value), ["true", "false"]) === "true";
+    comparison = isIncluded ? `${side}=` : side;
+  }
+  return bound === null ? [] : [[comparison, scalarOf("range", bound)]];
 }
 
 function parsePrefix(body: unknown, { mapping }: Context): Clause {
@@ -166,6 +221,7 @@ function parsePrefix(body: unknown, { mapping }: Context): Clause {
 function parseExists(body: unknown, { mapping }: Context): Clause {
   const options = optionsOf("exists", body, ["field", "boost"]);
   const name = String(scalarOf("exists.field", options["field"]));
+  if (name === "") throw invalidValue("[exists] has an empty name");
   if (name.includes("*")) throw syntaxError("[exists] does not support patterns");
   return boosted(exists(name, mapping), options);
 }
@@ -177,14 +233,15 @@ function exists(name: string, mapping: Mapping): Clause {
   return { is: "exists", name };
 }
 
-function parseBool(body: unknown, { mapping, level }: Context): Clause {
+function parseBool(body: unknown, context: Context): Clause {
+  const { level } = context;
   if (level >= queryLevelsMax) {
     throw syntaxError(`[bool] queries are nested more than ${queryLevelsMax} levels deep`);
   }
   const keys = ["must", "filter", "should", "must_not", "minimum_should_match", "boost"];
   const options = optionsOf("bool", body, keys);
   const clausesOf = (key: string): Clause[] =>
-    listOf(options[key]).map((query) => parseQuery(query, mapping, level + 1));
+    listOf(options[key]).map((query) => parseClause(query, { ...context, level: level + 1 }));
   const [must, filter] = [clausesOf("must"), clausesOf("filter")];
   const [should, mustNot] = [clausesOf("should"), clausesOf("must_not")];
   const given = options["minimum_should_match"];

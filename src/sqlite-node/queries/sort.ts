@@ -3,19 +3,19 @@ import { isJsonObject } from "../../base/canonical-json.js";
 import { exactNumberOf } from "../../base/exact-number.js";
 import { textOf } from "../documents/body.js";
 import type { Mapping } from "../documents/mapping.js";
-import { integerBounds, isScalar, numberOf, valueOf } from "../documents/values.js";
+import { integerBounds, isScalar, kindOfType, numberOf, valueOf } from "../documents/values.js";
 import type { FieldRule, FieldType, Value } from "../documents/values.js";
 import { sortKeysMax } from "../limits.js";
 import { preview, RequestError } from "../request-error.js";
 import type { IndexedField } from "./clause.js";
 import { fieldError, targetsOf } from "./field-clauses.js";
-import type { SortValue } from "./messages.js";
+import type { ShardRequest, SortValue } from "./messages.js";
 import type { FieldNumberOf, SqlValue } from "./sql.js";
-import { choiceOf, listOf, onlyMemberOf, optionsOf, syntaxError } from "./syntax.js";
+import { asContent, choiceOf, listOf, optionsOf, syntaxError } from "./syntax.js";
 
 export interface SortKey {
   /** `_doc` is the sequence number, which is the same on all copies. */
-  readonly by: "_score" | "_id" | "_doc" | IndexedField;
+  readonly by: "_score" | "_id" | "_doc" | IndexedField | { readonly constant: string };
   readonly rule: FieldRule;
   readonly isDescending: boolean;
   /** Selects one of several values of a document. */
@@ -26,35 +26,64 @@ export interface SortKey {
 const specialTypes = { _score: "double", _id: "keyword", _doc: "long" } as const;
 
 /** @throws RequestError */
-export function parseSort(sort: unknown, mapping: Mapping, numberOf: FieldNumberOf): SortKey[] {
-  const list = listOf(sort);
-  if (list.length > sortKeysMax) throw syntaxError(`[sort] has more than ${sortKeysMax} keys`);
-  return list.map((element) => {
-    const [name, given] =
-      typeof element === "string" ? [element, {}] : onlyMemberOf("sort", element);
-    const long = isJsonObject(given) ? given : { order: given };
-    const options = optionsOf("sort", long, ["order", "mode", "missing", "unmapped_type"]);
-    const order = options["order"] ?? (name === "_score" ? "desc" : "asc");
-    const isDescending = choiceOf("order", order, ["asc", "desc"]) === "desc";
-    return {
-      ...(name === "_score" || name === "_id" || name === "_doc"
-        ? { by: name, rule: { type: specialTypes[name] } }
-        : sortFieldOf(name, mapping, numberOf, "unmapped_type" in options)),
-      isDescending,
-      mode: choiceOf("mode", options["mode"], isDescending ? ["max", "min"] : ["min", "max"]),
-      isMissingFirst: choiceOf("missing", options["missing"], ["_last", "_first"]) === "_first",
-    };
+export function parseSort(
+  { sort, indexName = "" }: Pick<ShardRequest, "sort" | "indexName">,
+  mapping: Mapping,
+  numberOf: FieldNumberOf,
+): SortKey[] {
+  // One object can have several keys.
+  const list = listOf(sort).flatMap((element): [string, unknown][] => {
+    if (typeof element === "string") return [[element, {}]];
+    if (isJsonObject(element)) return Object.entries(element);
+    throw new RequestError("illegal_argument_exception", "[sort] must have names and objects");
   });
+  if (list.length > sortKeysMax) throw syntaxError(`[sort] has more than ${sortKeysMax} keys`);
+  return list.map(([name, given]) => {
+    const { unmappedType, ...order } = isJsonObject(given)
+      ? asContent(() => orderOf(name, given))
+      : orderOf(name, { order: given });
+    const key =
+      metadataKeyOf(name, indexName) ?? sortFieldOf(name, mapping, numberOf, unmappedType);
+    return { ...key, ...order };
+  });
+}
+
+function orderOf(
+  name: string,
+  given: unknown,
+): Omit<SortKey, "by" | "rule"> & { readonly unmappedType: FieldType | undefined } {
+  const options = optionsOf("sort", given, ["order", "mode", "missing", "unmapped_type"]);
+  const order = options["order"] ?? (name === "_score" ? "desc" : "asc");
+  const isDescending = choiceOf("order", order, ["asc", "desc"]) === "desc";
+  return {
+    isDescending,
+    mode: choiceOf("mode", options["mode"], isDescending ? ["max", "min"] : ["min", "max"]),
+    isMissingFirst: choiceOf("missing", options["missing"], ["_last", "_first"]) === "_first",
+    unmappedType: unmappedTypeOf(options["unmapped_type"]),
+  };
+}
+
+function metadataKeyOf(name: string, indexName: string): Pick<SortKey, "by" | "rule"> | undefined {
+  if (name === "_index") return { by: { constant: indexName }, rule: { type: "keyword" } };
+  if (name !== "_score" && name !== "_id" && name !== "_doc") return undefined;
+  return { by: name, rule: { type: specialTypes[name] } };
+}
+
+function unmappedTypeOf(given: unknown): FieldType | undefined {
+  if (given === undefined) return undefined;
+  const types = Object.keys(kindOfType).filter((type) => type !== "text" && type !== "number");
+  if (types.some((type) => type === given)) return given as FieldType;
+  throw fieldError(`[unmapped_type] must be one of [${types.join(", ")}]`);
 }
 
 function sortFieldOf(
   name: string,
   mapping: Mapping,
   numberOf: FieldNumberOf,
-  allowsUnknown: boolean,
+  unmappedType: FieldType | undefined,
 ): Pick<SortKey, "by" | "rule"> {
   const targets = targetsOf(name, mapping);
-  if (targets.length === 0 && !allowsUnknown) {
+  if (targets.length === 0 && unmappedType === undefined) {
     throw fieldError(`No mapping found for [${preview(name)}] in order to sort on`);
   }
   // An unmapped field sorts by the first of these kinds that the shard has.
@@ -62,8 +91,8 @@ function sortFieldOf(
     .flatMap((kind) => targets.filter(({ field }) => field.kind === kind))
     .find(({ field, isMapped }) => isMapped || numberOf(field) !== undefined);
   if (target === undefined) {
-    const type = name.endsWith(".keyword") ? "keyword" : "number";
-    return { by: { name, kind: type }, rule: { type } };
+    const type = unmappedType ?? (name.endsWith(".keyword") ? "keyword" : "number");
+    return { by: { name, kind: kindOfType[type] }, rule: { type } };
   }
   if (target.field.kind !== "text") return { by: target.field, rule: target.rule };
   const reason = `cannot sort by the text field [${name}]; use a keyword field instead`;
@@ -90,7 +119,10 @@ export function parseSearchAfter(given: unknown, keys: readonly SortKey[]): (Val
     const value = afterValueOf(given[position], rule);
     if (value !== undefined) return value;
     const reason = `[search_after] has the invalid value [${preview(given[position])}]`;
-    throw new RequestError("illegal_argument_exception", reason);
+    throw new RequestError(
+      rule.type === "date" ? "parse_exception" : "illegal_argument_exception",
+      reason,
+    );
   });
 }
 

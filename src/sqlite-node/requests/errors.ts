@@ -22,6 +22,11 @@ export function closedIndex({ name, uuid }: IndexView): RestError {
   return new RestError(400, "index_closed_exception", "closed", { index: name, index_uuid: uuid });
 }
 
+/** Returns the name of the blocked index, which a request can have named by an alias. */
+export function blockedIndexOf({ type, details: { index } }: RestError): string | undefined {
+  return type === "cluster_block_exception" && typeof index === "string" ? index : undefined;
+}
+
 export function errorOfFailure({ result, reason }: Failure, index: IndexView): RestError {
   switch (result) {
     case "no_index":

@@ -1,8 +1,8 @@
 /** Finds the indices that a request names, and checks that the request may use them. */
 import { resolveNames } from "../../api/http/date-math.js";
 import { RestError } from "../../api/http/errors.js";
-import { noSuchIndex, selectNames } from "../../api/http/index-expressions.js";
-import type { Query } from "../../api/http/parameters.js";
+import { expandWildcardsOf, noSuchIndex, selectNames } from "../../api/http/index-expressions.js";
+import { flagOf, type Query } from "../../api/http/parameters.js";
 import { MasterError } from "../../base/errors.js";
 import { parseJson } from "../../base/exact-number.js";
 import { globOf } from "../../base/glob.js";
@@ -71,7 +71,7 @@ export class IndexNames {
       );
     }
     requireNoRouting(name, index.aliases.get(name)?.index_routing);
-    requireNoPipeline(index);
+    requireNoPipeline(index, ["index.default_pipeline", "index.final_pipeline"]);
     return usable(index, "write");
   }
 
@@ -83,6 +83,7 @@ export class IndexNames {
     return indices.map((index) => {
       const aliases = isNamed(index.name) ? [] : [...index.aliases].filter(([one]) => isNamed(one));
       for (const [alias, { search_routing: routing }] of aliases) requireNoRouting(alias, routing);
+      requireNoPipeline(index, ["index.search.default_pipeline"]);
       const texts = aliases.map(([, { filter }]) => filter);
       const filters = texts.includes("") ? [] : texts.map(parseJson);
       return { index: usable(index, "read"), filters };
@@ -99,8 +100,10 @@ export class IndexNames {
     const indices = names.flatMap((name) => view.indices.get(name) ?? []);
     const closed = indices.find(({ state }) => state === "closed");
     if (closed === undefined) return indices;
-    if (!["", "true"].includes(query["ignore_unavailable"] ?? "false")) throw closedIndex(closed);
-    return indices.filter(({ state }) => state === "open");
+    if (flagOf(query, "ignore_unavailable")) return indices.filter(({ state }) => state === "open");
+    const kinds = expandWildcardsOf({ expand_wildcards: "open", ...query });
+    if (kinds.has("open") || !kinds.has("closed")) throw closedIndex(closed);
+    throw illegalArgument("closed indices cannot be used; set [expand_wildcards] to [open]");
   }
 
   async #indicesOf(name: string): Promise<IndexView[]> {
@@ -142,7 +145,7 @@ function usable(index: IndexView, access: keyof typeof blocks): IndexView {
     const key = `index.blocks.${name}`;
     if (index.settings.custom[key] !== "true") continue;
     const text = `index [${index.name}] blocked by: [${description}]; to remove the block, set [${key}] to null`;
-    throw new RestError(status, "cluster_block_exception", text);
+    throw new RestError(status, "cluster_block_exception", text, { index: index.name });
   }
   return index;
 }
@@ -152,8 +155,8 @@ function requireNoRouting(alias: string, routing = ""): void {
   throw unsupported(`the routing of alias [${alias}]`, "create the alias without it");
 }
 
-function requireNoPipeline({ name, settings }: IndexView): void {
-  for (const key of ["index.default_pipeline", "index.final_pipeline"]) {
+function requireNoPipeline({ name, settings }: IndexView, keys: readonly string[]): void {
+  for (const key of keys) {
     if ((settings.custom[key] ?? "_none") === "_none") continue;
     throw unsupported(`the pipeline of index [${name}]`, `set [${key}] to null`);
   }

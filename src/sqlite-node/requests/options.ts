@@ -3,9 +3,15 @@ import { isUtf8 } from "node:buffer";
 
 import { RestError } from "../../api/http/errors.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
-import { parseJson } from "../../base/exact-number.js";
-import { faultText, findJsonFault } from "../../base/json-fault.js";
-import { sourceLevelsMax } from "../limits.js";
+import { isJsonNumber, parseJson } from "../../base/exact-number.js";
+import {
+  faultText,
+  findJsonFault,
+  isEarlyEnd,
+  jsonFaultSteps,
+  tokensPerStepCount,
+} from "../../base/json-fault.js";
+import { bodyTokensMax, pathIndexLengthMax, sourceLevelsMax } from "../limits.js";
 import { preview } from "../request-error.js";
 import { illegalArgument } from "./errors.js";
 
@@ -13,16 +19,45 @@ export function parsingError(reason: string): RestError {
   return new RestError(400, "parsing_exception", reason);
 }
 
-/** An empty body is an empty object. */
-export function objectOf(body: Buffer): JsonObject {
+export function requiredBody({ body }: { readonly body: Buffer }): Buffer {
+  if (body.length > 0) return body;
+  throw new RestError(400, "parse_exception", "request body is required");
+}
+
+/**
+ * An empty body is an empty object.
+ *
+ * @param errorOf Creates the error for a body that is no object, or has invalid JSON in a member.
+ */
+export function objectOf(body: Buffer, errorOf?: (reason: string) => RestError): JsonObject {
   if (!isUtf8(body)) throw new RestError(400, "json_parse_exception", "the body is not UTF-8");
   const text = body.toString();
   if (text.trim() === "") return {};
   const fault = findJsonFault(text, sourceLevelsMax + 1);
-  if (fault !== undefined) throw new RestError(400, "json_parse_exception", faultText(fault));
+  if (fault !== undefined) {
+    if (fault.isNested && errorOf !== undefined) throw errorOf(faultText(fault));
+    const type = isEarlyEnd(fault) ? "json_e_o_f_exception" : "json_parse_exception";
+    throw new RestError(400, type, faultText(fault));
+  }
   const value = parseJson(text);
   if (isJsonObject(value)) return value;
-  throw parsingError("the body must be a JSON object");
+  throw (errorOf ?? parsingError)("the body must be a JSON object");
+}
+
+/** Like {@link objectOf}, for a body without documents. Millions of values take seconds to parse. */
+export function requestOf(body: Buffer): JsonObject {
+  if (body.length <= bodyTokensMax) return objectOf(body);
+  const rules = {
+    levelsMax: sourceLevelsMax + 1,
+    numberLengthMax: Infinity,
+    allowsComments: false,
+  };
+  const steps = jsonFaultSteps(body.toString(), rules);
+  for (let count = 0; steps.next().done !== true; count += tokensPerStepCount) {
+    if (count > bodyTokensMax)
+      throw illegalArgument("the body has too many values; split the request");
+  }
+  return objectOf(body);
 }
 
 /** @param errorOf Creates the error that OpenSearch returns for an unknown key at this place. */
@@ -36,12 +71,35 @@ export function requireKeys(
   throw errorOf(`[${preview(unknown)}] is not supported here; use only [${known.join(", ")}]`);
 }
 
+/** For the index in the path of a request with many items. */
+export function requireShortIndex(name: string): void {
+  if (name.length <= pathIndexLengthMax) return;
+  const reason = `Invalid index name [${preview(name)}], index name is too long`;
+  throw new RestError(400, "invalid_index_name_exception", reason);
+}
+
 /** Accepts a number or its text. */
 export function countOf(name: string, given: unknown): number | undefined {
   if (given === undefined) return undefined;
   const text = preview(given).replace(/\.0+$/, "");
-  if (/^\d{1,15}$/.test(text)) return Number(text);
+  if (/^\d{1,19}$/.test(text)) return Math.min(Number(text), Number.MAX_SAFE_INTEGER);
   throw illegalArgument(`[${name}] must be a whole number that is not negative, but is [${text}]`);
+}
+
+/** Like {@link countOf}, with the errors that OpenSearch has for a value in a body. */
+export function countInBodyOf(name: string, given: unknown): number | undefined {
+  const reason = `[${name}] must be a number`;
+  if (typeof given === "object" && !isJsonNumber(given)) throw parsingError(reason);
+  if (typeof given === "string" && Number.isNaN(Number(given))) {
+    throw new RestError(400, "number_format_exception", reason);
+  }
+  return countOf(name, given);
+}
+
+/** Returns undefined for null, an array or an object. */
+export function scalarTextOf(given: unknown): string | undefined {
+  const isScalar = typeof given === "string" || typeof given === "boolean" || isJsonNumber(given);
+  return isScalar ? String(given) : undefined;
 }
 
 /** A parameter without a value is true. */

@@ -3,8 +3,8 @@ import { RestError } from "../../api/http/errors.js";
 import type { Clock } from "../../base/clock.js";
 import type { AssembledNode } from "../../node-library/assembly.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
-import { responseBytesMax, searchedShardsCountMax, searchWaitMs } from "../limits.js";
-import { decodeResult, encodeRequest } from "../queries/messages.js";
+import { hitsMax, responseBytesMax, searchedShardsCountMax, searchWaitMs } from "../limits.js";
+import { decodeResult, encodeRequest, withIndex } from "../queries/messages.js";
 import type { Hit, ShardRequest, ShardResult, SortOrder } from "../queries/messages.js";
 import { errorOfFailure, illegalArgument } from "./errors.js";
 import { compareHits } from "./hit-order.js";
@@ -46,16 +46,19 @@ export async function search(
   indices: readonly SearchedIndex[],
   request: ShardRequest,
 ): Promise<Found> {
-  const shards = indices.flatMap(({ index, filters }) => {
-    const query = encodeRequest(withFilters(request, filters));
-    return Array.from({ length: index.shardsCount }, (_, number) => ({ index, number, query }));
-  });
+  const shards = indices.flatMap(({ index, filters }) =>
+    Array.from({ length: index.shardsCount }, (_, number) => ({ index, number, filters })),
+  );
+  const common = encodeRequest(request);
   const endMs = deps.clock.monotonicMs() + Math.min(searchWaitMs, request.timeoutMs ?? Infinity);
   const best = new BestHits(request.size);
   const failures = new Array<ShardFailure | undefined>(shards.length);
   let total = 0;
   await forEachLimited(shards.entries(), searchedShardsCountMax, async ([shardRank, shard]) => {
-    const result = await searchShard(deps, shard, shard.query, endMs - deps.clock.monotonicMs());
+    const query = withIndex(common, { indexName: shard.index.name, filters: shard.filters });
+    const result =
+      windowErrorOf(shard.index, request.size) ??
+      (await searchShard(deps, shard, query, endMs - deps.clock.monotonicMs()));
     if (result instanceof RestError) {
       failures[shardRank] = { ...shard, error: result };
       return;
@@ -81,10 +84,13 @@ export async function searchShard(
   return new RestError(result.type === "timeout_exception" ? 504 : 400, result.type, result.reason);
 }
 
-function withFilters(request: ShardRequest, filters: readonly unknown[]): ShardRequest {
-  if (filters.length === 0) return request;
-  const { query = { match_all: {} } } = request;
-  return { ...request, query: { bool: { must: query, filter: { bool: { should: filters } } } } };
+function windowErrorOf({ settings }: IndexView, size: number): RestError | undefined {
+  const max = Math.min(Number(settings.custom["index.max_result_window"] ?? hitsMax), hitsMax);
+  if (!(size > max)) return undefined;
+  return illegalArgument(
+    `Result window is too large, from + size must be less than or equal to: [${max}] but was ` +
+      `[${size}]; use [search_after] to get more hits`,
+  );
 }
 
 /** Keeps only the hits that can still be in the response. */

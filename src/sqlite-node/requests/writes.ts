@@ -8,7 +8,7 @@ import type { Operation, Outcome } from "../../node-library/documents.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
 import { shardOf } from "../../node-library/routing/routing.js";
 import { createdIndicesCountMax } from "../limits.js";
-import { errorOfFailure, itemError } from "./errors.js";
+import { blockedIndexOf, errorOfFailure, itemError } from "./errors.js";
 import type { CreateIndex, IndexNames } from "./index-names.js";
 import { forEachLimited } from "./limited.js";
 
@@ -32,6 +32,8 @@ export interface Written {
 export interface NotWritten {
   readonly indexName: string;
   readonly error: RestError;
+  /** True if the name has no open index for writes. */
+  readonly isUnrouted?: boolean;
 }
 
 export interface WriteDeps extends Pick<AssembledNode, "router" | "view"> {
@@ -56,7 +58,11 @@ export async function applyWrites(
   for (const [position, write] of writes.entries()) {
     const index = write.error ?? assertDefined(targets.get(write.index), "each name has a target");
     if (index instanceof RestError) {
-      results[position] = { indexName: write.index, error: index };
+      const blocked = blockedIndexOf(index);
+      results[position] =
+        blocked !== undefined
+          ? { indexName: blocked, error: index }
+          : { indexName: write.index, error: index, isUnrouted: write.error === undefined };
       continue;
     }
     const group = groups.get(index.name) ?? { index, positions: [], writes: [] };

@@ -9,7 +9,7 @@ import type { Clause } from "../queries/clause.js";
 import { hitsSql } from "../queries/hits-sql.js";
 import { decodeRequest, encodeResult } from "../queries/messages.js";
 import type { Hit, ShardRequest, ShardResult } from "../queries/messages.js";
-import { parseQuery } from "../queries/parse-query.js";
+import { parseFilteredQuery } from "../queries/parse-query.js";
 import { parseSearchAfter, parseSort, type SortKey, sortValueOf } from "../queries/sort.js";
 import { sql, type FieldNumberOf, type Sql, type SqlValue } from "../queries/sql.js";
 import { RequestError } from "../request-error.js";
@@ -68,15 +68,15 @@ export function search(
 }
 
 function resultOf(connection: Connection, request: ShardRequest, mapping: Mapping): ShardResult {
-  const { query = { match_all: {} }, searchAfter, size } = request;
+  const { query = { match_all: {} }, filters = [], searchAfter, size } = request;
   if (!Number.isInteger(size) || size < 0 || size > hitsMax) {
     const reason = `from + size must be from 0 to ${hitsMax}; use [search_after] to get more hits`;
     throw new RequestError("illegal_argument_exception", reason);
   }
   const fields = new FieldNumbers(connection);
   const numberOf: FieldNumberOf = (field) => fields.find(field);
-  const clause = parseQuery(query, mapping);
-  const keys = parseSort(request.sort, mapping, numberOf);
+  const clause = parseFilteredQuery(query, filters, mapping);
+  const keys = parseSort(request, mapping, numberOf);
   const after = searchAfter === undefined ? undefined : parseSearchAfter(searchAfter, keys);
   if (size === 0) return { kind: "hits", total: countOf(connection, clause, numberOf), hits: [] };
 

@@ -1,0 +1,85 @@
+/** Requests that quidditch-node rejects although OpenSearch does not, and large requests. */
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+
+import { jsonLines, NodeCluster, send } from "../support/node/node-cluster.js";
+
+let cluster: NodeCluster;
+
+beforeAll(async () => {
+  cluster = await NodeCluster.start(1, 1);
+  const settings = { number_of_shards: 1, number_of_replicas: 0 };
+  await cluster.createIndex("a", { settings });
+  await cluster.createIndex("piped", { settings: { ...settings, "search.default_pipeline": "p" } });
+});
+
+afterAll(() => cluster.close());
+
+const match = (options: object): object => ({
+  query: { match: { t: { query: "a", ...options } } },
+});
+const fields = (count: number): string[] => Array.from({ length: count }, (_, at) => `f${at}`);
+
+describe("a request gets status 400 and a reason", () => {
+  const requests: readonly (readonly [words: string, line: string, body: unknown])[] = [
+    ["_shards:0", "GET /a/_search?preference=_shards:0", undefined],
+    ["_only_local", "GET /a/_doc/1?preference=_only_local", undefined],
+    ["[asc] or [desc]", "GET /a/_search?sort=n:down", undefined],
+    ["[search_type]", "GET /a/_search?search_type=dfs_query_then_fetch", undefined],
+    ["[index.search.default_pipeline]", "GET /piped/_search", undefined],
+    ["[require_alias]", "PUT /a/_doc/1?require_alias=true", {}],
+    ["[wait_for_active_shards]", "PUT /a/_doc/1?wait_for_active_shards=all", {}],
+    ["[_source]", "POST /a/_update/1?_source=true", { doc: {} }],
+    ["[detect_noop]", "POST /a/_update/1", { doc: {}, detect_noop: false }],
+    ["[routing]", "POST /a/_mget", { docs: [{ _id: "1", routing: "r" }] }],
+    ["[explain]", "POST /a/_search", { explain: true }],
+    ["[lenient]", "POST /a/_search", match({ lenient: true })],
+    ["[fuzziness]", "POST /none*/_search", match({ fuzziness: 1 })],
+    ["[from]", "POST /a/_search", { sort: "n", search_after: [1], from: 1 }],
+    ["next line", "POST /a/_bulk", jsonLines([{ index: {} }, {}, { index: {} }])],
+    ["more than 16384 bytes", "POST /a/_bulk", `{"delete":{"_id":"1"}}${" ".repeat(20_000)}\n`],
+    ["too many values", "POST /a/_search", { query: { terms: { n: Array(250_000).fill(1) } } }],
+    ["too long", `POST /${"x".repeat(301)}/_bulk`, jsonLines([{ delete: { _id: "1" } }])],
+    ["too long", `POST /${"x".repeat(301)}/_mget`, { ids: ["1"] }],
+    [
+      "so many [fields]",
+      "POST /a/_search",
+      { query: { multi_match: { query: "x".repeat(10_000), fields: fields(1000) } } },
+    ],
+  ];
+
+  it.each(requests)("with %s", async (words, line, body) => {
+    const response = await send(cluster.node(), line, body);
+    expect([response.status, JSON.stringify(response.body)]).toEqual([
+      400,
+      expect.stringContaining(words),
+    ]);
+  });
+});
+
+it("rejects only the invalid updates and IDs of a bulk request", async () => {
+  const large = JSON.stringify({ doc: {}, more: "x".repeat(9 * 2 ** 20) });
+  const updates = ["{no", "{}", '{"script":""}', large].map(
+    (one) => `{"update":{"_id":"1"}}\n${one}\n`,
+  );
+  const others = jsonLines([{ index: { _id: "x".repeat(513) } }, {}, { index: {} }, {}]);
+  const { body } = await send(cluster.node(), "POST /a/_bulk", updates.join("") + others);
+  const failed = { update: { status: 400 } };
+  const tooLarge = { update: { error: { reason: expect.stringContaining("maximum") as string } } };
+  expect(body).toMatchObject({
+    items: [
+      failed,
+      failed,
+      failed,
+      tooLarge,
+      { index: { status: 400 } },
+      { index: { status: 201 } },
+    ],
+  });
+});
+
+it("searches a field whose name has a million parts", async () => {
+  const query = { term: { [`${"a.".repeat(1_000_000)}a`]: 1 } };
+  expect((await send(cluster.node(), "POST /a/_count", { query })).body).toMatchObject({
+    count: 0,
+  });
+});

@@ -1,0 +1,19 @@
+import { expect, it } from "vitest";
+
+import type { ShardLog } from "../../../src/node-library/replication/shard-log.js";
+import { WriteBatch } from "../../../src/node-library/replication/write-batch.js";
+
+it("ends a batch after updates without an effect have read its number of bytes", async () => {
+  const stored = { id: "a", sequence: 0, term: 1, version: 1, body: Buffer.alloc(400_000) };
+  const log = { progress: { end: {} }, use: () => Promise.resolve([stored]) };
+  const batch = new WriteBatch({
+    log: log as unknown as ShardLog,
+    prepare: () => ({ kind: "unchanged" }),
+    ...{ runId: "run", term: 1, timeMs: 0, bytesTarget: 1_000_000 },
+  });
+  const update = { action: "update", id: "a", source: Buffer.from("{}") };
+  const operations = Array.from({ length: 1000 }, () => update);
+  const request = { request_id: "r", is_retry: false, after_position: 0, operations };
+  await batch.load([request as never]);
+  expect(await batch.add(request as never)).toHaveLength(3);
+});

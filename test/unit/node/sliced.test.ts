@@ -1,0 +1,16 @@
+import { expect, it } from "vitest";
+
+import { filterOfBody } from "../../../src/sqlite-node/http/source-filter.js";
+import { runSliced } from "../../../src/sqlite-node/requests/sliced.js";
+
+it("lets other work run while it filters a document with many fields", async () => {
+  const filter = filterOfBody("*7");
+  if (typeof filter !== "function") throw new Error("a pattern gives a filter");
+  const source = JSON.stringify({ list: Array.from({ length: 99 }, (_, at) => ({ [at]: at })) });
+  let nowMs = 0;
+  const events: string[] = [];
+  setImmediate(() => events.push("other work"));
+  const text = await runSliced(filter(source), { monotonicMs: () => (nowMs += 1) });
+  expect(events).toEqual(["other work"]);
+  expect(text).toMatch(/^\{"list":\[\{"7":7\},\{"17":17\},.*\{"97":97\}\]\}$/);
+});
