@@ -1,10 +1,12 @@
 /**
  * `npm run compare -- opensearch`: sends the requests in `requests/` to a real OpenSearch and to a
  * master, and prints where the responses differ. `npm run compare -- stories`: see stories.ts.
+ * `npm run compare -- documents`: see documents/comparison.ts.
  */
 import { parseArgs } from "node:util";
 
 import { differencesAt, startComparedCluster } from "./compared-cluster.js";
+import { compareDocuments } from "./documents/comparison.js";
 import { record, recordedResponses, withoutDates, type Recorded } from "./recording.js";
 import { requestsOf, send, titleOf, topics } from "./requests.js";
 import { problemOfCopy, runStories } from "./stories.js";
@@ -15,6 +17,10 @@ const usage = `usage: [OPENSEARCH=URL] npm run compare -- opensearch [--record] 
   are deleted. Without OPENSEARCH, the recorded responses are used.
   --record   store the responses of OPENSEARCH for the tests
 topics: ${topics().join(" ")}
+
+usage: OPENSEARCH=URL npm run compare -- documents [--record] [SEED...]
+  Compares the documents, hits and errors of quidditch-node with those of OpenSearch 2.19. Each SEED
+  adds a random sequence of calls to those of the tests. The cluster must have no indices.
 
 usage: npm run compare -- stories FOLDER
   Runs the test stories of OpenSearch's API specification whose paths masters serve, and exits with
@@ -35,6 +41,13 @@ if (values.help) {
   console.log(usage);
 } else if (peer === "stories" && folder !== undefined && chosen.length === 1) {
   process.exitCode = await checkStories(folder);
+} else if (
+  peer === "documents" &&
+  realUrl !== undefined &&
+  chosen.every((one) => /^\d+$/.test(one))
+) {
+  const different = await compareDocuments(realUrl, chosen.map(Number), values.record, console.log);
+  process.exitCode = different === 0 ? 0 : 1;
 } else if (
   peer !== "opensearch" ||
   unknown.length > 0 ||

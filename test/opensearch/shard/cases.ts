@@ -91,8 +91,8 @@ export type Write =
   | { readonly action: "index" | "update"; readonly id: string; readonly source: string }
   | { readonly action: "delete"; readonly id: string };
 
-export function createCases(): { writes: Write[]; searches: JsonObject[] } {
-  const random = createRandom(1);
+export function createCases(seed = 1): { writes: Write[]; searches: JsonObject[] } {
+  const random = createRandom(seed);
   const pick = <T>(list: readonly T[]): T =>
     assertDefined(list[random.below(list.length)], "a value");
   const some = <T>(min: number, max: number, create: () => T): T[] =>

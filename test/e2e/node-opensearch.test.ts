@@ -1,0 +1,29 @@
+/** quidditch-node responds like the recorded OpenSearch. See ../opensearch/documents. */
+import { readFileSync } from "node:fs";
+
+import { afterAll, beforeAll, expect, it } from "vitest";
+
+import { differencesOf, recordedParts } from "../opensearch/documents/transcript.js";
+import { recordingUrl, transcriptOf } from "../opensearch/documents/transcript.js";
+import { NodeCluster } from "../support/node/node-cluster.js";
+
+let cluster: NodeCluster;
+
+beforeAll(async () => {
+  cluster = await NodeCluster.start(1, 2);
+});
+
+afterAll(() => cluster.close());
+
+it.each(recordedParts)(
+  "gives OpenSearch's responses in part %s",
+  async (part) => {
+    const expected = readFileSync(recordingUrl(part), "utf8").trimEnd().split("\n");
+    const exchanges = await transcriptOf(
+      cluster.nodes.map(({ url }) => url),
+      part,
+    );
+    expect(differencesOf(exchanges, expected)).toEqual([]);
+  },
+  120_000,
+);

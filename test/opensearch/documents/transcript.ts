@@ -1,0 +1,50 @@
+/** Runs one part of the comparison, from the creation of its indices to their deletion. */
+import { readFileSync } from "node:fs";
+
+import { Client, type Exchange } from "./client.js";
+import { createIndices, deleteIndices, refresh } from "./indices.js";
+import { runSequence } from "./sequence.js";
+
+/** The requests in requests.txt, or the seed of a random sequence. */
+export type Part = "listed" | number;
+
+export const recordedParts: readonly Part[] = ["listed", 1, 2];
+const stepsCount = 350;
+
+export function recordingUrl(part: Part): URL {
+  return new URL(`./responses-${part}.txt`, import.meta.url);
+}
+
+export async function transcriptOf(urls: readonly string[], part: Part): Promise<Exchange[]> {
+  const client = new Client(urls);
+  try {
+    await createIndices(client);
+    await (part === "listed" ? runListed(client) : runSequence(client, part, stepsCount));
+    await deleteIndices(client);
+    return client.exchanges;
+  } finally {
+    client.close();
+  }
+}
+
+async function runListed(client: Client): Promise<void> {
+  const text = readFileSync(new URL("./requests.txt", import.meta.url), "utf8");
+  for (const line of text.split("\n").filter((one) => /^[A-Z]/.test(one))) {
+    const [method, path, ...words] = line.replaceAll("LONG", "x".repeat(513)).split(" ");
+    if (method === "REFRESH") await refresh(client);
+    else await client.compare(`${method} ${path}`, words.join(" ").replaceAll("¶", "\n"));
+  }
+}
+
+/** Describes each response that is not the expected one. */
+export function differencesOf(
+  exchanges: readonly Exchange[],
+  expected: readonly string[],
+): string[] {
+  const count = Math.max(exchanges.length, expected.length);
+  return Array.from({ length: count }, (_, at) => {
+    const { request = "no request", response } = exchanges[at] ?? {};
+    if (response === expected[at]) return [];
+    return [`${at + 1}: ${request}\n  OpenSearch: ${expected[at]}\n  ours:       ${response}`];
+  }).flat();
+}
