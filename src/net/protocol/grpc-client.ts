@@ -122,6 +122,11 @@ export class FreshConnection<Client extends { close(): void }> {
     }
   }
 
+  /** False if the client was replaced. Its streams do not end automatically. */
+  isCurrent(client: Client): boolean {
+    return client === this.#client;
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#client?.close();

@@ -103,7 +103,10 @@ export class GrpcMasterLink implements MasterLink {
     );
   }
 
-  /** Ends with an error when the signal is aborted, or soon after `isWanted` returns false. */
+  /**
+   * Ends with an error when the signal is aborted, soon after `isWanted` returns false, or soon
+   * after other calls have replaced a silent connection.
+   */
   async *watch(
     request: WatchClusterStateRequest,
     signal: AbortSignal,
@@ -118,7 +121,7 @@ export class GrpcMasterLink implements MasterLink {
       stream.cancel();
     };
     const timer = setInterval(() => {
-      if (!isWanted()) cancel();
+      if (!isWanted() || !this.#connection.isCurrent(client)) cancel();
     }, reconnectBackoffMinMs).unref();
     signal.addEventListener("abort", cancel);
     try {
