@@ -104,26 +104,28 @@ export class Watches {
     this.#deps.metrics.watchers(1);
     call.sendMetadata(new Metadata());
     const uuid = call.request.cluster_uuid;
-    // There is no reason to wait for a version of another cluster.
-    if (!this.#isOtherCluster(uuid)) await this.#waitForVersion(fromVersion, context);
+    await this.#waitForVersion(fromVersion, uuid, context);
     if (context.signal.aborted) return;
     // A client with a version of another cluster starts from 0, so it gets a snapshot.
-    watcher.run(this.#isOtherCluster(uuid) ? 0 : fromVersion);
-  }
-
-  #isOtherCluster(uuid: string | undefined): boolean {
-    const { clusterUuid } = this.#deps.controlPlane.local().state;
-    return uuid !== undefined && clusterUuid !== "" && uuid !== clusterUuid;
+    watcher.run(isOtherCluster(this.#deps.controlPlane.local().state, uuid) ? 0 : fromVersion);
   }
 
   /**
-   * Waits until this member has applied `version`. @throws MasterError `no_leader` at the deadline.
+   * Waits until this member has applied `version`, or belongs to another cluster than `uuid`.
+   *
+   * @throws MasterError `no_leader` at the deadline.
    */
-  async #waitForVersion(version: number, context: CallContext): Promise<void> {
+  async #waitForVersion(
+    version: number,
+    uuid: string | undefined,
+    context: CallContext,
+  ): Promise<void> {
     const { controlPlane } = this.#deps;
     const limits = { deadlineMs: context.deadlineMs, signal: context.signal };
     const isApplied = (state: ClusterState): true | undefined =>
-      (state.clusterUuid !== "" && state.version >= version) || undefined;
+      (state.clusterUuid !== "" && state.version >= version) ||
+      isOtherCluster(state, uuid) ||
+      undefined;
     if (isApplied(controlPlane.local().state) === true) return;
     const end = await awaitState(isApplied, limits, this.#deps);
     switch (end.kind) {
@@ -141,6 +143,10 @@ export class Watches {
       }
     }
   }
+}
+
+function isOtherCluster({ clusterUuid }: ClusterState, uuid: string | undefined): boolean {
+  return uuid !== undefined && clusterUuid !== "" && uuid !== clusterUuid;
 }
 
 type QueuedWork =

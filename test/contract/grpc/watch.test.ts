@@ -3,6 +3,7 @@ import { status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { watchersPerHostMax } from "../../../src/api/limits.js";
+import { initialState } from "../../../src/state/model.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import type { SeenEvent, TestWatch } from "../../support/api/grpc-harness.js";
 import { indexCreate, intentSet, nodeRegister } from "../../support/state/commands.js";
@@ -153,6 +154,17 @@ describe("snapshots", () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version + 1_000, cluster_uuid: "another" });
     await watch.untilVersion(version);
+    expect(watch.events.at(-1)?.type).toBe("SNAPSHOT");
+    watch.cancel();
+  });
+
+  it("begin a waiting watch as soon as the member has formed another cluster", async () => {
+    const { state } = harness.controlPlane;
+    harness.controlPlane.install(initialState());
+    const watch = harness.watch({ from_version: state.version + 1_000, cluster_uuid: "another" });
+    await untilWatched(1);
+    harness.controlPlane.install(state);
+    await watch.untilVersion(state.version);
     expect(watch.events.at(-1)?.type).toBe("SNAPSHOT");
     watch.cancel();
   });
