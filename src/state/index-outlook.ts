@@ -13,9 +13,8 @@ import { engineKindFor, type KindSubject } from "./kind-choice.js";
 import { filterObjection, labelOf } from "./node-attributes.js";
 import { requestSettings, indexFields } from "./settings-table.js";
 
-export interface NewIndex {
+export interface NewIndex extends KindSubject {
   readonly name: string;
-  readonly settings: IndexSettings;
 }
 
 const namedNodesMax = 5;
@@ -85,30 +84,33 @@ interface TierNodes {
 }
 
 /**
- * Data nodes by tier, where the tier "" contains all of them. Cached for each version of
- * `state.nodes`, because each creation of an index reads it several times.
+ * Data nodes by engine kind and tier, where the tier "" contains all nodes of the kind. Cached for
+ * each version of `state.nodes`, because each creation of an index reads it several times.
  */
 const tiersOf = new WeakMap<ClusterState["nodes"], ReadonlyMap<string, TierNodes>>();
 
 /**
  * Returns the nodes of the tier that the index uses. This is the first of its preferred tiers with
  * a healthy node (as in the allocator), or else the first with any node. An index without a tier
- * can be on all data nodes.
+ * can be on all data nodes of its engine kind.
  */
-function nodesOfIndexTier(
-  { nodes }: ReplicasBasis,
-  { settings }: Pick<NewIndex, "settings">,
-): TierNodes {
-  const tiers = indexAllocationSettings(settings).tiers.map((tier) => nodesOfTier(nodes, tier));
-  if (tiers.length === 0) return nodesOfTier(nodes, "");
+function nodesOfIndexTier(state: ReplicasBasis, index: KindSubject): TierNodes {
+  const kind = engineKindFor(state, index);
+  const ofTier = (tier: string): TierNodes => nodesOfTier(state.nodes, tierKey(kind, tier));
+  const tiers = indexAllocationSettings(index.settings).tiers.map(ofTier);
+  if (tiers.length === 0) return ofTier("");
   const inUse = tiers.find((tier) => tier.nodes.some((node) => node.status === "healthy"));
   return inUse ?? tiers.find((tier) => tier.nodes.length > 0) ?? newTier();
 }
 
-function nodesOfTier(nodes: ClusterState["nodes"], tier: string): TierNodes {
+function tierKey(engineKind: string | undefined, tier: string): string {
+  return `${engineKind ?? ""}\n${tier}`;
+}
+
+function nodesOfTier(nodes: ClusterState["nodes"], key: string): TierNodes {
   const tiers = tiersOf.get(nodes) ?? groupByTier(nodes);
   tiersOf.set(nodes, tiers);
-  return tiers.get(tier) ?? newTier();
+  return tiers.get(key) ?? newTier();
 }
 
 function groupByTier(nodes: ClusterState["nodes"]): ReadonlyMap<string, TierNodes> {
@@ -116,8 +118,9 @@ function groupByTier(nodes: ClusterState["nodes"]): ReadonlyMap<string, TierNode
   for (const node of nodes.values()) {
     if (node.nodeType !== "data") continue;
     for (const name of new Set(["", node.attributes.storageTier])) {
-      const tier = tiers.get(name) ?? newTier();
-      tiers.set(name, tier);
+      const key = tierKey(node.engineKind, name);
+      const tier = tiers.get(key) ?? newTier();
+      tiers.set(key, tier);
       tier.nodes.push(node);
       if (!hasCapability(node, "peer_recovery")) tier.withoutRecovery.push(node);
       if (node.dangling.length > 0) tier.withDangling.push(node);
@@ -265,7 +268,8 @@ function eligibleNodes(
   const engineKind = engineKindFor(state, index);
   const { filters, awarenessAttributes } = allocationSettings(state.settings);
   const own = indexAllocationSettings(ofIndex);
-  const tier = tierInUse(state, own.tiers, engineKind);
+  const [nodeOfTier] = nodesOfIndexTier(state, index).nodes;
+  const tier = nodeOfTier && tierOf(nodeOfTier);
   const objections = new Set<string>();
   const nodes = dataNodes.filter((node) => {
     const missing = awarenessAttributes.find((label) => labelOf(node, label) === undefined);
@@ -285,18 +289,6 @@ function eligibleNodes(
   const others = objections.size - 1;
   const more = others > 0 ? `, and ${counted(others, "more node")} cannot have copies` : "";
   return { nodes, why: first === undefined ? "" : ` (${first}${more})` };
-}
-
-/** Like {@link nodesOfIndexTier}, for the nodes of one engine kind. */
-function tierInUse(
-  { nodes }: ClusterState,
-  tiers: readonly string[],
-  engineKind: string | undefined,
-): string | undefined {
-  const ofKind = (tier: string): NodeRecord[] =>
-    nodesOfTier(nodes, tier).nodes.filter((node) => node.engineKind === engineKind);
-  const healthy = tiers.find((tier) => ofKind(tier).some(({ status }) => status === "healthy"));
-  return healthy ?? tiers.find((tier) => ofKind(tier).length > 0);
 }
 
 function otherKindOf(node: NodeRecord, engineKind: string | undefined): string | undefined {
@@ -368,7 +360,7 @@ function tightestBound(
   return bounds.reduce((least, one) => (one.count < least.count ? one : least));
 }
 
-export type ReplicasBasis = Pick<ClusterState, "nodes" | "settings">;
+export type ReplicasBasis = Pick<ClusterState, "nodes" | "settings" | "intents">;
 
 /**
  * The default number of replicas is 0 if no data node of the tier can copy shards, because the

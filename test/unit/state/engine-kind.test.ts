@@ -1,9 +1,14 @@
 import { describe, expect, it } from "vitest";
 import { createRandom } from "../../../src/base/random.js";
 import type { Command } from "../../../src/state/commands.js";
-import { newIndexWarnings } from "../../../src/state/index-outlook.js";
+import {
+  defaultReplicas,
+  newIndexWarnings,
+  requireNodeWithoutOldFiles,
+} from "../../../src/state/index-outlook.js";
 import { clusterHealth } from "../../../src/state/health.js";
 import { itemsOf, stateFromItems } from "../../../src/state/items.js";
+import { engineKindFor } from "../../../src/state/kind-choice.js";
 import {
   indexAdopt,
   indexCreate,
@@ -177,6 +182,37 @@ describe("the engine kind of an index", () => {
     }
     expect(kinds).toEqual(new Set([undefined, "sqlite-1", "other-1"]));
     expect(rejectedCount).toBeGreaterThan(50);
+  });
+});
+
+describe("the checks of a new index count only the nodes of its kind", () => {
+  it("so it has replicas if its first tier has only Go nodes", () => {
+    const cluster = new TestCluster();
+    cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 18 });
+    cluster.ok(nodeRegister("go", { capabilities: [] }));
+    const attributes = { ...nodeRegister("").attributes, storageTier: "warm" };
+    for (const nodeId of ["e1", "e2"]) cluster.ok(nodeRegister(nodeId, { ...sqlite, attributes }));
+    const custom = { "index.routing.allocation.include._tier_preference": "hot,warm" };
+    const index = indexCreate("logs", { custom, numberOfReplicas: 1 });
+    expect(engineKindFor(cluster.state, index)).toBe("sqlite-1");
+    expect(defaultReplicas(cluster.state, index.settings)).toEqual({ count: 1, warnings: [] });
+    expect(newIndexWarnings(cluster.state, index)).toEqual([]);
+  });
+
+  it("so old files on all of them reject it, and those on other nodes cause no warning", () => {
+    const { state } = mixed();
+    const withOldFiles = (...nodeIds: string[]): typeof state => {
+      const dangling = [{ indexName: "logs", indexUuid: "old", shard: 0 }];
+      let { nodes } = state;
+      for (const node of state.nodes.values()) {
+        if (nodeIds.includes(node.nodeId)) nodes = nodes.set(node.nodeId, { ...node, dangling });
+      }
+      return { ...state, nodes };
+    };
+    expect(() => {
+      requireNodeWithoutOldFiles(withOldFiles("e1", "e2"), indexCreate("logs"));
+    }).toThrow("no data node can take its shards");
+    expect(newIndexWarnings(withOldFiles("n1", "n2"), indexCreate("logs"))).toEqual([]);
   });
 });
 
