@@ -47,6 +47,7 @@ export class ClusterView implements Routing {
   /** The names of the indices of each alias. */
   readonly #aliases = new Map<string, Set<string>>();
   readonly #nodes = new Map<string, NodeView>();
+  readonly #indexListeners: ((index: IndexView) => void)[] = [];
   #settings: Settings = {};
   #clusterUuid = "";
 
@@ -68,6 +69,11 @@ export class ClusterView implements Routing {
 
   get nodes(): ReadonlyMap<string, NodeView> {
     return this.#nodes;
+  }
+
+  /** Calls the listener for each new or changed index, while the change is being applied. */
+  onIndex(listener: (index: IndexView) => void): void {
+    this.#indexListeners.push(listener);
   }
 
   aliasNames(): Iterable<string> {
@@ -146,6 +152,7 @@ export class ClusterView implements Routing {
       for (const alias of index.aliases.keys()) {
         this.#aliases.set(alias, (this.#aliases.get(alias) ?? new Set<string>()).add(index.name));
       }
+      for (const listener of this.#indexListeners) listener(index);
     }
     for (const { index_name: name, shards } of change.routing) {
       for (const shard of Object.values(shards)) this.#setShard(name, shard);

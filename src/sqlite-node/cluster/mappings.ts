@@ -29,6 +29,10 @@ export class Mappings {
 
   constructor(node: Node) {
     this.#node = node;
+    // Each change of an index invalidates its mapping, which blocks its writes and searches.
+    node.view.onIndex((index) => {
+      if (this.#entries.has(index.uuid)) this.#entryOf(index);
+    });
   }
 
   /** Returns the mapping that is current in this node's cluster state, or a newer one. */
