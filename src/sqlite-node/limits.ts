@@ -36,6 +36,8 @@ export const trackedHitsCount = 10_000;
  * may just have read the old routing, and repeats no call.
  */
 export const coordinationLingerMs = 500;
+/** Protobuf libraries reject more than 100 nested messages, and each level needs up to three. */
+export const structLevelsMax = 30;
 /** gRPC clients accept messages of 4 MiB by default. */
 export const coordinationMessageBytesMax: number = 4 * 2 ** 20 - 1024;
 

@@ -97,3 +97,18 @@ it("never uses the words with which a coordination node reports a missing docume
     details: expect.stringContaining("query [missing] is not supported") as unknown,
   });
 });
+
+it.each([
+  ["objects", '{"a":', "}"],
+  ["arrays", "[", "]"],
+])("returns a document with 100 levels of %s, the deep ones as text", async (name, open, close) => {
+  const nested = (count: number): string => `${open.repeat(count)}1${close.repeat(count)}`;
+  await cluster.createIndex(name, {});
+  expect((await send(cluster.node(), `PUT /${name}/_doc/1`, `{"a":${nested(99)}}`)).status).toBe(
+    201,
+  );
+  for (const method of ["GetDocument", "Search"] as const) {
+    const response = await call(method, { index_name: name, doc_id: "1" });
+    expect(JSON.stringify(response)).toContain(`"stringValue":${JSON.stringify(nested(70))}`);
+  }
+});

@@ -2,7 +2,7 @@
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import type { Struct, Struct__Output } from "../../net/protocol/gen/google/protobuf/Struct.js";
 import type { Value, Value__Output } from "../../net/protocol/gen/google/protobuf/Value.js";
-import { sourceLevelsMax } from "../limits.js";
+import { sourceLevelsMax, structLevelsMax } from "../limits.js";
 import { illegalArgument } from "../requests/errors.js";
 
 /** @throws RestError if JSON cannot represent the document. */
@@ -27,24 +27,27 @@ function jsonOf(value: Value__Output, level: number): unknown {
   return number ?? value.stringValue ?? value.boolValue ?? null;
 }
 
+/** An object or array below `structLevelsMax` levels becomes a string with its JSON text. */
 export function structOfSource(source: string): Struct {
-  return structOf(JSON.parse(source) as JsonObject);
+  return structOf(JSON.parse(source) as JsonObject, 1);
 }
 
-function structOf(object: JsonObject): Struct {
+function structOf(object: JsonObject, level: number): Struct {
   return {
     fields: Object.fromEntries(
-      Object.entries(object).map(([key, one]) => [wellFormed(key), valueOf(one)]),
+      Object.entries(object).map(([key, one]) => [wellFormed(key), valueOf(one, level)]),
     ),
   };
 }
 
-function valueOf(json: unknown): Value {
+function valueOf(json: unknown, level: number): Value {
   if (typeof json === "string") return { stringValue: wellFormed(json) };
   if (typeof json === "number") return { numberValue: json };
   if (typeof json === "boolean") return { boolValue: json };
-  if (Array.isArray(json)) return { listValue: { values: json.map(valueOf) } };
-  return isJsonObject(json) ? { structValue: structOf(json) } : { nullValue: "NULL_VALUE" };
+  if (json === null) return { nullValue: "NULL_VALUE" };
+  if (level >= structLevelsMax) return { stringValue: JSON.stringify(json) };
+  if (isJsonObject(json)) return { structValue: structOf(json, level + 1) };
+  return { listValue: { values: (json as unknown[]).map((one) => valueOf(one, level + 1)) } };
 }
 
 /** JSON can contain half of a surrogate pair. Go rejects a message with such a string. */
