@@ -69,6 +69,8 @@ export const accessCacheMs = 10_000;
 /** The same while no master responds. */
 export const accessCacheMsMax = 600_000;
 export const accessCacheCountMax = 10_000;
+/** Interval at which a node fetches the roles of anonymous clients, if they are not in its cache. */
+export const accessCheckMs = 1000;
 /** Time without data after which a forwarded request is given up. */
 export const forwardIdleMs = 600_000;
 /** Maximum number of names and patterns in `_source`. */

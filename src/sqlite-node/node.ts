@@ -65,6 +65,9 @@ export async function startQuidditchNode(config: NodeConfig, deps: NodeDeps): Pr
   mappings.resolve(new Mappings(node));
   mappings.promise.then((one) => one.keepCurrent()).catch(onFatal);
   const registered = node.handle.registered().then((is) => (phase.isRegistered = is));
+  if (node.security?.own === undefined) {
+    registered.then(() => clientDeps.access.keepCurrent(node.stopping)).catch(onFatal);
+  }
   const stopNode = (): Promise<void> => node.handle.stop().then(() => engine.stop());
   const httpOptions = { ...config.http, security: node.security?.own?.http };
   const http = await startHttpServer(httpOptions, clientDeps).catch(async (error: unknown) => {

@@ -6,7 +6,7 @@ import { gzipSync } from "node:zlib";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import { jsonLines, NodeCluster, send } from "../support/node/node-cluster.js";
+import { jsonLines, NodeCluster, send, untilReady } from "../support/node/node-cluster.js";
 import { blockText } from "../support/page-commands.js";
 
 let cluster: NodeCluster;
@@ -189,7 +189,8 @@ it("runs the example of the manual, and has the metrics that the manual lists", 
   expect(served.sort()).toEqual(listed.sort());
 });
 
-it("serves documents while the masters are down", async () => {
+it("serves documents while the masters are down, also to its first client", async () => {
+  await untilReady(await cluster.launch("unused"));
   await cluster.createIndex("alone", { settings: { number_of_shards: 3 } });
   // Each node fetches the mappings of its copies once a second.
   await new Promise((resolve) => setTimeout(resolve, 2500));
@@ -198,6 +199,6 @@ it("serves documents while the masters are down", async () => {
     expect((await send(node, "POST /alone/_doc", { word: "yes" })).status).toBe(201);
     expect((await send(node, "GET /ready")).status).toBe(200);
   }
-  expect(await idsOf("POST /alone/_search", { query: { match: { word: "yes" } } })).toHaveLength(3);
+  expect(await idsOf("POST /alone/_search", { query: { match: { word: "yes" } } })).toHaveLength(4);
   expect((await send(cluster.node(), "GET /_cluster/health")).status).toBe(503);
 });

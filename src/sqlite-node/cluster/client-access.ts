@@ -3,11 +3,12 @@ import { accessRoles } from "../../base/access-role.js";
 import { Cache } from "../../base/cache.js";
 import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
+import { pause } from "../../host/pause.js";
 import type { GetAccessResponse__Output as Access } from "../../net/protocol/gen/quidditch/master/GetAccessResponse.js";
 import { textOf } from "../../node-library/call-error.js";
 import type { Credentials, NodePermission } from "../../node-library/network/call-access.js";
 import { type Caller, denialOf, isAllowed, plainCaller } from "../../security/access/callers.js";
-import { accessCacheCountMax, accessCacheMs, accessCacheMsMax } from "../limits.js";
+import { accessCacheCountMax, accessCacheMs, accessCacheMsMax, accessCheckMs } from "../limits.js";
 
 interface Verified {
   readonly access: Pick<Access, "name" | "roles" | "rejection">;
@@ -23,7 +24,8 @@ export class ClientAccess {
   readonly #clock: Clock;
   /** By secret. */
   readonly #tokens: Cache<Verified>;
-  #plain: Verified | undefined;
+  /** These roles come from the configuration of the masters, so no request waits for newer ones. */
+  #plain: Verified["access"] | undefined;
 
   /** @param ask Calls GetAccess. */
   constructor(ask: (secret: string) => Promise<Verified["access"]>, clock: Clock) {
@@ -40,18 +42,28 @@ export class ClientAccess {
 
   /** A token has priority over a certificate. @throws MasterError */
   async callerOf({ connected, secret }: Credentials): Promise<Caller> {
-    if (secret === undefined) return connected ?? plainCaller(rolesOf(await this.#plainAccess()));
+    if (secret === undefined) {
+      return connected ?? plainCaller(rolesOf(this.#plain ?? (await this.#fetchPlain())));
+    }
     const { access } = await this.#verified(secret.slice(0, secretLengthMax));
     if (access.rejection !== "") throw new MasterError("unauthenticated", access.rejection);
     return { name: access.name, via: "token", roles: rolesOf(access) };
   }
 
-  /** These roles come from the configuration of the masters, so no request waits for newer ones. */
-  async #plainAccess(): Promise<Verified["access"]> {
-    const update = this.#verified("").then((verified) => (this.#plain = verified));
-    if (this.#plain === undefined) return (await update).access;
-    update.catch(() => undefined);
-    return this.#plain.access;
+  /**
+   * Fetches the roles of anonymous clients in advance, so that the first request can arrive while
+   * the masters are down. Runs until the signal is aborted.
+   */
+  async keepCurrent(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      await this.#fetchPlain().catch(() => undefined);
+      await pause(this.#clock, accessCheckMs, signal);
+    }
+  }
+
+  async #fetchPlain(): Promise<Verified["access"]> {
+    this.#plain = (await this.#verified("")).access;
+    return this.#plain;
   }
 
   #verified(secret: string): Promise<Verified> {
