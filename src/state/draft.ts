@@ -263,9 +263,9 @@ export class Draft {
     this.setTombstone(uuid, isRestorable ? { ...tombstone, kept: index } : tombstone);
   }
 
-  setMetadata(name: string, change: Partial<Metadata>): void {
+  setMetadata(name: string, change: Partial<Metadata>, version: number = this.version): void {
     const edited = this.#edit(name);
-    edited.record = { ...edited.record, ...change, version: this.version };
+    edited.record = { ...edited.record, ...change, version };
     const before = this.before.indices.get(name);
     this.#changes.set(`index/${name}`, { kind: "index", name, before, after: edited.record });
   }

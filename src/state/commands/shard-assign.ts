@@ -244,7 +244,8 @@ function applyAssignment(draft: Draft, item: Assignment, cause: Cause): ItemResu
   if ("why" in decided) return rejected(decided.why);
   draft.setShard(index.name, decided.shard, { steps: decided.steps, cause });
   const engineKind = "nodeId" in item ? draft.node(item.nodeId)?.engineKind : index.engineKind;
-  if (engineKind !== index.engineKind) draft.setMetadata(index.name, { engineKind });
+  // The index keeps its version, so that a conditional change after its creation has no conflict.
+  if (engineKind !== index.engineKind) draft.setMetadata(index.name, { engineKind }, index.version);
   return accepted;
 }
 

@@ -74,6 +74,14 @@ describe("the registration of a node with an engine", () => {
 });
 
 describe("the engine kind of an index", () => {
+  it("is stored without a change of the version that clients see", () => {
+    const cluster = mixed();
+    cluster.ok(indexCreate("logs"));
+    const { version } = cluster.state;
+    cluster.ok(cluster.decide("logs", assignment("e1")));
+    expect(cluster.state.indices.get("logs")).toMatchObject({ ...sqlite, version });
+  });
+
   it("is not stored in a cluster without engines", () => {
     const cluster = TestCluster.withNodes(2);
     cluster.upgrade();
