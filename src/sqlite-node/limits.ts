@@ -57,6 +57,8 @@ export const responseBytesMax: number = 100 * 2 ** 20;
 export const createdIndicesCountMax = 8;
 export const httpConnectionsMax = 4096;
 export const httpRequestMs = 120_000;
+/** When the node stops: time for which idle HTTP connections stay open. */
+export const httpIdleGraceMs = 500;
 /** When the node stops: time for running HTTP requests. */
 export const httpStopGraceMs = 10_000;
 

@@ -1,4 +1,6 @@
 /** The HTTP server of a node, on port 9200. */
+import { Server } from "node:net";
+
 import fastify, { type FastifyInstance } from "fastify";
 
 import { checkOrigins } from "../../api/http/access.js";
@@ -11,7 +13,7 @@ import { exitCode, FatalError } from "../../base/errors.js";
 import { hostPortText } from "../../base/host-port.js";
 import type { IncomingSecurity } from "../../net/protocol/security.js";
 import { textOf } from "../../node-library/call-error.js";
-import { httpConnectionsMax, httpRequestMs, httpStopGraceMs } from "../limits.js";
+import { httpConnectionsMax, httpIdleGraceMs, httpRequestMs, httpStopGraceMs } from "../limits.js";
 import { addDocumentRoutes } from "./document-handlers.js";
 import { respondToErrors } from "./errors.js";
 import { forward } from "./forwarding.js";
@@ -58,6 +60,7 @@ export async function startHttpServer(options: HttpOptions, deps: HttpDeps): Pro
     port: await listen(app, options),
     stop: async () => {
       isStopping = true;
+      await stopListening(app.server, deps);
       gate?.close();
       const timer = deps.clock.after(httpStopGraceMs, () => {
         app.server.closeAllConnections();
@@ -66,6 +69,21 @@ export async function startHttpServer(options: HttpOptions, deps: HttpDeps): Pro
       timer.cancel();
     },
   };
+}
+
+/**
+ * A client cannot know if a request was applied when its connection closes at the same moment. So
+ * open connections get time for one more request, whose response ends them.
+ */
+function stopListening(server: Server, { clock }: HttpDeps): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = clock.after(httpIdleGraceMs, resolve);
+    // The method of the HTTP server would close idle connections at once.
+    Server.prototype.close.call(server, () => {
+      timer.cancel();
+      resolve();
+    });
+  });
 }
 
 function createApp(): FastifyInstance {

@@ -1,0 +1,42 @@
+/** An HTTP client with persistent connections that never repeats a request. */
+import { Agent, request } from "node:http";
+import { text } from "node:stream/consumers";
+
+import type { JsonResponse } from "./node-cluster.js";
+
+export class JsonClient {
+  readonly #agent = new Agent({ keepAlive: true });
+  readonly #timeoutMs: number;
+
+  constructor(timeoutMs: number) {
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /**
+   * Returns undefined if the connection was refused, so that the request was not sent.
+   *
+   * @param line Method and path, such as `GET /books/_count`.
+   */
+  send<Body>(url: string, line: string, body?: object): Promise<JsonResponse<Body> | undefined> {
+    const [method, path = ""] = line.split(" ");
+    const headers = body === undefined ? {} : { "content-type": "application/json" };
+    const signal = AbortSignal.timeout(this.#timeoutMs);
+    return new Promise((resolve, reject) => {
+      const options = { method, headers, signal, agent: this.#agent };
+      request(`${url}${path}`, options, (response) => {
+        text(response)
+          .then((json) => ({ status: response.statusCode ?? 0, body: JSON.parse(json) as Body }))
+          .then(resolve, reject);
+      })
+        .on("error", (error: NodeJS.ErrnoException) => {
+          if (error.code === "ECONNREFUSED") resolve(undefined);
+          else reject(error);
+        })
+        .end(body === undefined ? undefined : JSON.stringify(body));
+    });
+  }
+
+  close(): void {
+    this.#agent.destroy();
+  }
+}
