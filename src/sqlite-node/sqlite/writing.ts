@@ -10,6 +10,8 @@ import { logChecksum, type State, stateChecksum } from "./rows.js";
 
 /** SQLite reuses free pages. The file shrinks only if more than a quarter of it is free. */
 const freePagesMin = 256;
+/** For one batch. More than a batch frees when it trims the log. */
+const shrinkPagesMax = 2048;
 
 /** Returns the state after the batch. */
 export function applyBatch(connection: Connection, batch: StoreBatch): State {
@@ -128,7 +130,11 @@ function insert(connection: Connection, fields: FieldNumbers, document: StoredDo
 
 function shrink(connection: Connection): void {
   const freeCount = Number(connection.value("PRAGMA freelist_count"));
-  if (freeCount > freePagesMin && freeCount > Number(connection.value("PRAGMA page_count")) / 4) {
-    connection.database.exec(`PRAGMA incremental_vacuum(${freePagesMin})`);
-  }
+  if (freeCount <= freePagesMin) return;
+  const excessCount = Math.ceil(
+    (4 * freeCount - Number(connection.value("PRAGMA page_count"))) / 3,
+  );
+  if (excessCount <= 0) return;
+  const count = Math.min(Math.max(excessCount, freePagesMin), shrinkPagesMax);
+  connection.database.exec(`PRAGMA incremental_vacuum(${count})`);
 }

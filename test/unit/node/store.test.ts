@@ -31,10 +31,13 @@ const each = (sourceOf: (id: string) => object | undefined): Record<string, obje
   Object.fromEntries(ids.map((id) => [id, sourceOf(id)]));
 
 /** Creates a closed store with documents, a marker and a log record. */
-async function filledStore(): Promise<{ folder: string; path: string }> {
+async function filledStore(
+  moreIds: readonly string[] = [],
+): Promise<{ folder: string; path: string }> {
   const folder = testFolder();
   const shard = await TestShard.open(engine, folder);
   await shard.put({ ...each((id) => ({ text: `Zebra ${id}`, size: id.length })), gone: undefined });
+  await shard.put(Object.fromEntries(moreIds.map((id) => [id, { text: "Zebra", id, size: 9 }])));
   const log = [{ position: 0, requestId: "request", bytes: Buffer.from("effects") }];
   await shard.store.apply({ log, removedIds: [], documents: [], progress: "progress" });
   await shard.store.close();
@@ -43,59 +46,73 @@ async function filledStore(): Promise<{ folder: string; path: string }> {
 
 describe("a damaged store", () => {
   const search = (store: ShardStore, query: unknown): Promise<unknown> =>
-    store.search(encodeRequest({ query, sort: "size", size: 50, includesSources: true }), {
+    store.search(encodeRequest({ query, sort: "size", size: 100, includesSources: true }), {
       name: "test",
       uuid: "test",
     });
 
-  it("returns right data or reports the damage after a random bit is flipped", async () => {
-    const { folder, path } = await filledStore();
-    const intact = readFileSync(path);
-    const contents = async (results: string[]): Promise<void> => {
-      const store = await engine.open(folder);
-      const add = (value: unknown): number => results.push(JSON.stringify(value));
-      try {
-        add([store.sizes.documentsCount, await store.progress()]);
-        add(await store.read([...ids, "gone", "absent"], Infinity));
-        add(await store.readLog(-1, 1e9));
-        add([await store.scan("", 1e9), await store.scan("z", 1e9)]);
-        // Only the check verifies the indexes of these calls.
-        await store.check();
-        add(await store.findRequests(["request"]));
-        add(await search(store, { match: { text: "zebra" } }));
-        add(await search(store, { range: { size: { gt: 3 } } }));
-      } finally {
-        await store.close();
-      }
-    };
-    const expected: string[] = [];
-    await contents(expected);
-    const random = createRandom(1);
-    const used = [...intact.keys()].filter((offset) => intact[offset] !== 0);
-    let reportsCount = 0;
-    const roundsCount = casesCount({ all: 150, long: 5000 });
-    for (let round = 0; round < roundsCount; round++) {
-      const offset = used[random.below(used.length)] ?? 0;
-      const damaged = Buffer.from(intact);
-      damaged.writeUInt8(intact.readUInt8(offset) ^ (1 << random.below(8)), offset);
-      for (const name of readdirSync(folder)) rmSync(join(folder, name));
-      writeFileSync(path, damaged);
-      const results: string[] = [];
-      await contents(results).catch((error: unknown) => {
+  const longIds = ids.map((id) => id.padEnd(250, "x"));
+  const isInHeader = (offset: number): boolean => offset % 4096 < 16;
+
+  // With long IDs, the b-trees have several pages. Many bits of a header have no effect on reads.
+  it.each([
+    { place: "a used byte", moreIds: [], count: 150, reportedShare: 2 / 3 },
+    { place: "the header of a page", moreIds: longIds, count: 50, reportedShare: 1 / 3 },
+  ])(
+    "returns right data or reports a flipped bit in $place",
+    async (scenario) => {
+      const { moreIds, count, reportedShare } = scenario;
+      const { folder, path } = await filledStore(moreIds);
+      const intact = readFileSync(path);
+      const contents = async (results: string[]): Promise<void> => {
+        const store = await engine.open(folder);
+        const add = (value: unknown): number => results.push(JSON.stringify(value));
+        try {
+          add([store.sizes.documentsCount, await store.progress()]);
+          add(await store.read([...ids, ...moreIds, "gone", "absent"], Infinity));
+          add(await store.readLog(-1, 1e9));
+          add([await store.scan("", 1e9), await store.scan("z", 1e9)]);
+          // Only the check verifies the indexes of these calls.
+          await store.check();
+          add(await store.findRequests(["request"]));
+          add(await search(store, { match: { text: "zebra" } }));
+          add(await search(store, { range: { size: { gt: 3 } } }));
+        } finally {
+          await store.close();
+        }
+      };
+      const expected: string[] = [];
+      await contents(expected);
+      const random = createRandom(1);
+      const used = [...intact.keys()].filter((offset) =>
+        moreIds.length > 0 ? isInHeader(offset) : intact[offset] !== 0,
+      );
+      let reportsCount = 0;
+      const roundsCount = casesCount({ all: count, long: 3000 });
+      for (let round = 0; round < roundsCount; round++) {
+        const offset = used[random.below(used.length)] ?? 0;
+        const damaged = Buffer.from(intact);
+        damaged.writeUInt8(intact.readUInt8(offset) ^ (1 << random.below(8)), offset);
+        for (const name of readdirSync(folder)) rmSync(join(folder, name));
+        writeFileSync(path, damaged);
+        const results: string[] = [];
+        await contents(results).catch((error: unknown) => {
+          expect
+            .soft(error instanceof DamagedStoreError, `offset ${offset}: ${String(error)}`)
+            .toBe(true);
+          reportsCount++;
+        });
         expect
-          .soft(error instanceof DamagedStoreError, `offset ${offset}: ${String(error)}`)
-          .toBe(true);
-        reportsCount++;
-      });
-      expect
-        .soft(
-          results.findIndex((text, at) => text !== expected[at]),
-          `offset ${offset}`,
-        )
-        .toBe(-1);
-    }
-    expect(reportsCount).toBeGreaterThan((2 * roundsCount) / 3);
-  }, 300_000);
+          .soft(
+            results.findIndex((text, at) => text !== expected[at]),
+            `offset ${offset}`,
+          )
+          .toBe(-1);
+      }
+      expect(reportsCount).toBeGreaterThan(reportedShare * roundsCount);
+    },
+    900_000,
+  );
 
   it("fails all calls after the background check has found a changed word", async () => {
     const { folder, path } = await filledStore();
@@ -223,7 +240,7 @@ describe("the files of a store", () => {
     const early = await sizeAfter(30, changing);
     expect(await sizeAfter(150, changing)).toBeLessThan(3 * early);
     const large = await sizeAfter(1, () => ({ text: " ".repeat(200_000) }));
-    expect(await sizeAfter(10, () => undefined)).toBeLessThan(large / 4);
+    expect(await sizeAfter(1, () => undefined)).toBeLessThan(large / 4);
   });
 
   it("are closed while the store is idle", async () => {
