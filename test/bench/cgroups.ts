@@ -1,4 +1,4 @@
-/** Runs each master in its own cgroup with a memory limit. Needs root. */
+/** Runs each master or node in its own cgroup with a memory limit. Needs root. */
 import { existsSync, mkdtempSync, readdirSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,12 +6,16 @@ import { fileURLToPath } from "node:url";
 
 import type { Lifetime } from "./lifetime.js";
 
-const launcher = fileURLToPath(new URL("../../dist/quidditch-master", import.meta.url));
+const masterLauncher = fileURLToPath(new URL("../../dist/quidditch-master", import.meta.url));
 const isVersion1 = existsSync("/sys/fs/cgroup/memory");
 const root = isVersion1 ? "/sys/fs/cgroup/memory" : "/sys/fs/cgroup";
 
-/** Returns a program that starts a master. Its first two arguments must be `--node-id` and the ID. */
-export function limitedProgram(lifetime: Lifetime, limitMib: number): string {
+/** Returns a program that runs the launcher. Its first arguments must be `--node-id` and the ID. */
+export function limitedProgram(
+  lifetime: Lifetime,
+  limitMib: number,
+  launcher: string = masterLauncher,
+): string {
   const directory = mkdtempSync(join(tmpdir(), "quidditch-cgroup-"));
   const prefix = `quidditch-bench-${String(process.pid)}-`;
   const script = `#!/bin/sh -e

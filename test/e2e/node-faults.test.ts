@@ -1,0 +1,276 @@
+/** quidditch-node with damaged files, a full disk, and crashes between the steps of its work. */
+import { spawnSync } from "node:child_process";
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+
+import { assertDefined } from "../../src/base/assert.js";
+import { databaseName } from "../../src/sqlite-node/sqlite/schema.js";
+import { runAdmin } from "../support/admin-program.js";
+import { isLongRun } from "../support/cases.js";
+import { NodeCluster, send, type StartedNode, untilReady } from "../support/node/node-cluster.js";
+import { bulk, holderOf, idsFrom, untilGreen } from "../support/node/node-scene.js";
+import { copiesIn, storedContents } from "../support/node/stored-contents.js";
+import { skipOptional } from "../support/optional-skips.js";
+import { eventually } from "../support/processes.js";
+
+const patience = { timeout: 300_000 };
+const walName = `store/${databaseName}-wal`;
+const ids = idsFrom(0, 20);
+const sourceOf = (id: string): object => ({ text: `Text of ${id}` });
+let cluster: NodeCluster;
+
+beforeAll(async () => {
+  cluster = await NodeCluster.start(1, 2);
+  const persistent = {
+    "cluster.indices.keep_deleted_for": "0",
+    "cluster.routing.rebalance.enable": "none",
+  };
+  await send(cluster.master(), "PUT /_cluster/settings", { persistent });
+});
+
+afterAll(() => cluster.close());
+
+function create(index: string, replicasCount: number): Promise<void> {
+  const settings = { number_of_shards: 1, number_of_replicas: replicasCount };
+  return cluster.createIndex(index, { settings });
+}
+
+async function fill(index: string, node: StartedNode = cluster.node()): Promise<void> {
+  for (const id of ids) await bulk(node, index, [[id, sourceOf(id)]]);
+}
+
+async function requireAll(index: string, node: StartedNode = cluster.node()): Promise<void> {
+  const docs = ids.map((id) => ({ _source: sourceOf(id) }));
+  expect((await send(node, `POST /${index}/_mget`, { ids })).body).toMatchObject({ docs });
+  const query = { match: { text: "text" } };
+  const { body } = await send(node, `POST /${index}/_count`, { query });
+  expect(body).toMatchObject({ count: ids.length });
+}
+
+async function restart(...nodes: readonly StartedNode[]): Promise<void> {
+  for (const { process } of nodes) process.start();
+  await Promise.all(nodes.map(untilReady));
+}
+
+async function fileOf(node: StartedNode, index: string, name: string): Promise<string> {
+  const copy = (await copiesIn(node.dataDir)).find((one) => one.index === index);
+  return join(assertDefined(copy, `${node.nodeId} has ${index}`).folder, name);
+}
+
+/** Flips a bit in each occurrence of a text. */
+function flip(path: string, text: string): void {
+  const bytes = readFileSync(path);
+  expect(bytes.includes(text), `${path} contains ${text}`).toBe(true);
+  for (let at; (at = bytes.indexOf(text)) >= 0;) bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
+  writeFileSync(path, bytes);
+}
+
+async function untilLogged({ process }: StartedNode, text: string): Promise<void> {
+  await eventually(`the log has ${text}`, () => process.log().includes(text) || undefined);
+}
+
+async function explanationOf(index: string): Promise<string> {
+  const request = { index, shard: 0, primary: true };
+  return JSON.stringify(await send(cluster.master(), "POST /_cluster/allocation/explain", request));
+}
+
+async function reroute(command: object): Promise<void> {
+  const response = await send(cluster.master(), "POST /_cluster/reroute", { commands: [command] });
+  expect(response.status, JSON.stringify(response.body)).toBe(200);
+}
+
+/** Returns the names and sizes of all files. */
+function listingOf(folder: string): string {
+  try {
+    const names = readdirSync(folder, { recursive: true, encoding: "utf8" });
+    return names.map((name) => `${name} ${statSync(join(folder, name)).size}`).join();
+  } catch {
+    return "changing";
+  }
+}
+
+/** Kills and restarts the node at a change of its files, or else after the work. */
+async function crashDuring(node: StartedNode, step: number, work: Promise<unknown>): Promise<void> {
+  const done = new AbortController();
+  const ended = work.finally(() => {
+    done.abort();
+  });
+  let listing = listingOf(node.dataDir);
+  for (let count = 0; count < step && !done.signal.aborted;) {
+    await sleep(0);
+    const before = listing;
+    listing = listingOf(node.dataDir);
+    if (listing !== before) count += 1;
+  }
+  await node.process.kill();
+  await Promise.all([restart(node), ended]);
+}
+
+describe("kill -9", patience, () => {
+  it.each(isLongRun ? [1, 2, 3, 4, 5, 6, 7, 8] : [2])(
+    "at change %i of the files in a creation, a write, a recovery and a deletion loses nothing",
+    async (step) => {
+      const index = `crash-${step}`;
+      const [steady, crashing] = [cluster.node(0), cluster.node(1)];
+      await crashDuring(crashing, step, create(index, 1));
+      await untilGreen(cluster, index);
+      await crashDuring(crashing, step, fill(index));
+      await untilGreen(cluster, index);
+      await requireAll(index);
+
+      const change = (settings: object): Promise<unknown> =>
+        send(steady, `PUT /${index}/_settings`, settings);
+      const untilAbsent = async (): Promise<void> => {
+        const probe = async (): Promise<true | undefined> =>
+          (await copiesIn(crashing.dataDir)).every((one) => one.index !== index) || undefined;
+        await eventually("the copy is deleted", probe, 60_000);
+      };
+      const excluded = "index.routing.allocation.exclude._name";
+      const deletion = change({ number_of_replicas: 0, [excluded]: crashing.nodeId });
+      await crashDuring(crashing, step, deletion.then(untilAbsent));
+      const addition = change({ number_of_replicas: 1, [excluded]: null });
+      const recovery = addition.then(() => untilGreen(cluster, index));
+      await crashDuring(crashing, step, recovery);
+      await untilGreen(cluster, index);
+      await requireAll(index);
+      const names = readdirSync(join(crashing.dataDir, "shards"));
+      expect(names).toHaveLength((await copiesIn(crashing.dataDir)).length);
+    },
+  );
+});
+
+describe("a flipped bit", patience, () => {
+  it("in a write-ahead log or a record is repaired from the other copy", async () => {
+    for (const index of ["wal", "record"]) await create(index, 1).then(() => fill(index));
+    const node = await holderOf(cluster, "wal", "p");
+    // Without a master, the copies keep their roles and stay in-sync.
+    const master = cluster.masters.master(0);
+    for (const process of [master, node.process]) await process.kill();
+    flip(await fileOf(node, "wal", walName), `Text of ${ids[10]}`);
+    flip(await fileOf(node, "record", "shard.json"), 'record",');
+    for (const process of [node.process, master]) process.start();
+    await untilLogged(node, "it has lost its last 10 batches");
+    await untilLogged(node, "shard.json is missing or damaged");
+    for (const index of ["wal", "record"]) {
+      await requireAll(index);
+      await untilGreen(cluster, index);
+    }
+  });
+
+  it("in the write-ahead log of the last in-sync copy is named, not served", async () => {
+    await create("last", 1).then(() => fill("last"));
+    const damaged = await holderOf(cluster, "last", "r");
+    const intact = await holderOf(cluster, "last", "p");
+    await intact.process.kill();
+    await requireAll("last", damaged);
+    await damaged.process.kill();
+    flip(await fileOf(damaged, "last", walName), `Text of ${ids[15]}`);
+    await restart(damaged, intact);
+    await expect.poll(() => explanationOf("last"), patience).toContain("lost its last 5 batches");
+    expect((await send(damaged, "GET /last/_search?timeout=100ms")).status).toBe(503);
+    const stale = { index: "last", shard: 0, node: intact.nodeId, accept_data_loss: true };
+    await reroute({ allocate_stale_primary: stale });
+    await untilGreen(cluster, "last");
+    await requireAll("last");
+  });
+
+  it("in a database is repaired from the replica, or named if there is none", async () => {
+    await create("lone", 0).then(() => fill("lone"));
+    await create("paired", 1).then(() => fill("paired"));
+    const node = await holderOf(cluster, "lone", "p");
+    await node.process.stop();
+    for (const index of ["lone", "paired"]) {
+      flip(await fileOf(node, index, `store/${databaseName}`), `Text of ${ids[10]}`);
+    }
+    await restart(node);
+    await untilGreen(cluster, "lone,paired");
+    if ((await holderOf(cluster, "paired", "p")) !== node) {
+      const endpoint = ["--endpoint", cluster.masters.grpcAddress(0)];
+      const swap = await runAdmin(...endpoint, "shard", "swap-primary", "paired", "0");
+      expect(swap.code, swap.stderr).toBe(0);
+    }
+    await eventually("the damage is found", async () => {
+      await requireAll("paired");
+      return /paired:0.*wrong checksum/.test(node.process.log()) || undefined;
+    });
+    await requireAll("paired");
+    await untilGreen(cluster, "paired");
+
+    const { body } = await send(node, "GET /lone/_search?size=20&timeout=100ms");
+    expect(body).toMatchObject({ status: 503 });
+    await expect.poll(() => explanationOf("lone"), patience).toContain("wrong checksum");
+    await send(cluster.master(), "DELETE /lone");
+  });
+
+  it("in a record of the node stops its start with the name of the file", async () => {
+    const { process, dataDir } = cluster.node(1);
+    await process.stop();
+    for (const name of ["data-node.json", "fence.json"]) {
+      const intact = readFileSync(join(dataDir, name));
+      flip(join(dataDir, name), ":");
+      process.start();
+      expect(await process.exit()).toMatchObject({ code: 79 });
+      await untilLogged(cluster.node(1), `${name} is damaged`);
+      writeFileSync(join(dataDir, name), intact);
+    }
+    await restart(cluster.node(1));
+    await untilGreen(cluster, "*");
+  });
+});
+
+describe("a full disk", patience, () => {
+  it("fails only the writes of shards without a replica, and loses nothing", async (context) => {
+    const disk = join(cluster.masters.directory, "n3");
+    mkdirSync(disk);
+    if (spawnSync("mount", ["-t", "tmpfs", "-o", "size=16m", "tmpfs", disk]).status !== 0) {
+      return skipOptional(context, "needs a user who may mount a tmpfs");
+    }
+    const node = await cluster.launch("n3");
+    context.onTestFinished(async () => {
+      await node.process.kill();
+      cluster.nodes.pop();
+      spawnSync("umount", ["--lazy", disk]);
+    });
+    await untilReady(node);
+    const only = { number_of_shards: 1, "index.routing.allocation.require._name": "n3" };
+    await cluster.createIndex("single", { settings: { ...only, number_of_replicas: 0 } });
+    await create("triple", 2);
+    await fill("single");
+    const filler = join(disk, "filler");
+    const fillDisk = (): void => {
+      appendFileSync(filler, Buffer.alloc(2 ** 24));
+    };
+    expect(fillDisk).toThrow("ENOSPC");
+    expect((await send(node, "PUT /single/_doc/late?timeout=100ms", {})).status).toBe(503);
+    await expect.poll(() => explanationOf("single"), patience).toContain("the disk is full");
+    // The failed copy can have removed its write-ahead log.
+    expect(fillDisk).toThrow("ENOSPC");
+    await fill("triple");
+    await requireAll("triple", node);
+    rmSync(filler);
+    // Without a restart, the node opens its copies again after 10 s.
+    if (!isLongRun) await node.process.kill().then(() => restart(node));
+    await untilGreen(cluster, "single,triple");
+    await requireAll("single");
+    await send(cluster.master(), "DELETE /single,triple");
+  });
+});
+
+it("has left two equal and intact copies of each index", patience, async () => {
+  await untilGreen(cluster, "*");
+  await cluster.masters.master(0).kill();
+  await Promise.all(cluster.nodes.map(({ process }) => process.stop()));
+  const dataDirs = cluster.nodes.map(({ dataDir }) => dataDir);
+  // A node may not have removed the files of these deleted indices yet.
+  const contents = await storedContents(dataDirs, (index) => !["lone", "triple"].includes(index));
+  expect(contents.length).toBeGreaterThan(0);
+  for (const { index } of contents) {
+    const copies = contents.filter((one) => one.index === index);
+    const expected = { documentsCount: ids.length, hash: copies[0]?.hash };
+    expect(copies).toMatchObject([expected, expected]);
+  }
+});

@@ -1,0 +1,172 @@
+/** The traffic, memory and disk use of quidditch-node. `--long` has the full sizes. */
+import { describe, expect, it, type TestContext } from "vitest";
+
+import { limitedProgram } from "../bench/cgroups.js";
+import { Lifetime } from "../bench/lifetime.js";
+import { casesCount, isLongRun } from "../support/cases.js";
+import { NodeCluster, nodeProgram, send, untilReady } from "../support/node/node-cluster.js";
+import type { StartedNode } from "../support/node/node-cluster.js";
+import { bulk, holderOf, idsFrom, ioBytesOf } from "../support/node/node-scene.js";
+import { metricOf, untilGreen } from "../support/node/node-scene.js";
+import { skipOptional } from "../support/optional-skips.js";
+import { eventually } from "../support/processes.js";
+
+const mebibyte = 2 ** 20;
+const patienceMs = 900_000;
+/** The log keeps at least 128 MiB, and all entries of the last 2 minutes. */
+const logBytes = 128 * mebibyte;
+const mappings = { properties: { padding: { type: "binary" } } };
+const largeBytes = mebibyte / 4;
+
+async function startCluster(context: TestContext, nodesCount: number): Promise<NodeCluster> {
+  const cluster = await NodeCluster.start(1, nodesCount);
+  context.onTestFinished(() => cluster.close(), patienceMs);
+  return cluster;
+}
+
+function createBooks(cluster: NodeCluster, replicasCount: number): Promise<void> {
+  const settings = { number_of_shards: 1, number_of_replicas: replicasCount };
+  return cluster.createIndex("books", { settings, mappings });
+}
+
+async function writeLarge(node: StartedNode, ids: readonly string[]): Promise<void> {
+  const padding = "A".repeat(largeBytes);
+  for (let at = 0; at < ids.length; at += 16) {
+    const sources = ids.slice(at, at + 16).map((id) => [id, { title: id, padding }] as const);
+    await bulk(node, "books", sources);
+  }
+}
+
+async function untilDiskBelow(node: StartedNode, bytesMax: number): Promise<void> {
+  const probe = async (): Promise<true> => {
+    const bytes = await metricOf(node, "disk_bytes");
+    if (bytes < bytesMax) return true;
+    throw new Error(`${bytes} bytes`);
+  };
+  await eventually(`${node.nodeId} uses less than ${bytesMax} bytes`, probe, patienceMs);
+}
+
+/** A quarter of a database can be free, and its write-ahead log has up to 16 MiB. */
+function diskBytesMax(storedBytes: number): number {
+  return (1.05 * storedBytes * 4) / 3 + 16 * mebibyte;
+}
+
+/** Adds a replica, and kills its node when it has half of the documents. */
+async function recoverWithCrash(
+  context: TestContext,
+  cluster: NodeCluster,
+  { count, bytesPerSec }: { readonly count: number; readonly bytesPerSec: number },
+): Promise<void> {
+  const primary = cluster.node();
+  const replica = await cluster.launch("n2", ["--recovery-bytes-per-sec", String(bytesPerSec)]);
+  await untilReady(replica);
+  const bytesBefore = ioBytesOf(primary, "wchar");
+  const startMs = performance.now();
+  await send(cluster.master(), "PUT /books/_settings", { number_of_replicas: 1 });
+  const hasHalf = async (): Promise<number | undefined> => {
+    const present = await metricOf(replica, "documents");
+    return present >= count / 2 ? present : undefined;
+  };
+  const receivedCount = await eventually("the replica has half", hasHalf, patienceMs);
+  const seconds = (performance.now() - startMs) / 1000;
+  await replica.process.kill();
+  // A slow machine only lowers this speed. The limit applies after each message of 1 MiB.
+  expect((receivedCount * largeBytes - 2 * mebibyte) / seconds).toBeLessThan(bytesPerSec);
+  replica.process.start();
+  await untilReady(replica);
+  await untilGreen(cluster, "books", patienceMs);
+  expect(await metricOf(replica, "documents")).toBe(count);
+  const sentBytes = ioBytesOf(primary, "wchar") - bytesBefore;
+  const speed = Math.round((receivedCount * largeBytes) / seconds);
+  await context.annotate(`sent ${sentBytes} bytes for ${count * largeBytes}, ${speed} per second`);
+  expect(sentBytes).toBeLessThan(1.3 * count * largeBytes);
+}
+
+// The full sizes mostly wait for the log to be trimmed.
+describe("a shard", { concurrent: isLongRun, timeout: patienceMs }, () => {
+  it("sends a returning node about the 100 writes that it has missed", async (context) => {
+    const count = casesCount({ all: 10_000, long: 1_000_000 });
+    const cluster = await startCluster(context, 2);
+    await createBooks(cluster, 1);
+    const primary = await holderOf(cluster, "books", "p");
+    const replica = await holderOf(cluster, "books", "r");
+    for (let first = 0; first < count - 100; first += 5000) {
+      const ids = idsFrom(first, Math.min(5000, count - 100 - first));
+      const sources = ids.map((id) => [id, { padding: id.repeat(10) }] as const);
+      await bulk(primary, "books", sources);
+    }
+    await replica.process.kill();
+    const padding = "A".repeat(2000);
+    for (const id of idsFrom(count - 100, 100)) await bulk(primary, "books", [[id, { padding }]]);
+    const bytesBefore = ioBytesOf(primary, "wchar");
+    replica.process.start();
+    await untilGreen(cluster, "books");
+    const sentBytes = ioBytesOf(primary, "wchar") - bytesBefore;
+    await context.annotate(`sent ${sentBytes} bytes for ${100 * padding.length} missed ones`);
+    expect(sentBytes).toBeGreaterThan(100 * padding.length);
+    expect(sentBytes).toBeLessThan(200 * padding.length);
+    expect(await metricOf(replica, "documents")).toBe(count);
+  });
+
+  it("is copied within the speed limit, and not from the start after a crash", async (context) => {
+    const count = casesCount({ all: 12, long: 512 }) * 4;
+    const cluster = await startCluster(context, 1);
+    await createBooks(cluster, 0);
+    await writeLarge(cluster.node(), idsFrom(0, count));
+    // Only then does the recovery need a snapshot.
+    if (isLongRun)
+      await untilDiskBelow(cluster.node(), diskBytesMax(count * largeBytes + logBytes));
+    const bytesPerSec = casesCount({ all: 6, long: 20 }) * mebibyte;
+    await recoverWithCrash(context, cluster, { count, bytesPerSec });
+  });
+
+  it("works under a memory limit, and is not read again after a restart", async (context) => {
+    if (process.getuid?.() !== 0) return skipOptional(context, "needs root for a cgroup");
+    const limitMib = 256;
+    const count = casesCount({ all: 24, long: 10 * limitMib }) * 4;
+    const lifetime = new Lifetime();
+    context.onTestFinished(() => lifetime.close());
+    const cluster = await startCluster(context, 0);
+    cluster.masters.nodeProgram = limitedProgram(lifetime, limitMib, nodeProgram);
+    const node = await cluster.launch("n1");
+    await untilReady(node);
+    await createBooks(cluster, 0);
+    const ids = idsFrom(0, count);
+    const requireFound = async (id = ""): Promise<void> => {
+      const query = { match: { title: id } };
+      const { body } = await send(node, "POST /books/_search", { query });
+      expect(body).toMatchObject({ hits: { hits: [{ _id: id }] } });
+      expect((await send(node, `GET /books/_doc/${id}`)).status).toBe(200);
+    };
+    await writeLarge(node, ids.slice(0, 1));
+    await requireFound(ids[0]);
+    const programBytes = ioBytesOf(node, "rchar");
+    await writeLarge(node, ids.slice(1));
+    // After a crash, SQLite reads its write-ahead log, which is larger than the small shard.
+    await (isLongRun ? node.process.kill() : node.process.stop());
+    node.process.start();
+    await untilReady(node);
+    await requireFound(ids[count / 2]);
+    expect((await send(node, "GET /books/_count")).body).toMatchObject({ count });
+    const readBytes = ioBytesOf(node, "rchar") - programBytes;
+    await context.annotate(`read ${readBytes} bytes more than with an empty shard`);
+    expect(readBytes).toBeLessThan(casesCount({ all: 6, long: 64 }) * mebibyte);
+  });
+
+  it("keeps no replaced or deleted documents outside its log", async (context) => {
+    const roundsCount = casesCount({ all: 12, long: 128 });
+    const cluster = await startCluster(context, 2);
+    await createBooks(cluster, 1);
+    for (let round = 0; round < roundsCount; round += 1) {
+      await writeLarge(cluster.node(), [...idsFrom(0, 8), ...idsFrom(8 * (round + 1), 8)]);
+      const deletions = idsFrom(8 * (round + 1), 8).map((id) => [id, undefined] as const);
+      await bulk(cluster.node(), "books", deletions);
+    }
+    const writtenBytes = roundsCount * 16 * largeBytes;
+    const bytesMax = diskBytesMax(Math.min(writtenBytes, logBytes) + 16 * largeBytes);
+    for (const node of cluster.nodes) await untilDiskBelow(node, bytesMax);
+    const bytes = await metricOf(cluster.node(), "disk_bytes");
+    await context.annotate(`${bytes} bytes on disk after ${writtenBytes} written ones`);
+    expect((await send(cluster.node(), "GET /books/_count")).body).toMatchObject({ count: 8 });
+  });
+});

@@ -1,0 +1,67 @@
+/** Steps that the tests of faults and sizes perform on a cluster of quidditch-node. */
+import { readFileSync } from "node:fs";
+
+import { eventually } from "../processes.js";
+import { jsonLines, type NodeCluster, send, type StartedNode } from "./node-cluster.js";
+
+export interface CopyRow {
+  readonly index: string;
+  readonly prirep: "p" | "r";
+  readonly state: string;
+  readonly node: string | null;
+}
+
+export async function copiesOf(cluster: NodeCluster, index: string): Promise<CopyRow[]> {
+  return (await send<CopyRow[]>(cluster.master(), `GET /_cat/shards/${index}?format=json`)).body;
+}
+
+export async function holderOf(
+  cluster: NodeCluster,
+  index: string,
+  role: CopyRow["prirep"],
+): Promise<StartedNode> {
+  const row = (await copiesOf(cluster, index)).find(({ prirep }) => prirep === role);
+  return cluster.node(cluster.nodes.findIndex(({ nodeId }) => nodeId === row?.node));
+}
+
+/** Waits until all copies are started. */
+export async function untilGreen(
+  cluster: NodeCluster,
+  index: string,
+  timeoutMs = 60_000,
+): Promise<void> {
+  const probe = async (): Promise<true> => {
+    const rows = await copiesOf(cluster, index);
+    if (rows.length > 0 && rows.every(({ state }) => state === "STARTED")) return true;
+    throw new Error(JSON.stringify(rows));
+  };
+  await eventually(`all copies of ${index} are started`, probe, timeoutMs);
+}
+
+/** Writes sources by ID in one request. Undefined deletes a document. @throws if an item fails. */
+export async function bulk(
+  node: StartedNode,
+  index: string,
+  sources: readonly (readonly [id: string, source: object | undefined])[],
+): Promise<void> {
+  const lines = sources.flatMap(([_id, source]) =>
+    source === undefined ? [{ delete: { _id } }] : [{ index: { _id } }, source],
+  );
+  const { body } = await send<{ errors?: boolean }>(node, `POST /${index}/_bulk`, jsonLines(lines));
+  if (body.errors !== false) throw new Error(JSON.stringify(body).slice(0, 1000));
+}
+
+export function idsFrom(first: number, count: number): string[] {
+  return Array.from({ length: count }, (_, at) => `d${String(first + at).padStart(7, "0")}`);
+}
+
+/** Bytes that the process has read from or written to files and sockets, including the cache. */
+export function ioBytesOf({ process }: StartedNode, name: "rchar" | "wchar"): number {
+  const text = readFileSync(`/proc/${process.pid}/io`, "utf8");
+  return Number(new RegExp(`${name}: (\\d+)`).exec(text)?.[1]);
+}
+
+export async function metricOf(node: StartedNode, name: string): Promise<number> {
+  const { body } = await send<string>(node, "GET /metrics");
+  return Number(new RegExp(`^quidditch_node_${name} (.*)$`, "m").exec(body)?.[1]);
+}

@@ -1,0 +1,72 @@
+/** Reads the copies of a stopped quidditch-node with its engine. */
+import { createHash } from "node:crypto";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+
+import type { ShardStore } from "../../../src/node-library/engine.js";
+import { diskFiles } from "../../../src/node-library/files.js";
+import { StoredCopy } from "../../../src/node-library/replication/stored-copy.js";
+import { createSqliteEngine } from "../../../src/sqlite-node/sqlite/engine.js";
+
+export interface StoredContent {
+  readonly dataDir: string;
+  readonly folder: string;
+  readonly index: string;
+  readonly shard: number;
+  readonly documentsCount: number;
+  /** Covers IDs, sequence numbers, terms, versions and bodies, but no deleted documents. */
+  readonly hash: string;
+}
+
+/** Returns the folders of the copies with a valid record. */
+export async function copiesIn(
+  dataDir: string,
+): Promise<Pick<StoredContent, "dataDir" | "folder" | "index" | "shard">[]> {
+  const names = readdirSync(join(dataDir, "shards")).filter((name) => name.startsWith("i-"));
+  const copies = names.map(async (name) => {
+    const folder = join(dataDir, "shards", name);
+    const record = await StoredCopy.recordIn(diskFiles, folder);
+    if (record === undefined) return [];
+    return [{ dataDir, folder, index: record.indexName, shard: record.shard }];
+  });
+  return (await Promise.all(copies)).flat();
+}
+
+/** @throws DamagedStoreError if a copy fails the check of the engine. */
+export async function storedContents(
+  dataDirs: readonly string[],
+  isWanted: (index: string) => boolean,
+): Promise<StoredContent[]> {
+  const mappingOf = (): Promise<Record<string, never>> => Promise.resolve({});
+  const engine = createSqliteEngine({ mappingOf, writeThreadsCount: 1 });
+  const contents: StoredContent[] = [];
+  try {
+    for (const copy of (await Promise.all(dataDirs.map(copiesIn))).flat()) {
+      if (!isWanted(copy.index)) continue;
+      const store = await engine.open(join(copy.folder, "store"));
+      try {
+        await store.check();
+        const { documentsCount } = store.sizes;
+        contents.push({ ...copy, documentsCount, hash: await hashOf(store) });
+      } finally {
+        await store.close();
+      }
+    }
+  } finally {
+    await engine.stop();
+  }
+  return contents;
+}
+
+async function hashOf(store: ShardStore): Promise<string> {
+  const hash = createHash("sha256");
+  for (let afterId: string | undefined = ""; afterId !== undefined;) {
+    const page = await store.scan(afterId, 2 ** 20);
+    for (const { id, sequence, term, version, body } of page) {
+      if (body === undefined) continue;
+      hash.update(JSON.stringify([id, sequence, term, version, body.length])).update(body);
+    }
+    afterId = page.at(-1)?.id;
+  }
+  return hash.digest("hex").slice(0, 16);
+}
