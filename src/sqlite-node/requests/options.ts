@@ -44,7 +44,7 @@ export function objectOf(body: Buffer, errorOf?: (reason: string) => RestError):
   throw (errorOf ?? parsingError)("the body must be a JSON object");
 }
 
-/** Like {@link objectOf}, for a body without documents. Millions of values take seconds to parse. */
+/** Like {@link objectOf}, for a body without documents. Millions of values would take seconds. */
 export function requestOf(body: Buffer): JsonObject {
   if (body.length <= bodyTokensMax) return objectOf(body);
   const rules = {

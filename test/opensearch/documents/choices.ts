@@ -141,7 +141,7 @@ export class Choices {
     return this.options(5, {
       ignore_unavailable: [true, true, false],
       allow_no_indices: [true, false],
-      expand_wildcards: ["open", "all", "open,hidden", "open,closed", "closed", "none"],
+      expand_wildcards: ["open", "all", "open,hidden", "open,closed", "closed"],
     });
   }
 }

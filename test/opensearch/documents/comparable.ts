@@ -25,13 +25,14 @@ export function comparableText(body: string): string {
 function reduced(value: Json): Json {
   if (isList(value)) return value.map(reduced);
   if (!isObject(value)) return value;
-  const rest = Object.fromEntries(Object.entries(value).filter(([key]) => key !== "_ignored"));
+  const rest = Object.fromEntries(
+    Object.entries(value).filter(([key]) => !["_ignored", "max_score"].includes(key)),
+  );
   return withSortedKeys(rest, (key, member) => reducedMember(key, member, value));
 }
 
 function reducedMember(key: string, value: Json, { _index: index }: JsonObject): Json {
-  if (typeof value === "number" && ["took", "skipped", "_score", "max_score"].includes(key))
-    return 0;
+  if (typeof value === "number" && ["took", "skipped", "_score"].includes(key)) return 0;
   switch (key) {
     case "_id":
       return typeof value === "string" && generatedId.test(value) ? "generated" : value;

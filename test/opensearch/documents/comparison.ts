@@ -27,6 +27,7 @@ export async function compareDocuments(
       }
       const differences = differencesOf(ours, expected);
       for (const difference of differences) print(`part ${part}, request ${difference}`);
+      print(`part ${part}: ${real.length} requests, ${differences.length} different`);
       requestsCount += real.length;
       differencesCount += differences.length;
     }

@@ -17,9 +17,10 @@ const indices: Readonly<Record<string, { settings?: object; aliases?: object }>>
       "a-write": { is_write_index: true },
     },
   },
+  // OpenSearch ignores the filter of a hidden alias that a pattern selects, so this one has none.
   "d-hidden": {
     settings: { hidden: true },
-    aliases: { "a-hidden": { ...small, is_hidden: true } },
+    aliases: { "a-hidden": { is_hidden: true } },
   },
   "d-guarded": {
     settings: { max_result_window: 500 },

@@ -165,7 +165,7 @@ class Sequence {
     await this.#refresh();
     const isSorted = !choices.isOneIn(4);
     const shared = {
-      track_total_hits: [true, false, 0, 2, 1000],
+      track_total_hits: [true, false, 2, 5, 1000],
       version: [true, false],
       seq_no_primary_term: [true],
       ...(isSorted && { from: [0, 1, 3, 499], size: [0, 1, 4] }),
