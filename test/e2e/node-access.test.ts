@@ -174,6 +174,15 @@ describe("with TLS", () => {
     });
   });
 
+  it("a client without a role is rejected before it sends a body", async () => {
+    for (const client of clients.filter(({ role }) => role === undefined)) {
+      const headers = { ...client.headers, "content-length": "1000", connection: "close" };
+      for (const line of ["PUT /x", "POST /_bulk"]) {
+        expect((await ask({ ...client, headers }, node, line)).status, client.name).toBe(401);
+      }
+    }
+  });
+
   it("neither port accepts plain text", async () => {
     const plain = secured.client("plain", false);
     expect(await allowedMethods(plain, node)).toEqual([]);

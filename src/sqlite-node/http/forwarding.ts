@@ -30,6 +30,8 @@ export async function forward(
   if (connected?.via === "nobody" && secret === undefined) {
     throw denialOf(connected, `${method} ${path.slice(0, 100)}`, "read");
   }
+  // Otherwise clients without a valid token could fill the budget for bodies.
+  if (secret !== undefined) await deps.access.callerOf({ connected, secret });
   const aborter = new AbortController();
   reply.raw.once("close", () => {
     if (!reply.raw.writableFinished) aborter.abort();
