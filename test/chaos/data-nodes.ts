@@ -1,17 +1,22 @@
 /**
- * The reference data nodes of a chaos run: real processes, each in its own network namespace. They
- * keep their disks, so a node that is killed comes back with everything that it acknowledged.
+ * The data nodes of a chaos run: real processes, each in its own network namespace. They keep their
+ * disks, so a node that is killed comes back with everything that it acknowledged.
  */
+import { once } from "node:events";
+import { connect } from "node:net";
 import { join } from "node:path";
 
 import { assertDefined } from "../../src/base/assert.js";
 import { MasterClient } from "../support/master-client.js";
+import { nodeProgram } from "../support/node/node-cluster.js";
 import { devnodeProgram, eventually, ManagedProcess, type Exit } from "../support/processes.js";
 import { grpcAddress } from "./cluster.js";
 import { formWithinMs } from "./limits.js";
+import { NodeDisk } from "./node-disk.js";
 import type { Place, Places } from "./places.js";
 
 const grpcPort = 9303;
+const httpPort = 9200;
 
 /** One data node. */
 export interface DataNode {
@@ -19,6 +24,9 @@ export interface DataNode {
   readonly place: Place;
   /** `host:port` of its API. */
   readonly address: string;
+  /** Only quidditch-node serves HTTP. */
+  readonly url: string;
+  readonly disk: NodeDisk;
   readonly process: ManagedProcess;
   /** False while a fault keeps it down: its process may end then. */
   wanted: boolean;
@@ -27,20 +35,27 @@ export interface DataNode {
 export class ChaosDataNodes {
   readonly all: readonly DataNode[];
   readonly #findings: string[] = [];
+  readonly #directory: string;
 
-  constructor(places: Places, directory: string) {
+  constructor(places: Places, directory: string, { devnode }: { readonly devnode: boolean }) {
+    this.#directory = directory;
     const masters = places.all.map(grpcAddress).join(",");
     this.all = places.ofNodes.map((place, at) => {
       const nodeId = `d${String(at + 1)}`;
-      const { program, args } = places.inside(place, devnodeProgram);
+      const disk = new NodeDisk(place);
+      const [first = "", ...mounting] = disk.mounting;
+      const { program, args } = places.inside(place, first);
       const own = [
+        ...mounting,
+        ...(devnode ? [devnodeProgram] : [nodeProgram, "--http-bind-addr", place.address]),
         ...["--node-id", nodeId, "--bind-addr", place.address, "--grpc-port", String(grpcPort)],
-        ...["--master", masters, "--data-dir", join(place.disk, "data")],
+        ...["--master", masters, "--data-dir", join(disk.folder, "data")],
       ];
       const log = join(directory, `${nodeId}.log`);
       const process = new ManagedProcess(nodeId, { program, args: [...args, ...own] }, log);
       const address = `${place.address}:${String(grpcPort)}`;
-      return { nodeId, place, address, process, wanted: false };
+      const url = `http://${place.address}:${String(httpPort)}`;
+      return { nodeId, place, address, url, disk, process, wanted: false };
     });
   }
 
@@ -98,10 +113,36 @@ export class ChaosDataNodes {
     }
   }
 
-  /** The address of a node that a master names. */
-  addressOf(nodeId: string): string {
+  async untilListening(): Promise<void> {
+    for (const { nodeId, place } of this.all) {
+      const probe = async (): Promise<true> => {
+        const socket = connect(grpcPort, place.address);
+        await once(socket, "connect").finally(() => socket.destroy());
+        return true;
+      };
+      await eventually(`${nodeId} listens`, probe, formWithinMs);
+    }
+  }
+
+  countInLog({ process }: DataNode, event: string): number {
+    return process.log().split(`"event":"${event}"`).length - 1;
+  }
+
+  /** Returns a copy of the data directory of each node, by its ID. */
+  async killAndCopy(): Promise<ReadonlyMap<string, string>> {
+    await Promise.all(this.all.map((node) => this.kill(node)));
+    const dataDirs = new Map<string, string>();
+    for (const { nodeId, disk } of this.all) {
+      const target = join(this.#directory, `data-${nodeId}`);
+      disk.copy("data", target);
+      dataDirs.set(nodeId, target);
+    }
+    return dataDirs;
+  }
+
+  named(nodeId: string): DataNode {
     const node = this.all.find((one) => one.nodeId === nodeId);
-    return assertDefined(node, `${nodeId} is a data node of this run`).address;
+    return assertDefined(node, `${nodeId} is a data node of this run`);
   }
 
   async close(): Promise<void> {

@@ -1,7 +1,7 @@
 /**
- * Clients that create indices all the time and write documents to each of them from its first
- * moment, at the data node that the routing of some member names. At the end every copy must hold
- * every acknowledged document.
+ * Clients of quidditch-devnode that create indices all the time and write documents to each of them
+ * from its first moment, at the data node that the routing of some member names. At the end every
+ * copy must hold every acknowledged document.
  */
 import { setTimeout as wait } from "node:timers/promises";
 
@@ -184,7 +184,7 @@ export class Documents {
 
   #dataNode(nodeId: string): DocumentClient {
     const client =
-      this.#dataNodes.get(nodeId) ?? new DocumentClient(this.#deps.nodes.addressOf(nodeId));
+      this.#dataNodes.get(nodeId) ?? new DocumentClient(this.#deps.nodes.named(nodeId).address);
     this.#dataNodes.set(nodeId, client);
     return client;
   }

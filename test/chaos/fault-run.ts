@@ -14,6 +14,7 @@ import { createOnce, readMany } from "./calls.js";
 import { ChaosCluster, grpcAddress } from "./cluster.js";
 import { ChaosDataNodes } from "./data-nodes.js";
 import { Documents } from "./documents.js";
+import { HttpDocuments } from "./http-documents.js";
 import {
   allKindsMinutesMin,
   dataNodesCount,
@@ -52,7 +53,7 @@ export async function runFaults(
   const directory = mkdtempSync(join(tmpdir(), "quidditch-chaos-"));
   const places = makePlaces(directory);
   const cluster = new ChaosCluster(places, directory);
-  const nodes = new ChaosDataNodes(places, directory);
+  const nodes = makeNodes(places, directory, options);
   let isJudged = false;
   onExit(() => {
     cluster.killNow();
@@ -62,7 +63,7 @@ export async function runFaults(
     if (!isJudged) rmSync(directory, { recursive: true, force: true });
   });
   const recorder = new Recorder();
-  const again = `npm run chaos -- --minutes ${String(options.minutes)} --seed ${String(options.seed)}`;
+  const again = `npm run chaos -- --minutes ${String(options.minutes)} --seed ${String(options.seed)}${options.devnode ? " --devnode" : ""}`;
   print(`${again}; delays by ${places.delayKind}; logs in ${directory}`);
   let problems: readonly string[];
   try {
@@ -105,6 +106,16 @@ function makePlaces(directory: string): Places {
   }
 }
 
+function makeNodes(places: Places, directory: string, options: FaultOptions): ChaosDataNodes {
+  try {
+    return new ChaosDataNodes(places, directory, options);
+  } catch (error) {
+    places.remove();
+    rmSync(directory, { recursive: true, force: true });
+    throw error;
+  }
+}
+
 interface Run {
   readonly options: FaultOptions;
   readonly cluster: ChaosCluster;
@@ -117,14 +128,12 @@ async function runAndJudge(run: Run): Promise<readonly string[]> {
   const { options, cluster, nodes, recorder, print } = run;
   await cluster.form();
   await nodes.form(assertDefined(cluster.members[0], "a cluster has members").place);
-  const { seed } = options;
-  const documents = new Documents({ nodes, recorder, seed, addresses: () => addressesOf(run) });
+  const documents = await documentsOf(run);
   const { counts, startNs, endNs } = await runUnderFaults(run, documents);
-  const lacking = await documents.check();
   const problems = [
-    ...lacking,
-    ...documents.findings,
     ...(await judge(run)),
+    ...(await documents.check()),
+    ...documents.findings,
     ...recorder.findings,
     ...cluster.findings,
     ...nodes.findings,
@@ -149,10 +158,19 @@ async function runAndJudge(run: Run): Promise<readonly string[]> {
   return problems;
 }
 
+async function documentsOf(run: Run): Promise<Documents | HttpDocuments> {
+  const { options, cluster, nodes, recorder } = run;
+  const { seed, devnode } = options;
+  if (devnode) return new Documents({ nodes, recorder, seed, addresses: () => addressesOf(run) });
+  const documents = new HttpDocuments({ cluster, nodes, recorder, seed });
+  await documents.prepare();
+  return documents;
+}
+
 /** Clients and faults at once, and then all healed; how often each fault happened, and when. */
 async function runUnderFaults(
   run: Run,
-  documents: Documents,
+  documents: Documents | HttpDocuments,
 ): Promise<{
   readonly counts: ReadonlyMap<FaultKind, number>;
   readonly startNs: number;

@@ -47,6 +47,22 @@ export const documentIndexEveryMs = 300;
 /** Fewer acknowledged documents in a minute test nothing. */
 export const documentsPerMinuteMin = 60;
 
+/** Clients of quidditch-node, the IDs that they use at a time, and the average calls for each. */
+export const httpClientsCount = 6;
+export const activeIdsCount = 8;
+export const callsPerIdMax = 30;
+/** Time for which a write waits for a primary. */
+export const documentWaitMs = 2000;
+/** Longer than a node repeats a request, so that none is still running at the end. */
+export const httpTimeoutMs = 45_000;
+
+/** Deadline of one request for the routing, and the wait for a new primary in it. */
+export const routingTimeoutMs = 1000;
+export const promotionPollMs = 5;
+export const promotionWithinMs = 10_000;
+/** Minimum time for which all primaries are started before a fault of data nodes. */
+export const servingMs = 2000;
+
 /** Between the end of a member by itself and its next start, as a service manager would do it. */
 export const restartAfterMs = 300;
 /** How long a cluster may take to form, and to agree once all faults are over. */

@@ -7,6 +7,7 @@ import { readFileSync } from "node:fs";
 import { setTimeout as wait } from "node:timers/promises";
 
 import { exitCode } from "../../src/base/errors.js";
+import { Mutex } from "../../src/node-library/async.js";
 import type { Exit } from "../support/processes.js";
 import type { Member } from "./cluster.js";
 import type { FaultContext } from "./fault-context.js";
@@ -33,6 +34,8 @@ export class Nemeses {
   readonly #context: FaultContext;
   readonly #claims = new Set<string>();
   readonly #counts = new Map<FaultKind, number>();
+  /** A fault that waits for the cluster can last longer than planned. */
+  readonly #nodeFaults = new Mutex();
 
   constructor(context: FaultContext) {
     this.#context = context;
@@ -71,7 +74,8 @@ export class Nemeses {
   /** What was done, for people; undefined when there was nothing to do it to. */
   #carryOutKind({ kind, ...rest }: Fault): Promise<string | undefined> {
     if (isFaultOfNodes(kind)) {
-      return onDataNodes({ kind, ...rest }, this.#context, (durationMs) => this.#hold(durationMs));
+      const hold = (durationMs: number): Promise<void> => this.#hold(durationMs);
+      return this.#nodeFaults.run(() => onDataNodes({ kind, ...rest }, this.#context, hold));
     }
     return this.#onMembers({ kind, ...rest });
   }

@@ -12,6 +12,8 @@ export type Options =
       readonly seed: number;
       /** Keeps logs, data and history even when all is well. */
       readonly keep: boolean;
+      /** Runs quidditch-devnode instead of quidditch-node. */
+      readonly devnode: boolean;
       readonly without: ReadonlySet<FaultKind>;
     }
   | { readonly kind: "failover"; readonly killsCount: number }
@@ -19,8 +21,8 @@ export type Options =
 
 /** One line for people. */
 export const usage: string =
-  "usage: npm run chaos -- --minutes M [--seed S] [--keep] [--without KIND,...] | --failover N | " +
-  "--lost-masters N";
+  "usage: npm run chaos -- --minutes M [--seed S] [--keep] [--devnode] [--without KIND,...] | " +
+  "--failover N | --lost-masters N";
 
 /**
  * Reads the arguments; `newSeed` is taken when none is given.
@@ -34,6 +36,7 @@ export function parseOptions(args: readonly string[], newSeed: number): Options 
       minutes: { type: "string" },
       seed: { type: "string" },
       keep: { type: "boolean" },
+      devnode: { type: "boolean" },
       without: { type: "string" },
       failover: { type: "string" },
       "lost-masters": { type: "string" },
@@ -58,6 +61,7 @@ export function parseOptions(args: readonly string[], newSeed: number): Options 
     minutes: wanted,
     seed: chosen,
     keep: values.keep ?? false,
+    devnode: values.devnode ?? false,
     without: kindsOf(without ?? ""),
   };
 }

@@ -23,6 +23,9 @@ export const faultKinds = [
   "node-kill",
   "node-kill-all",
   "node-pause",
+  "node-power",
+  "node-restart",
+  "node-kill-twice",
 ] as const;
 /** One of {@link faultKinds}. */
 export type FaultKind = (typeof faultKinds)[number];
@@ -33,7 +36,7 @@ export type NodeFaultKind = Extract<FaultKind, `node-${string}`>;
 export interface Fault<Kind = FaultKind> {
   readonly kind: Kind;
   readonly startMs: number;
-  /** Until it is undone; transfers and replacements end by themselves. */
+  /** Until it is undone; transfers, replacements and restarts end by themselves. */
   readonly durationMs: number;
   /** Whether it is meant for the leader of the moment. */
   readonly atLeader: boolean;
@@ -62,6 +65,9 @@ const durations: Readonly<Record<FaultKind, Bounds>> = {
   "node-kill": { minMs: 100, maxMs: 6000 },
   "node-kill-all": { minMs: 100, maxMs: 1000 },
   "node-pause": { minMs: 300, maxMs: 4000 },
+  "node-power": { minMs: 100, maxMs: 1000 },
+  "node-restart": { minMs: 2000, maxMs: 2000 },
+  "node-kill-twice": { minMs: 100, maxMs: 2000 },
 };
 
 const memberLanesCount = 2;

@@ -10,9 +10,11 @@ describe("the command line", () => {
       minutes: 0.5,
       seed: 3,
       keep: true,
+      devnode: false,
       without: new Set(["replace", "transfer"]),
     });
     expect(parseOptions(["--minutes", "2"], 99)).toMatchObject({ seed: 99, keep: false });
+    expect(parseOptions(["--minutes", "2", "--devnode"], 99)).toMatchObject({ devnode: true });
     expect(parseOptions(["--failover", "20"], 99)).toEqual({ kind: "failover", killsCount: 20 });
     const lost = parseOptions(["--lost-masters", "3"], 99);
     expect(lost).toEqual({ kind: "lostMasters", runsCount: 3 });
