@@ -25,7 +25,7 @@ export const requiredOfLibraryFaults: readonly string[] = [
 ];
 
 /** Returns one of the library's shards with the most active copies. */
-export function mostReplicated({ state, machines }: Scene, random: Random): Place | undefined {
+function mostReplicated({ state, machines }: Scene, random: Random): Place | undefined {
   const countOf = ({ shard }: Place): number =>
     shard.copies.filter((copy) => isActive(copy) && machines.isLibrary(copy.nodeId)).length;
   const places = shardsOf(state);
@@ -84,7 +84,7 @@ async function endInResync(scene: Scene, place: Place, step: Step): Promise<void
 }
 
 /** The old primary reaches its replicas and its clients, but does not learn of its successor. */
-export async function outdatePrimary(scene: Scene, { random, lastsMs }: Step): Promise<void> {
+async function outdatePrimary(scene: Scene, { random, lastsMs }: Step): Promise<void> {
   const place = mostReplicated(scene, random);
   if (place === undefined) return;
   await scene.machines.cutOff(primaryNodeOf(place.shard), 15_000 + lastsMs / 4, "the leader");
