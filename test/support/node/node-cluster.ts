@@ -113,9 +113,9 @@ export class NodeCluster {
 }
 
 export async function untilReady(node: StartedNode): Promise<void> {
-  await eventually(`${node.nodeId} is ready`, async () => {
-    return (await send(node, "GET /ready")).status === 200 || undefined;
-  });
+  const probe = async (): Promise<true | undefined> =>
+    (await send(node, "GET /ready")).status === 200 || undefined;
+  await eventually(`${node.nodeId} is ready`, probe, 60_000);
 }
 
 export async function killAndErase(node: StartedNode): Promise<void> {
