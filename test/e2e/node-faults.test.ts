@@ -226,14 +226,14 @@ describe("a full disk", patience, () => {
   it("fails only the writes of shards without a replica, and loses nothing", async (context) => {
     const disk = join(cluster.masters.directory, "n3");
     mkdirSync(disk);
-    if (spawnSync("mount", ["-t", "tmpfs", "-o", "size=16m", "tmpfs", disk]).status !== 0) {
+    if (spawnSync("/bin/mount", ["-t", "tmpfs", "-o", "size=16m", "tmpfs", disk]).status !== 0) {
       return skipOptional(context, "needs a user who may mount a tmpfs");
     }
     const node = await cluster.launch("n3");
     context.onTestFinished(async () => {
       await node.process.kill();
       cluster.nodes.pop();
-      spawnSync("umount", ["--lazy", disk]);
+      spawnSync("/bin/umount", ["--lazy", disk]);
     });
     await untilReady(node);
     const only = { number_of_shards: 1, "index.routing.allocation.require._name": "n3" };
