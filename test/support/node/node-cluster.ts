@@ -1,5 +1,4 @@
 /** Real masters and real processes of quidditch-node, on loopback. */
-import { rmSync } from "node:fs";
 import { join } from "node:path";
 
 import { eventually, freePorts, type ManagedProcess, TestCluster } from "../processes.js";
@@ -116,9 +115,4 @@ export async function untilReady(node: StartedNode): Promise<void> {
   const probe = async (): Promise<true | undefined> =>
     (await send(node, "GET /ready")).status === 200 || undefined;
   await eventually(`${node.nodeId} is ready`, probe, 60_000);
-}
-
-export async function killAndErase(node: StartedNode): Promise<void> {
-  await node.process.kill();
-  rmSync(node.dataDir, { recursive: true });
 }
