@@ -23,7 +23,7 @@ export interface Run {
   readonly isQuick: boolean;
   /** What is measured becomes the new budget. */
   readonly isUpdate: boolean;
-  /** `stalls` sends only the inputs whose title contains this text. */
+  /** `stalls` sends only the inputs, and `documents` starts only the systems, with this text. */
   readonly only?: string | undefined;
   readonly lifetime: Lifetime;
   /** Folder of another build that is measured instead of this one. */

@@ -11,6 +11,7 @@ import { parseArgs } from "node:util";
 import { benchAll } from "./all.js";
 import { compareWithBaseline } from "./baseline.js";
 import { benchRead, benchWrite, type Run } from "./compare.js";
+import { benchDocuments } from "./documents/documents.js";
 import { benchFailover } from "./failover.js";
 import { benchGrowth } from "./growth.js";
 import { benchHandOver } from "./hand-over.js";
@@ -51,6 +52,7 @@ const benchmarks: ReadonlyMap<string, Benchmark> = new Map([
   ["node-calls", { run: benchNodeCalls, defaultRounds: 5 }],
   ["failover", { run: benchFailover, defaultRounds: 10, turnRounds: 5 }],
   ["promotion", { run: benchPromotion, defaultRounds: 5 }],
+  ["documents", { run: benchDocuments, defaultRounds: 5 }],
   ["hand-over", { run: benchHandOver, defaultRounds: 10, turnRounds: 5 }],
   ["memory", { run: benchMemory, defaultRounds: 1 }],
   ["growth", { run: benchGrowth, defaultRounds: 1 }],

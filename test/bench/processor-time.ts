@@ -8,6 +8,7 @@ import { systemCode } from "../../src/storage/disk.js";
 
 /** The kernel tells the time of ended children in hundredths of a second. */
 const msPerTick = 10;
+const ownFields = [11, 12] as const;
 const childrenFields = [13, 14] as const;
 
 /** Milliseconds that the threads of these processes have run so far. */
@@ -40,8 +41,17 @@ function threadMs(pid: number, thread: string): number {
 
 /** Milliseconds that all ended children of this process ran. */
 export function endedChildrenMs(): number {
-  const stat = readFileSync("/proc/self/stat", "utf8");
+  return ticksMs("self", childrenFields);
+}
+
+/** Like {@link processorMs}, but in steps of 10 ms, and including threads that have ended. */
+export function lifetimeMs(pid: number): number {
+  return ticksMs(String(pid), ownFields);
+}
+
+function ticksMs(process: string, positions: readonly number[]): number {
+  const stat = readFileSync(`/proc/${process}/stat`, "utf8");
   // The name in parentheses may hold anything; fields are counted from behind it.
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-  return childrenFields.reduce((sum, field) => sum + Number(fields[field]), 0) * msPerTick;
+  return positions.reduce((sum, field) => sum + Number(fields[field]), 0) * msPerTick;
 }

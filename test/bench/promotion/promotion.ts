@@ -1,15 +1,13 @@
 /** Time until a replica is promoted after its primary's node is killed or frozen. */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { limits } from "../../../src/data-nodes/limits.js";
-import { freePorts, ManagedProcess } from "../../support/processes.js";
+import { freePorts } from "../../support/processes.js";
 import { ratio, type Verdict } from "../bars.js";
 import type { Run } from "../compare.js";
 import type { Lifetime } from "../lifetime.js";
 import { Masters } from "../masters.js";
+import { killAtEnd, startOpenSearchNodes } from "../opensearch-nodes.js";
 import { opensearchProgram } from "../programs.js";
 import { formatTable, type Part } from "../report.js";
 import { median } from "../statistics.js";
@@ -69,45 +67,11 @@ async function startOwn(lifetime: Lifetime): Promise<Pair> {
 
 /** Starts one cluster manager and two data nodes. */
 async function startOpenSearch(lifetime: Lifetime): Promise<Pair | undefined> {
-  const program = opensearchProgram;
-  if (program === undefined) return undefined;
-  const directory = mkdtempSync(join(tmpdir(), "promotion-"));
-  lifetime.add({
-    close: () => {
-      rmSync(directory, { recursive: true, force: true });
-    },
-  });
-  const ports = (await freePorts(6)).map(String);
-  const processes = ["o0", "o1", "o2"].map((name, at) => {
-    const settings = {
-      "node.name": name,
-      "node.roles": at === 0 ? "cluster_manager" : "data",
-      "path.data": join(directory, name),
-      "network.host": "127.0.0.1",
-      "http.port": ports[at],
-      "transport.port": ports[3 + at],
-      "discovery.seed_hosts": `127.0.0.1:${ports[3] ?? ""}`,
-      "cluster.initial_cluster_manager_nodes": "o0",
-      "cluster.routing.allocation.disk.threshold_enabled": "false",
-    };
-    const args = Object.entries(settings).map(([key, value = ""]) => `-E${key}=${value}`);
-    return new ManagedProcess(name, { program, args }, join(directory, `${name}.log`));
-  });
-  killAtEnd(lifetime, processes);
-  for (const one of processes) one.start();
-  const pair = new Pair(`http://127.0.0.1:${ports[0] ?? ""}`, processes.slice(1));
+  if (opensearchProgram === undefined) return undefined;
+  const roles = ["cluster_manager", "data", "data"] as const;
+  const [manager, ...nodes] = await startOpenSearchNodes(opensearchProgram, roles, lifetime);
+  const processes = nodes.map(({ process }) => process);
+  const pair = new Pair(manager?.url ?? "", processes);
   await pair.createIndex();
   return pair;
-}
-
-/** A frozen process ignores other signals. */
-function killAtEnd(lifetime: Lifetime, processes: readonly ManagedProcess[]): void {
-  lifetime.add({
-    close: async () => {
-      await Promise.all(processes.map((one) => one.kill()));
-    },
-    killNow: () => {
-      for (const one of processes) one.signal("SIGKILL");
-    },
-  });
 }

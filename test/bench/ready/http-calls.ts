@@ -4,12 +4,12 @@ import { Agent, request } from "node:http";
 const agent = new Agent({ keepAlive: true });
 
 /**
- * Sends a request and reads its whole answer.
+ * Sends a request and reads its whole answer. A buffer is sent as it is, and other values as JSON.
  *
  * @throws Error if the status is not 2xx.
  */
 export function callHttp(method: string, url: string, body?: unknown): Promise<string> {
-  const text = body === undefined ? undefined : JSON.stringify(body);
+  const text = body === undefined || Buffer.isBuffer(body) ? body : JSON.stringify(body);
   const headers = text === undefined ? {} : { "content-type": "application/json" };
   return new Promise((resolve, reject) => {
     const sent = request(url, { agent, method, headers }, (response) => {

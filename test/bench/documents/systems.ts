@@ -1,0 +1,102 @@
+/** The clusters that the benchmark of documents compares. Both have the same REST API. */
+import { rmSync } from "node:fs";
+import { availableParallelism } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { NodeCluster } from "../../support/node/node-cluster.js";
+import { eventually, type ManagedProcess } from "../../support/processes.js";
+import type { Lifetime } from "../lifetime.js";
+import { type HttpNode, startOpenSearchNodes } from "../opensearch-nodes.js";
+import { lifetimeMs } from "../processor-time.js";
+import { callHttp } from "../ready/http-calls.js";
+import { mappings } from "./corpus.js";
+
+export interface System {
+  readonly name: string;
+  readonly nodes: readonly HttpNode[];
+  /** Empty for OpenSearch, whose data nodes also manage the cluster. */
+  readonly masters: readonly ManagedProcess[];
+}
+
+/**
+ * On few cores, the optimizing compilers of three JVMs do not finish within this benchmark. With
+ * only the first compiler, OpenSearch is up to four times as fast there.
+ */
+export const javaOptions: string | undefined =
+  availableParallelism() <= 4 ? "-XX:TieredStopAtLevel=1" : undefined;
+
+export const patienceMs = 180_000;
+/** A system is idle if it uses less than this share of one processor. */
+const idleShare = 0.25;
+const idleCheckMs = 100;
+const idleWaitMsMax = 1000;
+
+export async function startQuidditch(lifetime: Lifetime): Promise<System> {
+  const cluster = await NodeCluster.start(3, 3);
+  const { nodes, masters } = cluster;
+  lifetime.add({
+    close: () => cluster.close(),
+    killNow: () => {
+      for (const one of masters.masters) one.signal("SIGKILL");
+      for (const { process } of nodes) process.signal("SIGKILL");
+      rmSync(masters.directory, { recursive: true, force: true });
+    },
+  });
+  return { name: "quidditch", nodes, masters: masters.masters };
+}
+
+export async function startOpenSearch(program: string, lifetime: Lifetime): Promise<System> {
+  const role = "cluster_manager,data";
+  const nodes = await startOpenSearchNodes(program, [role, role, role], lifetime, javaOptions);
+  const system = { name: "OpenSearch", nodes, masters: [] };
+  await untilGreen(system);
+  return system;
+}
+
+/** Successive numbers select the nodes in turn, as the usual clients do. */
+export function urlOf({ nodes }: System, number = 0): string {
+  return nodes[number % nodes.length]?.url ?? "";
+}
+
+/** By default, both systems sync each write on both copies before they acknowledge it. */
+export async function createIndex(system: System, name: string): Promise<void> {
+  const settings = { number_of_shards: 3, number_of_replicas: 1 };
+  await callHttp("PUT", `${urlOf(system)}/${name}`, { settings, mappings });
+  await untilGreen(system);
+}
+
+export async function untilGreen({ nodes }: System): Promise<void> {
+  const query = "wait_for_status=green&wait_for_nodes=3&wait_for_no_relocating_shards=true";
+  for (const { url } of nodes) {
+    const health = (): Promise<string> => callHttp("GET", `${url}/_cluster/health?${query}`);
+    await eventually("the cluster is green", health, patienceMs);
+  }
+}
+
+export function processorMsOf({ nodes, masters }: System): number {
+  const processes = [...nodes.map(({ process }) => process), ...masters];
+  return processes.reduce((sum, one) => sum + (one.isRunning ? lifetimeMs(one.pid) : 0), 0);
+}
+
+/** The compiler of a JVM can stay busy for minutes, and would slow down the other system. */
+export async function whileFrozen<Result>(
+  systems: readonly System[],
+  work: () => Promise<Result>,
+): Promise<Result> {
+  const processes = systems.flatMap(({ nodes }) => nodes.map(({ process }) => process));
+  for (const one of processes) one.signal("SIGSTOP");
+  try {
+    return await work();
+  } finally {
+    for (const one of processes) one.signal("SIGCONT");
+  }
+}
+
+/** Waits for background work, such as merges, so that it does not slow down the next load. */
+export async function untilIdle(system: System): Promise<void> {
+  for (let waitedMs = 0; waitedMs < idleWaitMsMax; waitedMs += idleCheckMs) {
+    const beforeMs = processorMsOf(system);
+    await sleep(idleCheckMs);
+    if (processorMsOf(system) - beforeMs < idleShare * idleCheckMs) return;
+  }
+}
