@@ -9,7 +9,13 @@ import { CallError, isRejection, statusOf, textOf } from "../call-error.js";
 import type { Peer } from "../copies/ordered-copy.js";
 import { replicateBudgetMs, replicateRetryMs } from "../limits.js";
 import { appendBytesPerSecMin } from "./limits.js";
-import { bufferOf, type Request, type Response, wireHistory } from "./messages.js";
+import {
+  bufferOf,
+  type EncodedEntry,
+  type Request,
+  type Response,
+  wireHistory,
+} from "./messages.js";
 import { type ReplicationDeps, targetOf } from "./replication-deps.js";
 import type { ShardLog } from "./shard-log.js";
 import type { StoredCopy } from "./stored-copy.js";
@@ -41,6 +47,8 @@ export class Follower {
   readonly #ended = new AbortController();
   #floorPosition = -1;
   #diverged: Response<"Append"> | undefined;
+  /** The newest entries of the log, until the next call. */
+  #fresh: readonly EncodedEntry[] = [];
   #isSending = false;
 
   constructor(sender: Sender, peer: Peer) {
@@ -49,7 +57,8 @@ export class Follower {
   }
 
   /** Must be called after each change of the log or the round. */
-  wake(): void {
+  wake(appended?: readonly EncodedEntry[]): void {
+    this.#fresh = appended ?? this.#fresh;
     if (this.#isSending) return;
     this.#isSending = true;
     this.#sendAll().catch((error: unknown) => {
@@ -120,7 +129,13 @@ export class Follower {
   #nextEntries(): Promise<Payload> | Payload {
     const { log, deps } = this.#sender;
     const withoutEntries = { history: wireHistory(log.progress), entries: [], repair: null };
+    const fresh = this.#fresh;
+    this.#fresh = [];
     if (this.position < 0 || this.position === log.progress.end.position) return withoutEntries;
+    // Reading them from the log would have to wait for the next batch.
+    if (fresh[0]?.entry.start.position === this.position) {
+      return { ...withoutEntries, entries: fresh.map(({ bytes }) => bytes) };
+    }
     return log.exclusively(async () => {
       this.#ended.signal.throwIfAborted();
       if (this.position < log.progress.floor.position) {

@@ -62,11 +62,15 @@ export class Primary {
 
   async read({ ids }: Request<"Read">): Promise<Response<"Read">> {
     await this.#requireActive();
-    const results = await this.#deps.stats.timeSearch(this.#copy, () =>
-      this.#log.use((store) => store.read(ids, this.#deps.tuning.batchBytesTarget)),
-    );
+    const [results] = await Promise.all([
+      this.#deps.stats.timeSearch(this.#copy, () =>
+        this.#log.use((store) => store.read(ids, this.#deps.tuning.batchBytesTarget)),
+      ),
+      // A newer primary's write need only be seen if it was acknowledged before this call began.
+      this.#group.confirmed(0, commitWaitMsMax),
+    ]);
     // The documents can be from writes that a promotion would still drop.
-    await this.#group.confirmed(this.#log.visiblePosition, commitWaitMsMax);
+    await this.#group.committed(this.#log.visiblePosition, commitWaitMsMax);
     const documents = results.flatMap((one) => (one?.body === undefined ? [] : wireDocument(one)));
     return { ids_count: results.length, documents };
   }

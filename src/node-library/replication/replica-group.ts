@@ -10,6 +10,7 @@ import { status } from "@grpc/grpc-js";
 import { CallError } from "../call-error.js";
 import type { Authority } from "../copies/ordered-copy.js";
 import { Follower, type Sender } from "./follower.js";
+import type { EncodedEntry } from "./messages.js";
 import type { ReplicationDeps } from "./replication-deps.js";
 import type { ShardLog } from "./shard-log.js";
 import type { StoredCopy } from "./stored-copy.js";
@@ -63,9 +64,9 @@ export class ReplicaGroup implements Sender {
     this.wake();
   }
 
-  /** Must be called after each change of the log. */
-  wake(): void {
-    for (const follower of this.#followers.values()) follower.wake();
+  /** Must be called after each change of the log. The appended entries must be durable. */
+  wake(appended?: readonly EncodedEntry[]): void {
+    for (const follower of this.#followers.values()) follower.wake(appended);
     this.onProgress();
   }
 

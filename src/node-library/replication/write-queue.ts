@@ -114,7 +114,7 @@ export class WriteQueue {
     const { deps, copy, log, term } = this.#group;
     const { indexName: name, indexUuid: uuid } = copy.record;
     const prepare = (await deps.engine.preparerOf?.({ name, uuid })) ?? keepSource;
-    const verdicts = await log.exclusively(async () => {
+    const { verdicts, entries } = await log.exclusively(async () => {
       const timeMs = Math.floor(deps.clock.wallMs());
       const bytesTarget = deps.tuning.batchBytesTarget;
       const batch = new WriteBatch({ log, prepare, runId: this.#runId, term, timeMs, bytesTarget });
@@ -123,12 +123,12 @@ export class WriteQueue {
         queued.map(({ request }) => request),
       );
       if (!this.#isActive()) throw notPrimary(copy.key);
-      if (batch.entries.length === 0) return decided;
+      if (batch.entries.length === 0) return { verdicts: decided };
       this.#previousPosition = log.progress.end.position;
       await deps.stats.timeWrite(copy, () => log.change({ entries: batch.entries }));
-      return decided;
+      return { verdicts: decided, entries: batch.entries };
     });
-    this.#group.wake();
+    this.#group.wake(entries);
     for (const [at, { resolve }] of queued.entries()) {
       resolve(assertDefined(verdicts[at], "each request has a verdict"));
     }

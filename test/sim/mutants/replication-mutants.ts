@@ -26,7 +26,7 @@ const bugs: readonly Bug[] = [
   {
     name: "read-returns-uncommitted-writes",
     file: "replication/primary.ts",
-    find: "await this.#group.confirmed(this.#log.visiblePosition, commitWaitMsMax);",
+    find: "await this.#group.committed(this.#log.visiblePosition, commitWaitMsMax);",
     replace: "",
   },
   {
