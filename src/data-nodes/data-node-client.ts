@@ -2,18 +2,14 @@
  * The leader's gRPC client for one data node. It never repeats a call that the node may have
  * received.
  */
-import { connect } from "node:net";
-
 import { status } from "@grpc/grpc-js";
 
-import { splitAddress } from "../base/host-port.js";
 import { SharedTimer } from "../base/shared-timer.js";
 import { UnaryClient, type UnaryMethod } from "../net/grpc/client.js";
-import { connectMsMax } from "../net/grpc/limits.js";
+import { dialOptions } from "../net/grpc/dial.js";
 import { systemClock } from "../host/system-clock.js";
 import { wire } from "../net/protocol/load.js";
 import type { OutgoingSecurity } from "../net/protocol/security.js";
-import { sharedLookup } from "../net/protocol/shared-lookup.js";
 import type { NodeAnswer } from "./data-node.js";
 import type { DataNodeClient } from "./data-node-calls.js";
 import {
@@ -27,25 +23,13 @@ import { limits } from "./limits.js";
 /** One timer for all calls, because nearly all of them end before their deadline. */
 const clock = new SharedTimer(systemClock);
 
-/** If a host name resolves to several addresses, each gets the full connect timeout. */
-const connectOptions = { lookup: sharedLookup, autoSelectFamilyAttemptTimeout: connectMsMax };
-
 export function createDataNodeClient(
   address: string,
   security?: OutgoingSecurity,
   onDisconnect?: () => void,
 ): DataNodeClient {
-  const { host, port } = splitAddress(address);
   const client = new UnaryClient({
-    authority: address,
-    scheme: security === undefined ? "http" : "https",
-    dial: ({ onOpen, onread }) =>
-      security === undefined
-        ? connect({ ...connectOptions, onread, host, port, noDelay: true }, onOpen)
-        : security.connect(
-            { ...connectOptions, onread, host, port, ALPNProtocols: ["h2"] },
-            onOpen,
-          ),
+    ...dialOptions(address, security),
     clock,
     answerBytesMax: limits.answerBytesMax,
     onDisconnect,

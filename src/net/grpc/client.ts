@@ -1,6 +1,6 @@
 /**
- * Makes the leader's unary gRPC calls to a data node, with much less processor time than the client
- * of grpc-js. Errors have the same status codes as in grpc-js.
+ * Makes unary gRPC calls to a data node, with much less processor time than the client of grpc-js.
+ * Errors have the same status codes as in grpc-js.
  *
  * - The connection opens with the first call.
  * - A request is repeated once if the server has certainly not processed it, and never otherwise.
@@ -40,8 +40,11 @@ export interface UnaryClientOptions<Failure> {
   readonly answerBytesMax: number;
   /** Called when an established connection ends. */
   readonly onDisconnect?: (() => void) | undefined;
-  readonly failureOf: (status: CallStatus) => Failure;
+  readonly failureOf: (status: CallStatus, stage: CallStage) => Failure;
 }
+
+/** A call is `connecting` until its connection has received any data. */
+export type CallStage = "connecting" | "waiting" | "answered";
 
 export interface UnaryMethod<Request, Response> {
   readonly path: string;
@@ -77,12 +80,12 @@ export class UnaryClient<Failure> implements ClientConnectionOwner, CallOwner {
     { deadlineMs, signal }: { readonly deadlineMs: number; readonly signal: AbortSignal },
   ): Promise<UnaryResult<Response, Failure>> {
     return new Promise((resolve) => {
-      const settle = (end: CallResult): void => {
-        resolve(this.#resultOf(responseDeserialize, end));
+      const settle = (end: CallResult, stage: CallStage): void => {
+        resolve(this.#resultOf(responseDeserialize, end, stage));
       };
       const message = this.#refusalOf(signal) ?? encoded(requestSerialize, request);
       if (!Buffer.isBuffer(message)) {
-        settle(message);
+        settle(message, "waiting");
         return;
       }
       const { clock, answerBytesMax } = this.#options;
@@ -130,13 +133,14 @@ export class UnaryClient<Failure> implements ClientConnectionOwner, CallOwner {
   #resultOf<Response>(
     decode: (bytes: Buffer) => Response,
     end: CallResult,
+    stage: CallStage,
   ): UnaryResult<Response, Failure> {
-    if (!Buffer.isBuffer(end)) return { ok: false, failure: this.#options.failureOf(end) };
+    if (!Buffer.isBuffer(end)) return { ok: false, failure: this.#options.failureOf(end, stage) };
     try {
       return { ok: true, value: decode(end) };
     } catch (thrown) {
       const details = `the response cannot be decoded: ${String(thrown)}`;
-      const failure = this.#options.failureOf({ code: grpcCodes.INTERNAL, details });
+      const failure = this.#options.failureOf({ code: grpcCodes.INTERNAL, details }, stage);
       return { ok: false, failure };
     }
   }
@@ -242,7 +246,7 @@ interface CallParts {
   readonly answerBytesMax: number;
   readonly deadlineAtMs: number;
   readonly group: CancelGroup;
-  readonly settle: (end: CallResult) => void;
+  readonly settle: (end: CallResult, stage: CallStage) => void;
 }
 
 const okCode: number = grpcCodes.OK;
@@ -258,6 +262,7 @@ class ClientCall implements AnswerListener {
   wasRetried = false;
   isOver = false;
   bagPosition = -1;
+  #isAnswered = false;
   #reader: MessageReader | undefined;
   #answer: Buffer | undefined;
 
@@ -278,10 +283,12 @@ class ClientCall implements AnswerListener {
     this.parts.group.delete(this);
     if (this.stream !== undefined) this.connection?.cancel(this.stream);
     this.#owner.onOver(this);
-    this.parts.settle(end);
+    const isConnected = (this.connection?.heardCount ?? 0) > 0;
+    this.parts.settle(end, this.#isAnswered ? "answered" : isConnected ? "waiting" : "connecting");
   }
 
   onHead(httpStatus: number, fields: readonly HeaderField[], isLast: boolean): void {
+    this.#isAnswered = true;
     const status = isLast ? statusIn(fields) : undefined;
     const refusal = status ?? refusalIn(httpStatus, fields);
     if (refusal !== undefined) this.#finish(refusal);
@@ -445,13 +452,17 @@ class CancelGroup {
 }
 
 const groups = new Map<AbortSignal, CancelGroup>();
+let sweptGroupsCount = 0;
 
 function cancelGroupOf(signal: AbortSignal): CancelGroup {
   const known = groups.get(signal);
   if (known !== undefined) return known;
-  // A master uses a new signal each time it becomes the leader. Empty groups of old signals are
-  // removed here.
-  for (const group of [...groups.values()]) if (group.isEmpty) group.close();
+  // A master uses a new signal each time it becomes the leader, and a data node for each request.
+  // Empty groups are removed whenever the number of groups has doubled.
+  if (groups.size >= 2 * sweptGroupsCount) {
+    for (const group of [...groups.values()]) if (group.isEmpty) group.close();
+    sweptGroupsCount = groups.size;
+  }
   const created = new CancelGroup(signal);
   groups.set(signal, created);
   return created;

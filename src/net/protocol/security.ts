@@ -37,6 +37,8 @@ export interface OutgoingSecurity {
    * handshake.
    */
   connect(address: SecuredAddress, onOpen?: () => void): Duplex;
+  /** True while `credentials` fall back to plain text, which `connect` never does. */
+  readonly allowsPlainText?: boolean;
   readonly token?: string;
 }
 

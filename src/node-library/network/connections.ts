@@ -1,4 +1,4 @@
-/** gRPC connections of a data node to masters and other data nodes. They never repeat a call. */
+/** gRPC connections of a data node to masters and other data nodes. They apply no call twice. */
 import {
   type ChannelCredentials,
   type ChannelOptions,
@@ -32,6 +32,7 @@ import {
 } from "./connection-problems.js";
 import { Masters } from "./masters.js";
 import type { NodeSecurity } from "./node-tls.js";
+import { createPeerClient, type PeerClient } from "./peer-client.js";
 
 async function withProblemTracking<T>(
   target: Target,
@@ -164,6 +165,7 @@ export abstract class PeerConnections<Peer extends Client> {
   readonly #security: OutgoingSecurity | undefined;
   readonly #problems: ConnectionProblems;
   readonly #connections = new Map<string, FreshConnection<Peer>>();
+  readonly #clients = new Map<string, PeerClient>();
   protected abstract readonly service: ClientClass<Peer>;
 
   constructor(
@@ -180,6 +182,8 @@ export abstract class PeerConnections<Peer extends Client> {
   close(): void {
     for (const connection of this.#connections.values()) connection.close();
     this.#connections.clear();
+    for (const client of this.#clients.values()) client.close();
+    this.#clients.clear();
   }
 
   protected unary<Req, Res>(
@@ -193,6 +197,24 @@ export abstract class PeerConnections<Peer extends Client> {
     return withProblemTracking(this.#targetAt(address), this.#problems, () =>
       this.connectionTo(address).call(deadlineMs, send),
     );
+  }
+
+  /** Like {@link unary}, but faster. */
+  protected async nativeUnary<Req, Res>(
+    address: string,
+    method: MethodDefinition<Req, Res>,
+    request: Req,
+    limits: CallLimits,
+  ): Promise<Res> {
+    // Only grpc-js can fall back to plain text, while a cluster switches to TLS.
+    if (this.#security?.allowsPlainText === true)
+      return this.unary(address, method, request, limits);
+    const client = this.#clients.get(address) ?? createPeerClient(address, this.#security);
+    this.#clients.set(address, client);
+    const result = await client.call(method, request, limits);
+    if (!result.ok) throw this.noteFailure(address, result.failure);
+    this.noteSuccess(address);
+    return result.value;
   }
 
   protected noteSuccess(address: string): void {

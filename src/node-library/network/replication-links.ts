@@ -28,11 +28,11 @@ export class GrpcReplicationLinks extends PeerConnections<Client> implements Rep
   ): Promise<Response<Name>> {
     const definition: unknown = replicationService.service[method];
     const typed = definition as MethodDefinition<Request<Name>, Response<Name>>;
-    return this.unary(address, typed, request, limits);
+    return this.nativeUnary(address, typed, request, limits);
   }
 
   async awaitVersion(address: string, version: number, limits: CallLimits): Promise<void> {
-    await this.unary(address, stateService.service.AwaitVersion, { version }, limits);
+    await this.nativeUnary(address, stateService.service.AwaitVersion, { version }, limits);
   }
 }
 

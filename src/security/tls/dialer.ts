@@ -59,6 +59,10 @@ export class Dialer extends ChannelCredentials implements OutgoingSecurity {
     return this;
   }
 
+  get allowsPlainText(): boolean {
+    return this.#options.onPlain !== undefined;
+  }
+
   connect(address: SecuredAddress, onOpen?: () => void): Duplex {
     const socket = connectSecured({ ...this.handshakeOptions(address.host), ...address }, onOpen);
     socket.setNoDelay(true);

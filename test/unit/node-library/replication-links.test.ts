@@ -1,0 +1,80 @@
+import { createServer as createHttpServer } from "node:http";
+import { type AddressInfo, createServer, type Server } from "node:net";
+
+import { credentials, status } from "@grpc/grpc-js";
+import { describe, expect, it, onTestFinished } from "vitest";
+
+import type { OutgoingSecurity } from "../../../src/net/protocol/security.js";
+import { nodeClock } from "../../../src/node-library/async.js";
+import { CallError } from "../../../src/node-library/call-error.js";
+import { ConnectionProblems } from "../../../src/node-library/network/connection-problems.js";
+import {
+  addStateService,
+  GrpcReplicationLinks,
+} from "../../../src/node-library/network/replication-links.js";
+import { createNodeServer, openPort } from "../../../src/node-library/network/server.js";
+import { silentLogger as log } from "../../support/cluster/silent-logger.js";
+import { freePorts } from "../../support/processes.js";
+
+async function callPort(
+  port: number,
+  security?: OutgoingSecurity,
+): Promise<{ error: unknown; reasons: string[] }> {
+  const problems = new ConnectionProblems(nodeClock);
+  const links = new GrpcReplicationLinks("n1", security, problems);
+  const limits = { deadlineMs: 20_000, signal: new AbortController().signal };
+  const error = await links.awaitVersion(`127.0.0.1:${port}`, 1, limits).catch((e: unknown) => e);
+  links.close();
+  return { error, reasons: problems.all.map(({ reason }) => reason.replace(/^\S+ /, "")) };
+}
+
+async function portOf(server: Server): Promise<number> {
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  onTestFinished(() => void server.close());
+  return (server.address() as AddressInfo).port;
+}
+
+async function portOfNode(respond: () => Promise<void>): Promise<number> {
+  const server = createNodeServer(log);
+  addStateService(server, { pass: () => Promise.resolve() }, respond);
+  const place = { bindAddr: "127.0.0.1", grpcPort: 0 };
+  const opened = await openPort(server, place, { security: undefined, log });
+  onTestFinished(() => {
+    opened.close(0);
+  });
+  return opened.port;
+}
+
+describe("a call to another data node", () => {
+  it("explains a port without a server", async () => {
+    const [port = 0] = await freePorts(1);
+    expect((await callPort(port)).reasons).toEqual(["refuses connections"]);
+  });
+
+  it("explains a server that closes the connection", async () => {
+    const port = await portOf(createServer((socket) => socket.destroy()));
+    expect((await callPort(port)).reasons).toEqual([expect.stringMatching(/requires TLS/)]);
+  });
+
+  it("explains an HTTP port", async () => {
+    const port = await portOf(createHttpServer());
+    expect((await callPort(port)).reasons).toEqual([expect.stringMatching(/an HTTP port/)]);
+  });
+
+  it("does not take the status UNAVAILABLE of a node for a connection problem", async () => {
+    const sent = new CallError(status.UNAVAILABLE, "not the primary");
+    const { error, reasons } = await callPort(await portOfNode(() => Promise.reject(sent)));
+    expect(error).toMatchObject({ code: sent.code, message: sent.message });
+    expect(reasons).toEqual([]);
+  });
+
+  it("uses the credentials that can fall back to plain text while that is allowed", async () => {
+    const security: OutgoingSecurity = {
+      credentials: credentials.createInsecure(),
+      allowsPlainText: true,
+      connect: () => expect.unreachable(),
+    };
+    const port = await portOfNode(() => Promise.resolve());
+    expect(await callPort(port, security)).toEqual({ error: undefined, reasons: [] });
+  });
+});
