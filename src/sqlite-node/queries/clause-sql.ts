@@ -9,11 +9,21 @@ import { clausesMax } from "../limits.js";
 import { RequestError } from "../request-error.js";
 import type { BoolClause, Bound, Clause } from "./clause.js";
 import { prefixBounds } from "./field-clauses.js";
-import { joined, raw, sql, storedValueOf, type FieldNumberOf, type Sql } from "./sql.js";
+import {
+  joined,
+  lastIndexedNumber,
+  raw,
+  sql,
+  storedValueOf,
+  type FieldNumberOf,
+  type Sql,
+} from "./sql.js";
 import { tooManyClauses } from "./syntax.js";
 
 type ClauseOf<Name> = Extract<Clause, { is: Name }>;
 
+/** The plus sign keeps SQLite from choosing its plan by this condition. */
+const isIndexed = raw(`+number <= ${lastIndexedNumber}`);
 const nothing = sql`SELECT 0 AS document, 0 AS score WHERE 0`;
 /** SQLite allows 500 parts in a compound SELECT. */
 const unionPartsMax = 500;
@@ -47,11 +57,11 @@ class Translation {
       case "all":
         // This form reads only indexes, and no bodies.
         return sql`SELECT number AS document, 1 AS score FROM documents INDEXED BY documents_by_id
-          WHERE ${inTime("number")} AND number NOT IN (SELECT number FROM documents
+          WHERE ${inTime("number")} AND ${isIndexed} AND number NOT IN (SELECT number FROM documents
             INDEXED BY markers WHERE body IS NULL)`;
       case "ids":
         return sql`SELECT number AS document, 1 AS score FROM documents
-          WHERE id IN (${listSql(clause.ids)}) AND body IS NOT NULL`;
+          WHERE id IN (${listSql(clause.ids)}) AND body IS NOT NULL AND ${isIndexed}`;
       case "exists":
       case "values":
       case "range":

@@ -12,6 +12,10 @@ export interface Sql {
 /** Returns undefined if no document of the shard has the field. */
 export type FieldNumberOf = (field: IndexedField) => number | undefined;
 
+/** A search ignores later documents, which were written after it began. */
+export const lastIndexedNumber =
+  "((SELECT max(number) FROM documents) - (SELECT unindexed_count FROM state))";
+
 export function sql(texts: TemplateStringsArray, ...parts: readonly (Sql | SqlValue)[]): Sql {
   const fragments = parts.map((part) =>
     typeof part === "object" && part !== null && "text" in part

@@ -4,6 +4,7 @@
  */
 import { DamagedStoreError } from "../../node-library/engine.js";
 import { fieldValuesOfBody } from "../documents/body.js";
+import { lastIndexedNumber } from "../queries/sql.js";
 import type { Connection } from "./connection.js";
 import { FieldNumbers } from "./field-numbers.js";
 import { checkIndexes, type IndexPosition } from "./index-check.js";
@@ -41,7 +42,8 @@ export function checkStep(
 function checkDocuments(connection: Connection, after: number): number {
   const fields = new FieldNumbers(connection);
   const numbersByToken = new Map<string, number[]>();
-  const select = `SELECT ${documentColumns} FROM documents WHERE number > ? ORDER BY number`;
+  const select = `SELECT ${documentColumns} FROM documents
+    WHERE number > ? AND number <= ${lastIndexedNumber} ORDER BY number`;
   let last = after;
   let bytesCount = 0;
   for (const row of connection.rows(select, after)) {

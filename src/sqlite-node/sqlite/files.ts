@@ -33,8 +33,13 @@ function writeEmptyDatabase(path: string): void {
   const database = new DatabaseSync(path);
   try {
     database.exec(`PRAGMA synchronous = OFF; PRAGMA auto_vacuum = INCREMENTAL; BEGIN; ${schema}`);
-    const checksum = stateChecksum({ progress: "", documentsCount: 0, batchesCount: 0 });
-    database.prepare("INSERT INTO state VALUES (x'', 0, 0, ?)").run(checksum);
+    const checksum = stateChecksum({
+      progress: "",
+      documentsCount: 0,
+      batchesCount: 0,
+      unindexedCount: 0,
+    });
+    database.prepare("INSERT INTO state VALUES (x'', 0, 0, 0, ?)").run(checksum);
     database.exec(`PRAGMA user_version = ${schemaChecksum(database)}; COMMIT`);
     database.exec("PRAGMA journal_mode = WAL");
   } finally {

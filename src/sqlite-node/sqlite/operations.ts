@@ -8,15 +8,21 @@ import { noteBatches, notedBatchesCount, requireNoNotedDamage } from "./notes.js
 import { findRequests, read, readLog, readState, scan } from "./reading.js";
 import type { State } from "./rows.js";
 import { search } from "./searching.js";
-import { applyBatch } from "./writing.js";
+import { applyBatch, indexAll } from "./writing.js";
 
 type Operation<Run> = Run extends (connection: Connection, ...rest: infer Rest) => infer Result
   ? (path: string, ...rest: Rest) => Result
   : never;
 
+export interface Stored {
+  readonly sizes: StoreSizes;
+  readonly hasUnindexed: boolean;
+}
+
 export interface Operations {
-  readonly open: (path: string) => StoreSizes;
-  readonly apply: (path: string, batch: StoreBatch) => StoreSizes;
+  readonly open: (path: string) => Stored;
+  readonly apply: (path: string, batch: StoreBatch) => Stored;
+  readonly indexAll: Operation<typeof indexAll>;
   readonly readState: Operation<typeof readState>;
   readonly read: Operation<typeof read>;
   readonly scan: Operation<typeof scan>;
@@ -47,9 +53,10 @@ function connectionTo(path: string): Connection {
 }
 
 /** The state must be durable. */
-function noted(path: string, { batchesCount, documentsCount }: State): StoreSizes {
+function noted(path: string, { batchesCount, documentsCount, unindexedCount }: State): Stored {
   noteBatches(path, batchesCount);
-  return { documentsCount, diskBytes: diskBytesOf(path) };
+  const sizes = { documentsCount, diskBytes: diskBytesOf(path) };
+  return { sizes, hasUnindexed: unindexedCount > 0 };
 }
 
 function connected<Rest extends unknown[], Result>(
@@ -70,6 +77,7 @@ export const operations: Operations = {
   apply(path, batch) {
     return noted(path, applyBatch(connectionTo(path), batch));
   },
+  indexAll: connected(indexAll),
   readState: connected(readState),
   read: connected(read),
   scan: connected(scan),

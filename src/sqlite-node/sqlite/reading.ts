@@ -13,7 +13,8 @@ const idsAgain = "SELECT id FROM documents INDEXED BY documents_by_id_again";
 const differentIds = "the two indexes of the IDs differ";
 
 export function readState(connection: Connection): State {
-  const select = "SELECT progress, documents_count, batches_count, checksum FROM state";
+  const select = `SELECT progress, documents_count, batches_count, unindexed_count, checksum
+    FROM state`;
   return stateOf(connection.row(select));
 }
 

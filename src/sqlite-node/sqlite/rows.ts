@@ -11,6 +11,7 @@ export interface State {
   readonly progress: string;
   readonly documentsCount: number;
   readonly batchesCount: number;
+  readonly unindexedCount: number;
 }
 
 export const documentColumns = "id, sequence, term, version, checksum, body, number";
@@ -31,8 +32,9 @@ export function logChecksum({ position, requestId, bytes }: LogRecord): number {
   return checksumOf(`${position} ${bytes.length} ${requestId}`, bytes);
 }
 
-export function stateChecksum({ progress, documentsCount, batchesCount }: State): number {
-  return checksumOf(`${documentsCount} ${batchesCount} ${progress}`, undefined);
+export function stateChecksum(state: State): number {
+  const { progress, documentsCount, batchesCount, unindexedCount } = state;
+  return checksumOf(`${documentsCount} ${batchesCount} ${unindexedCount} ${progress}`, undefined);
 }
 
 /** @param row The {@link documentColumns}. */
@@ -61,9 +63,14 @@ export function logRecordOf([position, requestId, checksum, bytes]: Row): LogRec
 }
 
 export function stateOf(row: Row | undefined): State {
-  const [progress, documentsCount, batchesCount, checksum] = row ?? [];
+  const [progress, documentsCount, batchesCount, unindexedCount, checksum] = row ?? [];
   if (progress instanceof Uint8Array) {
-    const state = { progress: textOf(progress), documentsCount, batchesCount } as State;
+    const state = {
+      progress: textOf(progress),
+      documentsCount,
+      batchesCount,
+      unindexedCount,
+    } as State;
     if (stateChecksum(state) === checksum) return state;
   }
   throw new DamagedStoreError("the progress is missing or has a wrong checksum");

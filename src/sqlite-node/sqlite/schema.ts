@@ -9,10 +9,11 @@ export const formatVersion = 1;
 export const databaseName: string = `shard-v${formatVersion}.db`;
 
 export const schema = `
-  -- One row. The count is stored, so that opening a copy reads no documents.
+  -- One row. The count is stored, so that opening a copy reads no documents. The last
+  -- documents can be unindexed: field_values and words do not have them yet (see writing.ts).
   CREATE TABLE state (
     progress BLOB NOT NULL, documents_count INTEGER NOT NULL, batches_count INTEGER NOT NULL,
-    checksum INTEGER NOT NULL);
+    unindexed_count INTEGER NOT NULL, checksum INTEGER NOT NULL);
 
   -- A row without a body is the marker of a deleted document. The number is local to the copy.
   CREATE TABLE documents (

@@ -123,7 +123,10 @@ function hitsOf(
 }
 
 function countOf(connection: Connection, clause: Clause, numberOf: FieldNumberOf): number {
-  if (clause.is === "all") return readState(connection).documentsCount;
+  if (clause.is === "all") {
+    const { documentsCount, unindexedCount } = readState(connection);
+    return documentsCount - unindexedCount;
+  }
   const select = sql`SELECT count(*) FROM (${clauseSql(clause, false, numberOf)})`;
   return Number(rowsOf(connection, select)[0]?.[0]);
 }

@@ -14,6 +14,7 @@ import type {
 import type { StoredDocument, StoreSizes } from "../../node-library/engine.js";
 import type { CheckPosition } from "./checking.js";
 import { monotonicMs } from "./deadline.js";
+import type { Stored } from "./operations.js";
 import type { Name, Rest, Result, Thread } from "./thread.js";
 
 export interface StoreTimes {
@@ -55,6 +56,7 @@ export class SqliteStore implements ShardStore {
   readonly #closing = new AbortController();
   readonly #idleTimer: NodeJS.Timeout;
   #isIdle = false;
+  #hasUnindexed = false;
   #released: Promise<unknown> = Promise.resolve();
   #checks: Promise<void> | undefined;
   #closed: Promise<void> | undefined;
@@ -63,7 +65,7 @@ export class SqliteStore implements ShardStore {
   static async open(path: string, deps: StoreDeps): Promise<SqliteStore> {
     const store = new SqliteStore(path, deps);
     try {
-      store.sizes = await store.#call(deps.threads.writer, "open");
+      store.#note(await store.#call(deps.threads.writer, "open"));
     } catch (error) {
       await store.close();
       throw error;
@@ -88,7 +90,7 @@ export class SqliteStore implements ShardStore {
   }
 
   async apply(batch: StoreBatch): Promise<void> {
-    this.sizes = await this.#call(this.#threads.writer, "apply", batch);
+    this.#note(await this.#call(this.#threads.writer, "apply", batch));
   }
 
   read(
@@ -113,6 +115,7 @@ export class SqliteStore implements ShardStore {
   async search(query: Uint8Array, index: IndexIdentity): Promise<Uint8Array> {
     const mappingText = await this.#mappingTextOf(index);
     const untilMs = monotonicMs() + this.#times.searchMsMax;
+    await this.#indexAll();
     return this.#call(this.#threads.searcher(), "search", { query, mappingText, untilMs });
   }
 
@@ -123,6 +126,18 @@ export class SqliteStore implements ShardStore {
 
   close(): Promise<void> {
     return (this.#closed ??= this.#close());
+  }
+
+  #note({ sizes, hasUnindexed }: Stored): void {
+    this.sizes = sizes;
+    this.#hasUnindexed = hasUnindexed;
+  }
+
+  /** The writer responds in order, so this cannot hide the result of a later batch. */
+  async #indexAll(): Promise<void> {
+    if (!this.#hasUnindexed) return;
+    await this.#call(this.#threads.writer, "indexAll");
+    this.#hasUnindexed = false;
   }
 
   async #close(): Promise<void> {
@@ -167,6 +182,7 @@ export class SqliteStore implements ShardStore {
   }
 
   async #check(pauseFactor: number): Promise<void> {
+    await this.#indexAll();
     let position: CheckPosition | undefined = { part: "indexes", pass: 0 };
     while (position !== undefined) {
       const startMs = monotonicMs();

@@ -1,21 +1,30 @@
-/** Applies a batch to all tables in one transaction. */
+/**
+ * Applies a batch in one transaction. Indexing costs less for many documents together, so a few new
+ * documents can stay unindexed until a later batch or a search. They are always the last rows.
+ */
+import { DamagedStoreError } from "../../node-library/engine.js";
 import type { StoreBatch, StoredDocument } from "../../node-library/engine.js";
 import { fieldValuesOfBody } from "../documents/body.js";
-import { storedValueOf } from "../queries/sql.js";
+import { lastIndexedNumber, storedValueOf } from "../queries/sql.js";
 import type { Connection } from "./connection.js";
 import { FieldNumbers } from "./field-numbers.js";
 import { documentWithId, readState, requireMissing, selectById } from "./reading.js";
-import { documentChecksum, documentNumberOf } from "./rows.js";
+import { documentChecksum, documentColumns, documentNumberOf, documentOf } from "./rows.js";
 import { logChecksum, type State, stateChecksum } from "./rows.js";
 
 /** SQLite reuses free pages. The file shrinks only if more than a quarter of it is free. */
 const freePagesMin = 256;
 /** For one batch. More than a batch frees when it trims the log. */
 const shrinkPagesMax = 2048;
+const unindexedCountMax = 64;
+const unindexedBodyBytesMax = 16_384;
 
 /** Returns the state after the batch. */
 export function applyBatch(connection: Connection, batch: StoreBatch): State {
   return connection.transaction("IMMEDIATE", () => {
+    const before = readState(connection);
+    const isDeferred = canDefer(connection, batch, before);
+    if (!isDeferred) indexLast(connection, before.unindexedCount);
     changeLog(connection, batch);
     if (batch.dropMarkersThrough !== undefined) {
       // SQLite trusts the index for the first condition. The last one reads the row.
@@ -23,22 +32,68 @@ export function applyBatch(connection: Connection, batch: StoreBatch): State {
         WHERE body IS NULL AND sequence <= ? AND typeof(body) = 'null'`;
       connection.run(drop, batch.dropMarkersThrough);
     }
-    const before = readState(connection);
+    const addedCount = changeDocuments(connection, batch, isDeferred);
     const state = {
       progress: batch.progress,
-      documentsCount: before.documentsCount + changeDocuments(connection, batch),
+      documentsCount: before.documentsCount + addedCount,
       batchesCount: before.batchesCount + 1,
+      unindexedCount: isDeferred ? before.unindexedCount + addedCount : 0,
     };
-    connection.run(
-      "UPDATE state SET progress = ?, documents_count = ?, batches_count = ?, checksum = ?",
-      Buffer.from(state.progress),
-      state.documentsCount,
-      state.batchesCount,
-      stateChecksum(state),
-    );
+    writeState(connection, state);
     shrink(connection);
     return state;
   });
+}
+
+/** Indexes the documents that batches have left unindexed. */
+export function indexAll(connection: Connection): void {
+  connection.transaction("IMMEDIATE", () => {
+    const state = readState(connection);
+    if (state.unindexedCount === 0) return;
+    indexLast(connection, state.unindexedCount);
+    writeState(connection, { ...state, unindexedCount: 0 });
+  });
+}
+
+/** A batch that removes a row is never deferred, so a search cannot miss a replaced document. */
+function canDefer(connection: Connection, batch: StoreBatch, { unindexedCount }: State): boolean {
+  const { documents, removedIds, dropMarkersThrough } = batch;
+  const isSmallAndNew = ({ id, body }: StoredDocument): boolean =>
+    body !== undefined &&
+    body.length <= unindexedBodyBytesMax &&
+    connection.row(selectById, Buffer.from(id)) === undefined;
+  return (
+    removedIds.length === 0 &&
+    dropMarkersThrough === undefined &&
+    unindexedCount + documents.length <= unindexedCountMax &&
+    documents.every(isSmallAndNew)
+  );
+}
+
+function indexLast(connection: Connection, count: number): void {
+  if (count === 0) return;
+  const fields = new FieldNumbers(connection);
+  const select = `SELECT ${documentColumns} FROM documents
+    WHERE number > ${lastIndexedNumber} ORDER BY number`;
+  const rows = [...connection.rows(select)];
+  for (const row of rows) {
+    const { body } = documentOf(row);
+    if (body === undefined) throw new DamagedStoreError("an unindexed document has no body");
+    index(connection, fields, documentNumberOf(row), body);
+  }
+  if (rows.length !== count) throw new DamagedStoreError("an unindexed document is missing");
+}
+
+function writeState(connection: Connection, state: State): void {
+  connection.run(
+    `UPDATE state SET progress = ?, documents_count = ?, batches_count = ?, unindexed_count = ?,
+      checksum = ?`,
+    Buffer.from(state.progress),
+    state.documentsCount,
+    state.batchesCount,
+    state.unindexedCount,
+    stateChecksum(state),
+  );
 }
 
 function changeLog(
@@ -59,7 +114,11 @@ function changeLog(
 }
 
 /** Returns the change in the number of documents. */
-function changeDocuments(connection: Connection, { removedIds, documents }: StoreBatch): number {
+function changeDocuments(
+  connection: Connection,
+  { removedIds, documents }: StoreBatch,
+  isDeferred: boolean,
+): number {
   const newest = new Map(documents.map((document) => [document.id, document]));
   const fields = new FieldNumbers(connection);
   const { removedCount, fieldNumbers } = remove(connection, fields, [
@@ -70,8 +129,10 @@ function changeDocuments(connection: Connection, { removedIds, documents }: Stor
   for (const id of removedIds) requireMissing(connection, id);
   let addedCount = 0;
   for (const document of newest.values()) {
-    insert(connection, fields, document);
-    if (document.body !== undefined) addedCount++;
+    const number = insert(connection, document);
+    if (document.body === undefined) continue;
+    if (!isDeferred) index(connection, fields, number, document.body);
+    addedCount++;
   }
   for (const number of fieldNumbers) {
     const drop = `DELETE FROM fields
@@ -108,13 +169,21 @@ function remove(
   return { removedCount: texts.length, fieldNumbers };
 }
 
-function insert(connection: Connection, fields: FieldNumbers, document: StoredDocument): void {
+/** Returns the number of the document. */
+function insert(connection: Connection, document: StoredDocument): number {
   const { id, sequence, term, version, body } = document;
-  const number = connection.run(
+  return connection.run(
     "INSERT INTO documents VALUES (NULL, ?, ?, ?, ?, ?, ?)",
     ...[Buffer.from(id), sequence, term, version, documentChecksum(document), body ?? null],
   );
-  if (body === undefined) return;
+}
+
+function index(
+  connection: Connection,
+  fields: FieldNumbers,
+  number: number,
+  body: Uint8Array,
+): void {
   const values = fieldValuesOfBody(body);
   for (const field of values) {
     const value = field.kind === "text" ? 0 : field.value;

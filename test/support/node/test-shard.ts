@@ -63,7 +63,7 @@ export class TestShard {
 
   /** Also drops old markers. */
   async putBodies(bodies: readonly Pick<StoredDocument, "id" | "body">[]): Promise<void> {
-    const dropMarkersThrough = this.#sequence - 100;
+    const drop = this.#sequence >= 100 && { dropMarkersThrough: this.#sequence - 100 };
     const documents = bodies.map((one) => ({
       ...one,
       sequence: this.#sequence++,
@@ -71,7 +71,7 @@ export class TestShard {
       version: 1,
     }));
     const progress = String(this.#sequence);
-    await this.store.apply({ dropMarkersThrough, log: [], removedIds: [], documents, progress });
+    await this.store.apply({ ...drop, log: [], removedIds: [], documents, progress });
   }
 
   async search(request: Partial<ShardRequest>): Promise<ShardResult> {

@@ -1,0 +1,75 @@
+import { join } from "node:path";
+import { afterAll, describe, expect, it, onTestFinished } from "vitest";
+
+import { decodeResult, encodeRequest } from "../../../src/sqlite-node/queries/messages.js";
+import { Connection } from "../../../src/sqlite-node/sqlite/connection.js";
+import { readState } from "../../../src/sqlite-node/sqlite/reading.js";
+import { databaseName } from "../../../src/sqlite-node/sqlite/schema.js";
+import { search } from "../../../src/sqlite-node/sqlite/searching.js";
+import { testEngine, testFolder, TestShard } from "../../support/node/test-shard.js";
+
+const engine = testEngine();
+afterAll(() => engine.stop());
+
+const red = { match: { color: "red" } };
+
+async function shardWithReader(): Promise<{ shard: TestShard; reader: Connection }> {
+  const folder = testFolder();
+  const shard = await TestShard.open(engine, folder);
+  const reader = new Connection(join(folder, databaseName));
+  onTestFinished(() => {
+    reader.database.close();
+  });
+  return { shard, reader };
+}
+
+describe("documents that a batch leaves unindexed", () => {
+  it("are found by the next search, also after a restart", async () => {
+    const folder = testFolder();
+    const first = await TestShard.open(engine, folder);
+    await first.put({ a: { color: "red" } });
+    expect(await first.find(red)).toEqual(["a"]);
+    await first.put({ b: { color: "red" } });
+    await first.store.close();
+    const second = await TestShard.open(engine, folder);
+    expect(await second.find(red, "_id")).toEqual(["a", "b"]);
+  });
+
+  it("can be replaced and deleted", async () => {
+    const { shard, reader } = await shardWithReader();
+    await shard.put({ a: { color: "red" }, b: { color: "red" }, c: { color: "red" } });
+    expect(readState(reader).unindexedCount).toBe(3);
+    await shard.put({ c: { color: "blue" } });
+    await shard.put({ d: { color: "red" }, e: { color: "red" } });
+    await shard.put({ e: undefined });
+    expect(await shard.find(red, "_id")).toEqual(["a", "b", "d"]);
+    await shard.store.check();
+  });
+
+  it("are limited in number and size", async () => {
+    const { shard, reader } = await shardWithReader();
+    for (let at = 0; at < 64; at += 1) await shard.put({ [at]: {} });
+    expect(readState(reader).unindexedCount).toBe(64);
+    await shard.put({ next: {} });
+    expect(readState(reader).unindexedCount).toBe(0);
+    await shard.put({ large: { text: "a ".repeat(10_000) } });
+    expect(readState(reader).unindexedCount).toBe(0);
+  });
+
+  it("are invisible to all clauses of a search that began before them", async () => {
+    const { shard, reader } = await shardWithReader();
+    await shard.put({ old: { color: "blue" } });
+    await shard.find(red);
+    await shard.put({ late: { color: "red" } });
+    const queries = [
+      { match_all: {} },
+      { ids: { values: ["old", "late"] } },
+      { bool: { must_not: red } },
+    ];
+    for (const query of queries) {
+      const request = encodeRequest({ query, size: 1, includesSources: false });
+      const result = search(reader, { query: request, mappingText: "{}", untilMs: Infinity });
+      expect(decodeResult(result)).toMatchObject({ total: 1, hits: [{ id: "old" }] });
+    }
+  });
+});
