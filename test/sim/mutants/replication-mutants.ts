@@ -28,6 +28,7 @@ const bugs: readonly Bug[] = [
     file: "replication/primary.ts",
     find: "await this.#group.committed(this.#log.visiblePosition, commitWaitMsMax);",
     replace: "",
+    also: { find: "this.#group.confirmed(0, commitWaitMsMax),", replace: "" },
   },
   {
     name: "resync-keeps-dropped-documents",
