@@ -245,6 +245,7 @@ describe("a full disk", patience, () => {
       appendFileSync(filler, Buffer.alloc(2 ** 24));
     };
     expect(fillDisk).toThrow("ENOSPC");
+    await requireAll("single");
     expect((await send(node, "PUT /single/_doc/late?timeout=100ms", {})).status).toBe(503);
     await expect.poll(() => explanationOf("single"), patience).toContain("the disk is full");
     // The failed copy can have removed its write-ahead log.

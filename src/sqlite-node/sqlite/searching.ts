@@ -19,6 +19,7 @@ import { monotonicMs } from "./deadline.js";
 import { FieldNumbers } from "./field-numbers.js";
 import { readState } from "./reading.js";
 import { documentColumns, documentOf } from "./rows.js";
+import { withAllIndexed } from "./writing.js";
 
 /** The deadline of the running search. A thread runs one search at a time. */
 let deadlineMs = 0;
@@ -34,6 +35,8 @@ export interface Search {
   readonly mappingText: string;
   /** The deadline, by {@link monotonicMs}. */
   readonly untilMs: number;
+  /** If true, the search also finds unindexed documents. Only the writer can run it. */
+  readonly includesUnindexed?: boolean;
 }
 
 /** By their JSON text, the oldest first. */
@@ -49,7 +52,7 @@ function mappingOf(text: string): Mapping {
 
 export function search(
   connection: Connection,
-  { query, mappingText, untilMs }: Search,
+  { query, mappingText, untilMs, includesUnindexed = false }: Search,
 ): Uint8Array {
   if (!connectionsWithClock.has(connection)) {
     connection.database.function("in_time", inTime);
@@ -60,7 +63,9 @@ export function search(
     deadlineMs = Math.min(untilMs, monotonicMs() + (request.timeoutMs ?? Infinity));
     const mapping = mappingOf(mappingText);
     const run = (): ShardResult => resultOf(connection, request, mapping);
-    return encodeResult(connection.transaction("DEFERRED", run));
+    return encodeResult(
+      includesUnindexed ? withAllIndexed(connection, run) : connection.transaction("DEFERRED", run),
+    );
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
     return encodeResult({ kind: "rejected", type: error.type, reason: error.message });

@@ -115,8 +115,14 @@ export class SqliteStore implements ShardStore {
   async search(query: Uint8Array, index: IndexIdentity): Promise<Uint8Array> {
     const mappingText = await this.#mappingTextOf(index);
     const untilMs = monotonicMs() + this.#times.searchMsMax;
-    await this.#indexAll();
-    return this.#call(this.#threads.searcher(), "search", { query, mappingText, untilMs });
+    const search = { query, mappingText, untilMs };
+    try {
+      await this.#indexAll();
+    } catch {
+      // A search must work on a full disk. After damage or a close, this call fails, too.
+      return this.#call(this.#threads.writer, "search", { ...search, includesUnindexed: true });
+    }
+    return this.#call(this.#threads.searcher(), "search", search);
   }
 
   /** Checks the whole copy now, without pauses. @throws DamagedStoreError */

@@ -48,11 +48,26 @@ export function applyBatch(connection: Connection, batch: StoreBatch): State {
 /** Indexes the documents that batches have left unindexed. */
 export function indexAll(connection: Connection): void {
   connection.transaction("IMMEDIATE", () => {
-    const state = readState(connection);
-    if (state.unindexedCount === 0) return;
-    indexLast(connection, state.unindexedCount);
-    writeState(connection, { ...state, unindexedCount: 0 });
+    indexWaiting(connection);
   });
+}
+
+/** Indexes these documents only while `read` runs. The changes normally stay in the page cache. */
+export function withAllIndexed<T>(connection: Connection, read: () => T): T {
+  connection.run("BEGIN IMMEDIATE");
+  try {
+    indexWaiting(connection);
+    return read();
+  } finally {
+    if (connection.database.isTransaction) connection.run("ROLLBACK");
+  }
+}
+
+function indexWaiting(connection: Connection): void {
+  const state = readState(connection);
+  if (state.unindexedCount === 0) return;
+  indexLast(connection, state.unindexedCount);
+  writeState(connection, { ...state, unindexedCount: 0 });
 }
 
 /** A batch that removes a row is never deferred, so a search cannot miss a replaced document. */

@@ -6,6 +6,7 @@ import { Connection } from "../../../src/sqlite-node/sqlite/connection.js";
 import { readState } from "../../../src/sqlite-node/sqlite/reading.js";
 import { databaseName } from "../../../src/sqlite-node/sqlite/schema.js";
 import { search } from "../../../src/sqlite-node/sqlite/searching.js";
+import { indexAll } from "../../../src/sqlite-node/sqlite/writing.js";
 import { testEngine, testFolder, TestShard } from "../../support/node/test-shard.js";
 
 const engine = testEngine();
@@ -54,6 +55,21 @@ describe("documents that a batch leaves unindexed", () => {
     expect(readState(reader).unindexedCount).toBe(0);
     await shard.put({ large: { text: "a ".repeat(10_000) } });
     expect(readState(reader).unindexedCount).toBe(0);
+  });
+
+  it("are found without a commit, which a full disk would reject", async () => {
+    const { shard, reader } = await shardWithReader();
+    await shard.put({ a: { color: "red" }, b: { color: "red" } });
+    for (const query of [red, { match_all: {} }, { term: { "color.keyword": "red" } }]) {
+      const request = encodeRequest({ query, size: 1, includesSources: false });
+      const given = { query: request, mappingText: "{}", untilMs: Infinity };
+      const result = search(reader, { ...given, includesUnindexed: true });
+      expect(decodeResult(result)).toMatchObject({ total: 2, hits: [{ id: "a" }] });
+    }
+    expect(readState(reader).unindexedCount).toBe(2);
+    indexAll(reader);
+    expect(await shard.find(red, "_id")).toEqual(["a", "b"]);
+    await shard.store.check();
   });
 
   it("are invisible to all clauses of a search that began before them", async () => {
