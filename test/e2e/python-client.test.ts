@@ -49,7 +49,7 @@ describe("a Python client", () => {
       allocation_set: true,
       settings_set: true,
       unknown_index: "NOT_FOUND",
-      methods: 13,
+      methods: 14,
       labels_is_map: true,
     });
     expect(seen["services"]).toEqual(
