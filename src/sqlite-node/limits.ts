@@ -29,7 +29,7 @@ export const searchMsMax = 25_000;
 export const searchWaitMs = 8000;
 /** Number of shards that one search uses at the same time. */
 export const searchedShardsCountMax = 32;
-/** OpenSearch reports a larger total only as a lower bound, unless the client wants more. */
+/** OpenSearch reports a larger total only as a lower bound, unless `track_total_hits` is set. */
 export const trackedHitsCount = 10_000;
 /**
  * Time for which a stopping node still passes calls on to the new primaries. A Go coordination node

@@ -66,8 +66,8 @@ export type Permission =
 export interface Caller {
   readonly name: string;
   /**
-   * Method of authentication. Without a certificate or token, it is `plain`, even over TLS, unless
-   * the listener requires TLS: then it is `nobody`, a caller without a role.
+   * Method of authentication. A caller without a certificate or token is `plain`, even over TLS. On
+   * a listener that requires TLS, such a caller is {@link nobody}, which has no role.
    */
   readonly via: "certificate" | "token" | "socket" | "plain" | "nobody";
   readonly roles: readonly AccessRole[];
