@@ -10,6 +10,7 @@ import { primariesAllowedAtMs } from "../state/coordination-nodes.js";
 import { hasCapability } from "../state/model.js";
 import { deletedCopiesOn } from "./deleted-copies.js";
 import type { UnfencedNodeDelays } from "./initial-scan.js";
+import { isSilentSince } from "./liveness.js";
 import type { NodeTracker } from "./node-tracker.js";
 import type { HeldShards } from "./held-shards.js";
 import { limits } from "./limits.js";
@@ -37,7 +38,7 @@ export function leaderStatsOf(sources: LeaderStatsSources, nowMs: number): Leade
     holds: (nodeId, ref) => hasUsableCopy(sources, nodeId, ref),
     isSilentSince: (nodeId, sinceMs) => {
       const liveness = trackers.get(nodeId)?.liveness;
-      return liveness !== undefined && (!liveness.reachable || liveness.answeredAtMs < sinceMs);
+      return liveness !== undefined && isSilentSince(liveness, sinceMs);
     },
     awaitsReport: (nodeId) => {
       const tracker = trackers.get(nodeId);

@@ -15,6 +15,8 @@ export interface Liveness {
   readonly heardAtMs: number;
   /** Like `heardAtMs`, but only for answers to probes. */
   readonly answeredAtMs: number;
+  /** Like `answeredAtMs`, but a pause of the leader does not move it. So it proves an answer. */
+  readonly provenAtMs: number;
   /** Number of refused or reset connections since the last sign of life. */
   readonly refusals: number;
   /** True if the last of them was refused: the machine runs, but no process has the port. */
@@ -62,6 +64,7 @@ export function initialLiveness(nowMs: number, status: NodeStatus): Liveness {
   return {
     heardAtMs: atMs,
     answeredAtMs: atMs,
+    provenAtMs: -Infinity,
     refusals: 0,
     isPortClosed: false,
     reachable: false,
@@ -84,7 +87,8 @@ export function observe(liveness: Liveness, sign: Sign, nowMs: number): Liveness
     case "answered": {
       const { disobeys: disobedience = "" } = sign;
       const alive = withSignOfLife(liveness, nowMs);
-      return { ...alive, answeredAtMs: nowMs, reachable: true, wrongAnswer: "", disobedience };
+      const times = { answeredAtMs: nowMs, provenAtMs: nowMs };
+      return { ...alive, ...times, reachable: true, wrongAnswer: "", disobedience };
     }
     case "stranger":
       return {
@@ -102,6 +106,11 @@ export function observe(liveness: Liveness, sign: Sign, nowMs: number): Liveness
     case "silent":
       return { ...liveness, reachable: false };
   }
+}
+
+/** True unless the node has answered a probe at `sinceMs` or later, and its last probe too. */
+export function isSilentSince(liveness: Liveness, sinceMs: number): boolean {
+  return !liveness.reachable || liveness.provenAtMs < sinceMs;
 }
 
 /**

@@ -5,6 +5,7 @@ import { limits } from "../../../src/data-nodes/limits.js";
 import {
   discountPause,
   initialLiveness,
+  isSilentSince,
   judge,
   type Liveness,
   newGapHistory,
@@ -73,6 +74,12 @@ describe("patience", () => {
     expect(judge(liveness, capable, lastMs + silentMs).status).toBe("offline");
     expect(judge(liveness, { peerRecovery: false }, lastMs + silentMs).status).toBe("healthy");
     expect(judge(steady(120), capable, lastMs + limits.lostAfterMs).status).toBe("offline");
+  });
+
+  it.each([100, 1500, 30_000])("does not take a leader's pause of %i ms for an answer", (ms) => {
+    const paused = discountPause(steady(120), ms, 120_100 + ms);
+    expect(isSilentSince(paused, 120_000)).toBe(false);
+    expect(isSilentSince(paused, 120_050)).toBe(true);
   });
 
   it("does not count the time in which the leader stood still", () => {
