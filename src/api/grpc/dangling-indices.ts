@@ -259,14 +259,33 @@ function findOnAllNodes(requested: RequestedIndex, sources: Sources): FoundShard
     const listed = unresponsive.flatMap(({ dangling }) => dangling);
     const shard = listed.find(({ indexName }) => indexName === requested.name)?.shard;
     if (shard !== undefined) throw noHolderError(requested.name, shard);
+    requireNoFailedCopy(requested, 0, sources);
     return [];
   }
   const count = shardsCountOf(requested, [...byShard.keys()]);
   return Array.from({ length: count }, (_, shard) => {
+    if (!byShard.has(shard)) requireNoFailedCopy(requested, shard, sources);
     const best = newestCopy(requested, shard, byShard.get(shard) ?? []);
     requireHoldersRespond(requested, shard, unresponsive);
     return toFoundShard(best, sources.newId);
   });
+}
+
+/** Explains why a shard has no usable copy, although a node that responds lists one. */
+function requireNoFailedCopy(
+  { name, uuid }: RequestedIndex,
+  shard: number,
+  { state, reportedCopies }: Sources,
+): void {
+  for (const { nodeId } of state.nodes.sortedValues()) {
+    const copies = reportedCopies(nodeId, shardKey(name, shard)) ?? [];
+    const copy = copies.find((one) => one.failure !== "" && fitsUuid(one, uuid));
+    if (copy === undefined) continue;
+    const text =
+      `shard [${name}][${String(shard)}] has failed on node [${nodeId}] (${copy.failure}), and no ` +
+      "node that responds has another copy: start a node that has one, or discard the index";
+    throw new MasterError("wrong_state", text, { index: name, shard, nodeId });
+  }
 }
 
 function stoppedHolders({ absences }: ClusterState): NodeRecord[] {
@@ -362,11 +381,12 @@ function toFoundShard({ node, copy }: ReportedCopy, newId: () => string): FoundS
   return { nodeId, allocationId: allocationId || newId(), primaryTerm, isAway: false };
 }
 
-function isUsableCopyOf(
-  { indexUuid, failure }: NodeReportedCopy,
-  { uuid }: RequestedIndex,
-): boolean {
-  return failure === "" && (indexUuid === "" || uuid === "" || indexUuid === uuid);
+function isUsableCopyOf(copy: NodeReportedCopy, { uuid }: RequestedIndex): boolean {
+  return copy.failure === "" && fitsUuid(copy, uuid);
+}
+
+function fitsUuid({ indexUuid }: NodeReportedCopy, uuid: string): boolean {
+  return indexUuid === "" || uuid === "" || indexUuid === uuid;
 }
 
 export async function discardIndex(

@@ -120,6 +120,16 @@ describe("AdoptIndex", () => {
   });
 
   it.each([
+    ["one shard", ""],
+    ["all shards", "disk broke"],
+  ])("names the failure if the only copy of %s has failed", async (_which, failure) => {
+    show("n1", { "books/0": copy({ failure: "disk broke" }), "books/1": copy({ failure }) });
+    const request = { index_name: "books", settings: { number_of_shards: 2 } };
+    const { text } = await client.refused("AdoptIndex", request);
+    expect(text).toMatch(/\[books\]\[0\] has failed on node \[n1\] \(disk broke\).* discard/);
+  });
+
+  it.each([
     ["a name that no node shows", { index_name: "none" }, /no data node reports a dangling/],
     ["no name", {}, /index_name is required/],
     ["no number of shards", { index_name: "books" }, /specify how many shards index \[books\] had/],

@@ -1,6 +1,7 @@
 /** Runs the commands that `status` suggests, with the real quidditch-admin. */
 import type { Finding } from "../../../src/base/finding.js";
 import { runSimulatedAdmin } from "../../support/cli/simulated-admin.js";
+import type { HeldShard } from "../../support/devnode/simulated-node.js";
 import { pick } from "../seeded.js";
 import { isClusterReadOnly } from "./protections.js";
 import { type Scene, shardsCountOf, type Step } from "./scene.js";
@@ -45,9 +46,22 @@ function isJustified(scene: Scene, output: string, wasKnown: boolean): boolean {
   // A node that has failed to create a copy is not asked again for some seconds.
   const isPaused = output.includes("allocation is retried later");
   const isBlocked = isClusterReadOnly(scene.state) && output.includes("to remove the block");
-  return (
-    isEarly || isPaused || isBlocked || namesDownNode(scene, output) || lacksShard(scene, output)
-  );
+  const isTrue = [namesDownNode, lacksShard, namesFailedCopy].some((check) => check(scene, output));
+  return isEarly || isPaused || isBlocked || isTrue;
+}
+
+/** True if an adoption was rejected because each reachable copy of a shard really has failed. */
+function namesFailedCopy({ cluster, machines }: Scene, output: string): boolean {
+  const [, name, shard, nodeId] =
+    /\[(\w+)\]\[(\d+)\] has failed on node \[(\w+)\]/.exec(output) ?? [];
+  const copiesOn = (id: string): HeldShard[] =>
+    cluster
+      .node(id)
+      .heldShards()
+      .filter((one) => one.indexName === name && one.shard === Number(shard));
+  if (nodeId === undefined || copiesOn(nodeId).length === 0) return false;
+  const reachable = machines.ids.filter((id) => machines.awaySinceMs(id) === undefined);
+  return reachable.flatMap(copiesOn).every(({ failure }) => failure !== "");
 }
 
 /** True if the rejection says to start a node that really is down. */
