@@ -33,6 +33,8 @@ export class Fence {
   /** @throws FatalError if the file is damaged. */
   static async open(files: NodeFiles, dataDir: string): Promise<Fence> {
     const path = join(dataDir, "fence.json");
+    // A killed process can leave a new file whose name is not durable yet.
+    await files.syncDirectory(dataDir);
     const record = (await read(files, path)) ?? { clusterUuid: "", epoch: 0 };
     return new Fence(files, path, record);
   }

@@ -27,10 +27,14 @@ export class StoredCopies implements CopyRegistry<StoredCopy> {
     this.#directory = join(dataDir, "shards");
   }
 
-  /** Opens all copies, and completes deletions that a crash interrupted. */
+  /**
+   * Opens all copies, and completes deletions that a crash interrupted. A killed process can leave
+   * names that are not durable yet, so each folder is synced before anything relies on it.
+   */
   async load(logger: Logger): Promise<void> {
     const { files } = this.#deps;
     await files.makeDirectory(this.#directory);
+    await files.syncDirectory(this.#directory);
     const names = (await files.list(this.#directory)).values();
     const loadSome = async (): Promise<void> => {
       for (const name of names) {
@@ -91,6 +95,7 @@ export class StoredCopies implements CopyRegistry<StoredCopy> {
 
   async #load(name: string, logger: Logger): Promise<void> {
     const folder = join(this.#directory, name);
+    await this.#deps.files.syncDirectory(folder);
     const record = await StoredCopy.recordIn(this.#deps.files, folder);
     if (record === undefined) {
       const text = "ignored a folder whose file shard.json is missing or damaged";

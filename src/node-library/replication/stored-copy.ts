@@ -215,6 +215,8 @@ export class StoredCopy extends OrderedCopy {
     };
     const store = await this.#deps.engine.open(this.#storeFolder, onError);
     try {
+      // The engine may have found files that a killed process had not synced.
+      await this.#deps.files.syncDirectory(this.#storeFolder);
       const found = await ShardLog.progressOf(store);
       if (found === undefined && !mayCreate) throw new DamagedStoreError("its files are missing");
       log = new ShardLog(store, found ?? (await ShardLog.initialize(store)), {

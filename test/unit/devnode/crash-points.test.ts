@@ -118,6 +118,8 @@ it.each(crashes)("keeps everything if its %s ends %s a call", async (kind, _when
       done.doomed.clear();
       await work(disk.mount(), done);
       expect(await differences(disk.mount(), done), `${where}, next process`).toEqual([]);
+      disk.crash("power");
+      expect(await differences(disk.mount(), done), `${where}, power failure`).toEqual([]);
     }
   }
   expect(at).toBeGreaterThan(30);
