@@ -42,4 +42,6 @@ export const schema = `
   -- One row for each document with text. The tokenizer only splits at spaces and folds the case.
   CREATE VIRTUAL TABLE words USING fts5 (
     tokens, content = '', tokenize = "unicode61 remove_diacritics 0 categories 'L* M* N* P* S* C*'");
+  -- Merging more segments at once makes indexing faster, and a search slightly slower.
+  INSERT INTO words (words, rank) VALUES ('automerge', 16), ('crisismerge', 32);
 `;

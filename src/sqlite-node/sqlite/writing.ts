@@ -32,7 +32,9 @@ export function applyBatch(connection: Connection, batch: StoreBatch): State {
         WHERE body IS NULL AND sequence <= ? AND typeof(body) = 'null'`;
       connection.run(drop, batch.dropMarkersThrough);
     }
-    const addedCount = changeDocuments(connection, batch, isDeferred);
+    const addedCount = isDeferred
+      ? insertUnindexed(connection, batch)
+      : changeDocuments(connection, batch);
     const state = {
       progress: batch.progress,
       documentsCount: before.documentsCount + addedCount,
@@ -40,7 +42,8 @@ export function applyBatch(connection: Connection, batch: StoreBatch): State {
       unindexedCount: isDeferred ? before.unindexedCount + addedCount : 0,
     };
     writeState(connection, state);
-    shrink(connection);
+    const freesNoPages = isDeferred && (batch.dropLogAfter ?? batch.dropLogThrough) === undefined;
+    if (!freesNoPages) shrink(connection);
     return state;
   });
 }
@@ -128,13 +131,21 @@ function changeLog(
   }
 }
 
+function newestById({ documents }: StoreBatch): Map<string, StoredDocument> {
+  return new Map(documents.map((document) => [document.id, document]));
+}
+
+/** For a batch whose documents are all new. Returns their number. */
+function insertUnindexed(connection: Connection, batch: StoreBatch): number {
+  const newest = newestById(batch);
+  for (const document of newest.values()) insert(connection, document);
+  return newest.size;
+}
+
 /** Returns the change in the number of documents. */
-function changeDocuments(
-  connection: Connection,
-  { removedIds, documents }: StoreBatch,
-  isDeferred: boolean,
-): number {
-  const newest = new Map(documents.map((document) => [document.id, document]));
+function changeDocuments(connection: Connection, batch: StoreBatch): number {
+  const { removedIds } = batch;
+  const newest = newestById(batch);
   const fields = new FieldNumbers(connection);
   const { removedCount, fieldNumbers } = remove(connection, fields, [
     ...removedIds,
@@ -146,7 +157,7 @@ function changeDocuments(
   for (const document of newest.values()) {
     const number = insert(connection, document);
     if (document.body === undefined) continue;
-    if (!isDeferred) index(connection, fields, number, document.body);
+    index(connection, fields, number, document.body);
     addedCount++;
   }
   for (const number of fieldNumbers) {
