@@ -91,11 +91,13 @@ const heapFlag = "--initial-old-space-size=80";
  */
 const compilerFlag = "--no-maglev-destroy-on-background";
 const masterFlags = [heapFlag, compilerFlag];
+/** By default, the heap of a data node grows to four times its live objects under bulk requests. */
+const nodeFlags = ["--heap-growing-percent=100", compilerFlag];
 
 const launchers = [
   { program: "quidditch-master", main: "main.js", flags: masterFlags },
   { program: "quidditch-admin", main: "cli/main.js", flags: [] },
-  { program: "quidditch-node", main: "sqlite-node/main.js", flags: [compilerFlag] },
+  { program: "quidditch-node", main: "sqlite-node/main.js", flags: nodeFlags },
   { program: "quidditch-devnode", main: "devnode/main.js", flags: [] },
 ];
 

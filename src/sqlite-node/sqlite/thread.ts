@@ -1,4 +1,5 @@
 /** Calls operations in a worker thread. The thread starts with the first call. */
+import { setFlagsFromString } from "node:v8";
 import { Worker } from "node:worker_threads";
 import { threadProgram } from "../../host/thread-program.js";
 import { errorOf, type Failure } from "./failures.js";
@@ -19,7 +20,7 @@ export interface Call {
 export type Reply = { readonly result: unknown } | { readonly failure: Failure };
 
 /** V8's default would let each thread keep much more garbage. */
-const resourceLimits = { maxYoungGenerationSizeMb: 8 };
+const resourceLimits = { maxYoungGenerationSizeMb: 6 };
 
 export class Thread {
   #worker: Worker | undefined;
@@ -45,6 +46,8 @@ export class Thread {
 
   #start(): Worker {
     const { url, options } = threadProgram("worker", import.meta.url);
+    // The launcher sets this flag for the main thread. It would override the limits of this one.
+    setFlagsFromString("--max-semi-space-size=0");
     const worker = new Worker(url, { ...options, resourceLimits });
     let message = "the SQLite thread was stopped";
     worker.on("message", (reply: Reply) => {

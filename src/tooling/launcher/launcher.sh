@@ -27,6 +27,8 @@ for node in "${QUIDDITCH_NODE:-}" "$here/node" "$below" "$beside"; do
     # it keeps them, and a master can exceed the memory limit of its container.
     : "${MALLOC_MMAP_THRESHOLD_:=524288}" "${MALLOC_TRIM_THRESHOLD_:=4194304}"
     export MALLOC_MMAP_THRESHOLD_ MALLOC_TRIM_THRESHOLD_
+    # With an arena for each SQLite thread, glibc keeps more freed memory.
+    case @PROGRAM@ in quidditch-node) export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-2}" ;; esac
     # Size of the young generation in MiB. With a larger one, V8 starts a major garbage collection
     # every few seconds, which delays writes.
     young=8
