@@ -53,11 +53,10 @@ export class WriteBatch {
     return this.#end;
   }
 
-  /** Reads the present versions of the documents. Must precede {@link add}. */
-  async load(requests: readonly Request<"Write">[]): Promise<void> {
+  /** Reads the present versions of the documents that can exist. Must precede {@link add}. */
+  async load(documentIds: readonly string[]): Promise<void> {
     const { log, bytesTarget } = this.#context;
-    const all = new Set(requests.flatMap(({ operations }) => operations.map(({ id }) => id)));
-    let ids = [...all].filter((id) => idProblem(id) === undefined);
+    let ids = [...new Set(documentIds)].filter((id) => idProblem(id) === undefined);
     for (let isFirst = true; ids.length > 0; isFirst = false) {
       const wanted = ids;
       const results = await log.use((store) => store.read(wanted, bytesTarget));

@@ -6,6 +6,7 @@ import { assertDefined } from "../../base/assert.js";
 import type { Prepare } from "../engine.js";
 import { commitWaitMsMax, queuedBytesMax } from "./limits.js";
 import { decodeEntry, type Request, type Response, type WireOutcome } from "./messages.js";
+import { RecentIds } from "./recent-ids.js";
 import type { RecoveringCopies } from "./recovering-copies.js";
 import { notPrimary, type ReplicaGroup } from "./replica-group.js";
 import { requestBytes, WriteBatch } from "./write-batch.js";
@@ -35,6 +36,7 @@ export class WriteQueue {
   readonly #runId: string;
   readonly #isActive: () => boolean;
   readonly #queue: Queued[] = [];
+  readonly #recent = new RecentIds();
   #queuedBytes = 0;
   #isRunning = false;
   /** The end of the log before the last batch. */
@@ -126,6 +128,7 @@ export class WriteQueue {
       if (batch.entries.length === 0) return { verdicts: decided };
       this.#previousPosition = log.progress.end.position;
       await deps.stats.timeWrite(copy, () => log.change({ entries: batch.entries }));
+      this.#recent.add(batch.entries);
       return { verdicts: decided, entries: batch.entries };
     });
     this.#group.wake(entries);
@@ -139,10 +142,19 @@ export class WriteQueue {
     requests: readonly Request<"Write">[],
   ): Promise<(Decided | Refusal)[]> {
     const { log } = this.#group;
-    const ids = requests.map((request) => request.request_id);
+    const recent = this.#recent;
+    recent.continueAt(log.progress.end.position);
+    const requestIds: string[] = [];
+    const documentIds: string[] = [];
+    for (const { request_id: requestId, after_position: position, operations } of requests) {
+      if (!recent.isUnusedAfter(position, requestId)) requestIds.push(requestId);
+      for (const { id, has_new_id: isNew = false } of operations) {
+        if (!isNew || !recent.isUnusedAfter(position, id)) documentIds.push(id);
+      }
+    }
     const [records] = await Promise.all([
-      log.use((store) => store.findRequests(ids)),
-      batch.load(requests),
+      requestIds.length === 0 ? [] : log.use((store) => store.findRequests(requestIds)),
+      batch.load(documentIds),
     ]);
     const logged = new Map<string, Decided>();
     for (const { requestId, position, bytes } of records) {

@@ -152,8 +152,9 @@ export class Router implements Documents {
   }
 }
 
-function wireOperation({ action, id, source, expected }: Operation): WireOperation {
+function wireOperation({ action, id, source, expected, hasNewId }: Operation): WireOperation {
   const operation = { action, id, source: source === undefined ? noBytes : bufferOf(source) };
-  if (expected === undefined) return operation;
+  if (expected === undefined)
+    return hasNewId === true ? { ...operation, has_new_id: true } : operation;
   return { ...operation, if_sequence: expected.sequence, if_term: expected.term };
 }

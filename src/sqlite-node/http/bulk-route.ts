@@ -40,7 +40,7 @@ const carriageReturn = 0x0d;
 
 interface Item extends Write {
   readonly verb: (typeof verbs)[number];
-  readonly hasGivenId: boolean;
+  readonly hasNewId: boolean;
 }
 
 interface Action {
@@ -62,7 +62,7 @@ async function bulk(request: RouteRequest, deps: RouteDeps): Promise<RouteRespon
 }
 
 function itemFields(
-  { id, hasGivenId }: Item,
+  { id, hasNewId }: Item,
   result: Written | NotWritten,
   { query }: RouteRequest,
 ): object {
@@ -71,7 +71,7 @@ function itemFields(
   const { indexName, error, isUnrouted = false } = result;
   return {
     _index: indexName,
-    _id: isUnrouted && !hasGivenId ? null : id,
+    _id: isUnrouted && hasNewId ? null : id,
     status: error.statusCode,
     error: causeOf(error),
   };
@@ -154,7 +154,7 @@ function itemOf({ verb, options }: Action, source: Buffer | undefined, pathIndex
     action: verb,
     index,
     id: givenId ?? newDocumentId(),
-    hasGivenId: givenId !== undefined,
+    hasNewId: givenId === undefined,
   };
   const condition = conditionOf(verb, options, countInBodyOf);
   if (source === undefined) return { ...item, ...condition };

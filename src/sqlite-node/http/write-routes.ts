@@ -30,7 +30,11 @@ export const writeRoutes: readonly Route[] = [
     parameters: [...parameters, "op_type"],
     respond: (request, deps) => {
       actionOf(request, ["index", "create"]);
-      const operation = { action: "create", source: requiredBody(request) } as const;
+      const operation = {
+        action: "create",
+        source: requiredBody(request),
+        hasNewId: true,
+      } as const;
       return write({ ...request, id: newDocumentId() }, deps, operation);
     },
   },
@@ -73,7 +77,7 @@ function actionOf<Action extends string>(
 async function write(
   request: RouteRequest,
   deps: RouteDeps,
-  operation: Pick<Operation, "action" | "source">,
+  operation: Pick<Operation, "action" | "source" | "hasNewId">,
 ): Promise<RouteResponse> {
   const { index, id, query } = request;
   if (id === "") throw invalidRequest("id is missing");

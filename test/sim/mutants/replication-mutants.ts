@@ -69,6 +69,12 @@ const bugs: readonly Bug[] = [
     replace: "{ ...request, request_id: this.#newId(), after_position: position }",
   },
   {
+    name: "recent-requests-are-forgotten",
+    file: "replication/recent-ids.ts",
+    find: "this.#note(entry.request_id);",
+    replace: "",
+  },
+  {
     name: "unknown-write-is-called-failed",
     file: "routing/shard-writer.ts",
     find: 'request.is_retry ? "unknown" : result',

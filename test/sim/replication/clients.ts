@@ -87,7 +87,16 @@ export class Client {
       pick(random, chance(random, 0.6) ? all.slice(0, 4) : all),
     );
     if (chance(random, 0.05)) return this.#search();
-    return this.#number === readerNumber || chance(random, 0.3) ? this.read(ids) : this.write(ids);
+    if (this.#number === readerNumber || chance(random, 0.3)) return this.read(ids);
+    return chance(random, 0.1) ? this.#writeWithNewId() : this.write(ids);
+  }
+
+  /** The second write can overtake a late attempt of the first one. */
+  async #writeWithNewId(): Promise<void> {
+    const id = `new ${this.#number}.${this.#writesCount}`;
+    this.#scene.coverage.count("write with a new ID");
+    await this.write([id], pick(this.random, ["create", "index"] as const), true);
+    if (chance(this.random, 0.5)) await this.write([id]);
   }
 
   /** Returns false if a read has failed. */
@@ -101,13 +110,17 @@ export class Client {
     return results.every((one) => !("reason" in one));
   }
 
-  async write(ids: readonly string[], chosen?: (typeof actions)[number]): Promise<void> {
+  async write(
+    ids: readonly string[],
+    chosen?: (typeof actions)[number],
+    hasNewId = false,
+  ): Promise<void> {
     const operations = ids.map((id) => {
       this.#writesCount += 1;
       const action = chosen ?? pick(this.random, actions);
       const expected = chance(this.random, 0.2) ? this.#seen.get(id) : undefined;
       const source = Buffer.from(`${this.#number}.${this.#writesCount};`);
-      return { action, id, source, ...(expected && { expected }) };
+      return { action, id, source, hasNewId, ...(expected && { expected }) };
     });
     const calledAt = this.#scene.nowMs;
     const outcomes = await this.#documents.write(this.#setup.index.name, operations);
@@ -161,6 +174,10 @@ export class Client {
     const isAllowed = reason === undefined || !this.#setup.mustSucceed();
     findings.expect(isAllowed, "moves", () => `${kind}: ${reason}`);
   }
+}
+
+export function idsIn(history: History): string[] {
+  return [...new Set(history.map(({ input }) => input.id))];
 }
 
 function stampOf({ term, sequence }: { readonly term: number; readonly sequence: number }): string {

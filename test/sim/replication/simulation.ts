@@ -10,7 +10,14 @@ import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
 import { contentOf } from "../../support/node-library/memory-engine.js";
 import type { Outcome, SimMode } from "../mode.js";
 import { exponential, pick, streamOf } from "../seeded.js";
-import { Client, type ClientSetup, documentIds, type History, readerNumber } from "./clients.js";
+import {
+  Client,
+  type ClientSetup,
+  documentIds,
+  type History,
+  idsIn,
+  readerNumber,
+} from "./clients.js";
 import { type DocumentsConfig, drawDocuments } from "./config.js";
 import { faultActions, faultKinds, type Requests, runFault } from "./faults.js";
 import { checkHistory } from "./history-check.js";
@@ -27,7 +34,7 @@ export const documentsMode: SimMode = {
     ...[...faultKinds.all, "second restart"].map((kind) => `fault: ${kind}`),
     ...["append: repaired", "append: STATE_RECOVERING", "recovery: repair", "recovery: snapshot"],
     ...["write: repeated", "write: unknown", "write: conflict", "write: deleted", "search: found"],
-    ...["copy destroyed", "log: shard-failed", "log: replica-unreachable"],
+    ...["copy destroyed", "log: shard-failed", "log: replica-unreachable", "write with a new ID"],
   ],
   largeSeedsCount: 200,
 };
@@ -60,7 +67,7 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   }
   scene.quietUntilMs = Infinity;
   await until(scene, "the requests end", () => requestsCount + scene.faultsCount === 0);
-  await finish(scene, clients);
+  await finish(scene, clients, history);
   checkHistory(findings, history);
   return {
     violation: findings.first,
@@ -130,7 +137,7 @@ async function until(scene: Scene, what: string, holds: () => boolean): Promise<
 }
 
 /** The operator only retries copies that have failed too often. */
-async function finish(scene: Scene, [client]: readonly Client[]): Promise<void> {
+async function finish(scene: Scene, [client]: readonly Client[], history: History): Promise<void> {
   const { cluster, findings } = scene;
   let difference: string | undefined = "no check has ended";
   scene.run("the final check", async () => {
@@ -143,8 +150,9 @@ async function finish(scene: Scene, [client]: readonly Client[]): Promise<void> 
       }));
       await scene.propose({ kind: "shard.retry", shards });
       await scene.wait(5000);
+      const ids = [...new Set([...documentIds, ...idsIn(history)])];
       // A read also makes each replica notice damaged files.
-      if (!cluster.isComplete(indexName) || (await client?.read(documentIds)) !== true) continue;
+      if (!cluster.isComplete(indexName) || (await client?.read(ids)) !== true) continue;
       const { version } = scene.state;
       const contents = await Promise.all(scene.index.shards.map((_, at) => contentsOf(scene, at)));
       if (version !== scene.state.version || contents.flat().includes(undefined)) continue;

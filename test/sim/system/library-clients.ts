@@ -9,7 +9,7 @@ import { shardOf } from "../../../src/node-library/routing/routing.js";
 import { type IndexRecord, isActive } from "../../../src/state/model.js";
 import { neverReturned } from "../../linearizability/model.js";
 import type { Acknowledged } from "../../support/devnode/simulated-cluster.js";
-import { Client, documentIds, type History, readerNumber } from "../replication/clients.js";
+import { Client, documentIds, type History, idsIn, readerNumber } from "../replication/clients.js";
 import { checkHistory } from "../replication/history-check.js";
 import { chance, exponential, pick } from "../seeded.js";
 import type { Machines } from "./machines.js";
@@ -45,6 +45,7 @@ export const requiredOfLibraryClients: readonly string[] = [
     (result) => `write: ${result}`,
   ),
   ...["read: found", "read: missing", "search: unavailable", "claim: complete search"],
+  "write with a new ID",
 ];
 
 export class LibraryClients {
@@ -185,10 +186,6 @@ export class LibraryClients {
     scene.findings.expect(!omitted, "search", () => `it omits ${JSON.stringify(omitted)}`);
     if (expected.length > 0) scene.coverage.count("claim: complete search");
   }
-}
-
-function idsIn(history: History): string[] {
-  return [...new Set(history.map(({ input }) => input.id))];
 }
 
 /** A router that waits for a primary polls 20 times a second, which would dominate the run time. */

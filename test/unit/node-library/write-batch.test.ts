@@ -14,6 +14,6 @@ it("ends a batch after updates without an effect have read its number of bytes",
   const update = { action: "update", id: "a", source: Buffer.from("{}") };
   const operations = Array.from({ length: 1000 }, () => update);
   const request = { request_id: "r", is_retry: false, after_position: 0, operations };
-  await batch.load([request as never]);
+  await batch.load(request.operations.map(({ id }) => id));
   expect(await batch.add(request as never)).toHaveLength(3);
 });

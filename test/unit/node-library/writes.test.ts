@@ -2,6 +2,8 @@ import { expect, it } from "vitest";
 
 import { assertDefined } from "../../../src/base/assert.js";
 import { sourceBytesMax } from "../../../src/node-library/replication/limits.js";
+import type { Response } from "../../../src/node-library/replication/messages.js";
+import { targetOf } from "../../../src/node-library/replication/replication-deps.js";
 import { shardOf } from "../../../src/node-library/routing/routing.js";
 import { ScriptedShard } from "../../support/node-library/scripted-shard.js";
 
@@ -46,6 +48,32 @@ it("counts versions across a deletion, and numbers the operations without gaps",
     { result: "missing" },
     { result: "created", sequence: 2, version: 3 },
   ]);
+});
+
+it.each([
+  [0, 1],
+  [60, 1],
+  [70, 1],
+  [1, 127],
+  [1, 200],
+])("applies no late attempt after %i requests with %i documents", async (count, length) => {
+  const shard = await ScriptedShard.open(1);
+  await shard.write([{ action: "index", id: "earlier", source }]);
+  const { primary } = shard;
+  const { record } = assertDefined(primary.copies[0], "the node has a copy");
+  const target = targetOf({ engine: { kind: "memory-1" } }, record, primary.nodeId);
+  const attempt = async (requestId: string, id: string): Promise<unknown> => {
+    const operations = [{ action: "create", id, source, has_new_id: true }];
+    const request = { target, request_id: requestId, after_position: 1, operations };
+    const response = await shard.resultOf(primary.handle("Write", request));
+    return (response as Response<"Write">).outcomes;
+  };
+  const first = await attempt("repeated", "a");
+  expect(first).toMatchObject([{ result: "created" }]);
+  await shard.write([{ action: "index", id: "b", source }]);
+  for (let at = 0; at < count; at += 1) await shard.fill(at * length, (at + 1) * length);
+  expect(await attempt("repeated", "a")).toEqual(first);
+  expect(await attempt("overtaken", "b")).toMatchObject([{ result: "conflict" }]);
 });
 
 it("rejects writes to a blocked index, and still reads it", async () => {

@@ -8,8 +8,10 @@ export interface Operation {
   'source'?: (Buffer | Uint8Array | string);
   'if_sequence'?: (number | string | Long);
   'if_term'?: (number | string | Long);
+  'has_new_id'?: (boolean);
   '_if_sequence'?: "if_sequence";
   '_if_term'?: "if_term";
+  '_has_new_id'?: "has_new_id";
 }
 
 export interface Operation__Output {
@@ -18,6 +20,8 @@ export interface Operation__Output {
   'source': (Buffer);
   'if_sequence'?: (number);
   'if_term'?: (number);
+  'has_new_id'?: (boolean);
   '_if_sequence'?: "if_sequence";
   '_if_term'?: "if_term";
+  '_has_new_id'?: "has_new_id";
 }
