@@ -1,7 +1,7 @@
 /**
- * The README's first screen on a fresh clone, word for word, as somebody types it into a terminal.
- * Packages come from npm's cache where it has them. The commands "by hand" run with a network, a
- * /tmp and process ids of their own, because their ports are fixed.
+ * The README and the tutorial on a fresh clone, word for word, as somebody types them. Packages
+ * come from npm's cache where it has them. Commands with fixed ports run with their own network
+ * and process IDs.
  */
 import { execFile, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
@@ -10,9 +10,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify, stripVTControlCharacters } from "node:util";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, type TestContext } from "vitest";
 
-import { blockText, runBlock } from "../support/page-commands.js";
+import { assertDefined } from "../../src/base/assert.js";
+import { blockText, outputsOf, runBlock, runPage } from "../support/page-commands.js";
 import { eventually } from "../support/processes.js";
 import { skipOptional } from "../support/optional-skips.js";
 
@@ -82,6 +83,14 @@ class TerminalSession {
 }
 
 const controlC = "\x03";
+const outputOfStart = assertDefined(outputsOf("README.md")[0], "the README shows an output");
+const outputOfTest = assertDefined(outputsOf("README.md")[1], "the README shows two outputs");
+
+async function needNamespaces(context: TestContext): Promise<void> {
+  await run("unshare", [...apart, "sh", "-c", prepare]).catch(() =>
+    skipOptional(context, "needs root, unshare and ip, for a network of its own"),
+  );
+}
 
 beforeAll(async () => {
   await run("git", ["clone", "--quiet", root, clone]);
@@ -108,10 +117,7 @@ describe("the README, on a fresh clone", () => {
           .replaceAll("\\\n", "")
           .split("\n")
           .map((line) => line.trim());
-        const readme = readFileSync(join(root, "README.md"), "utf8");
-        const [, promised = ""] = /^```text\n(.*?)\n```$/ms.exec(readme) ?? [];
-        expect(promised).toContain("a search for");
-        expect(shown).toEqual(expect.arrayContaining(promised.split("\n")));
+        expect(shown.join("\n")).toMatch(outputOfStart);
         const commands = new Set(
           shown.filter((line) => /^(curl|dist\/quidditch-admin) /.test(line)),
         );
@@ -141,7 +147,7 @@ describe("the README, on a fresh clone", () => {
       const command = blockText("README.md", "npm test").trim();
       const session = new TerminalSession(`${command} -- test/unit/base/random.test.ts`);
       expect(await session.ended, session.lines.join("\n")).toBe(0);
-      expect(session.lines.join("\n")).toMatch(/Tests +\d+ passed/);
+      expect(session.lines.map((line) => line.trim()).join("\n")).toMatch(outputOfTest);
     },
     patienceMs,
   );
@@ -149,12 +155,7 @@ describe("the README, on a fresh clone", () => {
   it(
     "starts a master and a data node by hand, and shows an index",
     async (context) => {
-      const canBeApart = await run("unshare", [...apart, "sh", "-c", prepare]).then(
-        () => true,
-        () => false,
-      );
-      if (!canBeApart)
-        skipOptional(context, "needs root, unshare and ip, for a network of its own");
+      await needNamespaces(context);
       // Without a build, the block would wait for a master until the time limit.
       expect(readdirSync(clone)).toContain("dist");
       const { stdout } = await runBlock("README.md", "dist/quidditch-admin index show books", {
@@ -166,6 +167,35 @@ describe("the README, on a fresh clone", () => {
         replaced: { "/tmp/": `${folder}/` },
       });
       expect(stdout).toContain("index books: green, 2 shards");
+    },
+    patienceMs,
+  );
+});
+
+describe("the tutorial", () => {
+  it(
+    "prints the outputs that its page shows, in their order",
+    async (context) => {
+      await needNamespaces(context);
+      rmSync(join(clone, ".quidditch"), { recursive: true, force: true });
+      const firstTerminal = `npm() {
+        node src/bootstrap.mjs "$@" > ${folder}/demo.txt 2>&1 &
+        until grep -qs Ctrl-C ${folder}/demo.txt; do kill -0 $!; sleep 0.2; done
+      }`;
+      const { stdout } = await runPage("docs/tutorial.md", {
+        directory: clone,
+        within: ["unshare", ...apart],
+        timeoutMs: patienceMs,
+        before: `${prepare}\n${firstTerminal}`,
+      });
+      const outputs = outputsOf("docs/tutorial.md");
+      expect(outputs.length).toBeGreaterThan(10);
+      let rest = stdout;
+      for (const output of outputs) {
+        expect(rest).toMatch(output);
+        const { index = 0, 0: matched = "" } = output.exec(rest) ?? {};
+        rest = rest.slice(index + matched.length);
+      }
     },
     patienceMs,
   );

@@ -135,3 +135,18 @@ function replacedIn(text: string, replaced: Readonly<Record<string, string>>): s
   if (missing !== undefined) throw new Error(`the commands do not say ${JSON.stringify(missing)}`);
   return Object.entries(replaced).reduce((now, [from, to]) => now.replaceAll(from, to), text);
 }
+
+/**
+ * Returns a pattern for each fenced `text` block of a page, which shows the output of a command.
+ * `...` stands for any text in a line. Alone in a line, it stands for any lines.
+ */
+export function outputsOf(page: string): readonly RegExp[] {
+  const text = readFileSync(join(root, page), "utf8");
+  return [...text.matchAll(/^```text\n(.*?)\n```$/gms)].map(([, output = ""]) => {
+    const lines = output.split("\n").map((line) => {
+      const parts = line.split("...").map((part) => part.replace(/[^\w ]/g, "\\$&"));
+      return line === "..." ? "[^]*?" : parts.join(".*");
+    });
+    return new RegExp(`^${lines.join("\n")}$`, "m");
+  });
+}
