@@ -4,8 +4,9 @@ import type { Query } from "../../api/http/parameters.js";
 import { assertDefined } from "../../base/assert.js";
 import { isJsonObject } from "../../base/canonical-json.js";
 import type { Steps } from "../../base/steps.js";
-import type { ReadResult } from "../../node-library/documents.js";
+import type { Failure, ReadResult } from "../../node-library/documents.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
+import { shardOf } from "../../node-library/routing/routing.js";
 import { sourceOf, textOf } from "../documents/body.js";
 import { bodyBytesMax, multiGetItemsMax, multiGetPartCount, responseBytesMax } from "../limits.js";
 import { withoutDefaults } from "../queries/syntax.js";
@@ -96,16 +97,15 @@ async function multiGet(request: RouteRequest, deps: RouteDeps): Promise<RouteRe
   const texts = new Map<Wanted, string>();
   let length = 0;
   for (const [name, group] of groupsOf(all)) {
-    let index = await deps.names.forRead(name).catch(itemError);
+    const index = await deps.names.forRead(name).catch(itemError);
+    const failures = new Map<number, Failure>();
     // The parts limit the memory that large documents need before the size is checked.
     for (let from = 0; from < group.length; from += multiGetPartCount) {
       const part = group.slice(from, from + multiGetPartCount);
-      const read = await readPart(deps, index, part);
-      for (const [at, wanted] of part.entries()) texts.set(wanted, read.texts[at] ?? "");
-      const partLength = read.texts.reduce((sum, text) => sum + text.length, 0);
+      const read = await readPart(deps, index, part, failures);
+      for (const [at, wanted] of part.entries()) texts.set(wanted, read[at] ?? "");
+      const partLength = read.reduce((sum, text) => sum + text.length, 0);
       length += partLength;
-      // Each further part would wait for the unavailable shard again.
-      index = read.error ?? index;
       if (length > responseBytesMax) {
         throw illegalArgument(`the documents have more than ${responseBytesMax} bytes; get fewer`);
       }
@@ -135,30 +135,34 @@ function groupsOf(all: readonly Wanted[]): Map<string, Wanted[]> {
   return groups;
 }
 
+/** @param failures By shard. Without them, each part would wait for an unavailable shard again. */
 async function readPart(
   { router, clock }: RouteDeps,
   index: IndexView | RestError,
   part: readonly Wanted[],
-): Promise<{ readonly texts: string[]; readonly error?: RestError | undefined }> {
-  if (index instanceof RestError) return { texts: part.map((one) => errorText(one, index)) };
-  const ids = part.map(({ id }) => id);
-  const results = await router.read(index.name, ids);
-  let error: RestError | undefined;
+  failures: Map<number, Failure>,
+): Promise<string[]> {
+  if (index instanceof RestError) return part.map((one) => errorText(one, index));
+  const { shardsCount } = index;
+  const ids = part.map(({ id }) => id).filter((id) => !failures.has(shardOf(id, shardsCount)));
+  const read = ids.length === 0 ? [] : await router.read(index.name, ids);
+  const results = new Map(ids.map((id, at) => [id, read[at]]));
   function* textsOf(of: IndexView): Steps<string[]> {
     const texts: string[] = [];
-    for (const [at, wanted] of part.entries()) {
-      const result = assertDefined(results[at], "each read has a result");
+    for (const wanted of part) {
+      const shard = shardOf(wanted.id, shardsCount);
+      const known = results.get(wanted.id) ?? failures.get(shard);
+      const result = assertDefined(known, "each read has a result");
       if ("reason" in result) {
-        error = errorOfFailure(result, of);
-        texts.push(errorText(wanted, error));
+        failures.set(shard, result);
+        texts.push(errorText(wanted, errorOfFailure(result, of)));
       } else if (wanted.id === "")
         texts.push(errorText(wanted, illegalArgument("the ID is empty")));
       else texts.push(yield* documentText(of, wanted, result));
     }
     return texts;
   }
-  const texts = await runSliced(textsOf(index), clock);
-  return { texts, error };
+  return runSliced(textsOf(index), clock);
 }
 
 function* documentText(
@@ -203,7 +207,8 @@ function wantedOf(request: RouteRequest): Wanted[] {
     if (!isJsonObject(given)) throw illegalArgument("[docs] must contain objects");
     const document = withoutDefaults(given, itemDefaults);
     requireKeys(document, ["_index", "_id", "_source"], itemSyntaxError);
-    const name = scalarTextOf(document["_index"]) ?? index;
+    const name = scalarTextOf(document["_index"] ?? index);
+    if (name === undefined) throw itemSyntaxError(`[_index] of doc ${at} must be a string`);
     const id = scalarTextOf(document["_id"]);
     if (name === "") throw invalidRequest(`index is missing for doc ${at}`);
     if (id === undefined) throw invalidRequest(`id is missing for doc ${at}`);
