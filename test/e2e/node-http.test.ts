@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { promisify } from "node:util";
-import { gzipSync } from "node:zlib";
+import { deflateSync, gzipSync } from "node:zlib";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
@@ -61,6 +61,11 @@ describe("a document", () => {
     }
   });
 
+  it.each([[["other"]], [{ name: "other" }]])("is not read from the index %j", async (name) => {
+    const docs = [{ _index: name, _id: "1" }];
+    expect((await send(cluster.node(), "POST /exact/_mget", { docs })).status).toBe(400);
+  });
+
   it("is rejected during a block, and accepted right after it", async () => {
     await cluster.createIndex("blocked", {});
     for (const isBlocked of [true, false, true, false]) {
@@ -77,15 +82,31 @@ describe("a bulk request", () => {
     ["a byte order mark", Buffer.from(`\ufeff${text}`)],
     ["line ends of Windows", Buffer.from(`${text}\n`.replaceAll("\n", "\r\n"))],
     ["UTF-16", Buffer.from(`\ufeff${text}`, "utf16le")],
+    ["UTF-16 BE", Buffer.from(`\ufeff${text}`, "utf16le").swap16()],
     ["gzip", gzipSync(text)],
+    ["deflate", deflateSync(text)],
   ];
 
   it.each(forms)("works with %s", async (form, bytes) => {
-    const headers = form === "gzip" ? { "content-encoding": form } : {};
+    const headers = ["gzip", "deflate"].includes(form) ? { "content-encoding": form } : {};
     const { body } = await send(cluster.node(), "POST /forms/_bulk", bytes, headers);
     expect(body).toMatchObject({ errors: false, items: [{ index: {} }, { create: {} }] });
     const { body: found } = await send(cluster.node(), "GET /forms/_doc/1");
     expect(found).toMatchObject({ _source: { name: "Zoë" } });
+  });
+
+  it.each([
+    ["a second stream", "deflate", [deflateSync(text), deflateSync(text)]],
+    ["data after a zero byte", "gzip", [gzipSync(text), Buffer.alloc(1), gzipSync(text)]],
+    [
+      "invalid UTF-16",
+      "identity",
+      [Buffer.from(`\ufeff${text.replace("ë", "\ud800")}`, "utf16le")],
+    ],
+  ])("is rejected if it has %s, which would be lost", async (_, coding, parts) => {
+    const headers = { "content-encoding": coding };
+    const response = await send(cluster.node(), "POST /lossy/_bulk", Buffer.concat(parts), headers);
+    expect(response).toMatchObject({ status: 400, body: { error: { type: "parse_exception" } } });
   });
 
   it("rejects only its oversized and malformed documents", async () => {
@@ -122,6 +143,20 @@ describe("a search", () => {
   it("applies the filter of an alias, except to an index that it also names", async () => {
     expect(await idsOf("GET /small/_search?sort=n")).toEqual(["0", "1", "2", "3"]);
     expect(await idsOf("GET /small,numbers-odd/_search?sort=n")).toEqual("0 1 2 3 5 7".split(" "));
+  });
+
+  it("matches no hidden name with a pattern when it selects the filters", async () => {
+    const aliases = {
+      logs: { filter: { term: { n: 1 } } },
+      "logs-secret": { filter: { term: { n: 2 } }, is_hidden: true },
+    };
+    await cluster.createIndex("logs-1", { settings: { hidden: true }, aliases });
+    const lines = [1, 2, 3].flatMap((n) => [{ index: { _id: n } }, { n }]);
+    await send(cluster.node(), "POST /logs-1/_bulk", jsonLines(lines));
+    expect(await idsOf("GET /logs*/_search?sort=n")).toEqual(["1"]);
+    expect(await idsOf("GET /logs*,logs-secret/_search?sort=n")).toEqual(["1", "2"]);
+    expect(await idsOf("GET /logs*,logs-1/_search?sort=n")).toEqual(["1", "2", "3"]);
+    expect(await idsOf("GET /logs*/_search?sort=n&expand_wildcards=all")).toEqual(["1", "2", "3"]);
   });
 });
 

@@ -3,7 +3,6 @@ import type { IncomingMessage } from "node:http";
 import { createUnzip } from "node:zlib";
 
 import { RestError } from "../../api/http/errors.js";
-import { decoded } from "../../config/encoding.js";
 import { heldBytesMax } from "../limits.js";
 import { itemError } from "../requests/errors.js";
 
@@ -82,7 +81,16 @@ export async function readText(request: IncomingMessage, limits: BodyLimits): Pr
   const bytes = coding === "identity" ? sent : await uncompressed(sent, coding, limits);
   if (bytes.subarray(0, utf8Mark.length).equals(utf8Mark)) return bytes.subarray(utf8Mark.length);
   const isUtf16 = bytes.length > 1 && [0xfffe, 0xfeff].includes(bytes.readUInt16BE());
-  return isUtf16 ? Buffer.from(decoded(bytes)) : bytes;
+  return isUtf16 ? fromUtf16(bytes) : bytes;
+}
+
+function fromUtf16(bytes: Buffer): Buffer {
+  const decoder = new TextDecoder(bytes[0] === 0xff ? "utf-16le" : "utf-16be", { fatal: true });
+  try {
+    return Buffer.from(decoder.decode(bytes));
+  } catch {
+    throw new RestError(400, "parse_exception", "the body is not valid UTF-16");
+  }
 }
 
 async function uncompressed(sent: Buffer, coding: string, limits: BodyLimits): Promise<Buffer> {
@@ -91,9 +99,10 @@ async function uncompressed(sent: Buffer, coding: string, limits: BodyLimits): P
     throw new RestError(400, "illegal_argument_exception", text);
   }
   const chunks: Buffer[] = [];
+  const unzip = createUnzip();
   let bytes = 0;
   try {
-    for await (const chunk of createUnzip().end(sent) as AsyncIterable<Buffer>) {
+    for await (const chunk of unzip.end(sent) as AsyncIterable<Buffer>) {
       bytes += chunk.length;
       if (bytes > limits.bytesMax) throw tooLarge(limits.bytesMax);
       limits.hold(chunk.length);
@@ -103,7 +112,10 @@ async function uncompressed(sent: Buffer, coding: string, limits: BodyLimits): P
     if (error instanceof RestError) throw error;
     throw new RestError(400, "parse_exception", `the body is not valid ${coding}`);
   }
-  return Buffer.concat(chunks);
+  // zlib ignores the input after the end of its stream.
+  if (unzip.bytesWritten === sent.length) return Buffer.concat(chunks);
+  const text = `the body has data after the end of its ${coding} stream; compress it as one stream`;
+  throw new RestError(400, "parse_exception", text);
 }
 
 function tooLarge(bytesMax: number): RestError {

@@ -1,7 +1,13 @@
 /** Finds the indices that a request names, and checks that the request may use them. */
 import { resolveNames } from "../../api/http/date-math.js";
 import { RestError } from "../../api/http/errors.js";
-import { expandWildcardsOf, noSuchIndex, selectNames } from "../../api/http/index-expressions.js";
+import {
+  expandWildcardsOf,
+  isHidden,
+  isVisibleTo,
+  noSuchIndex,
+  selectNames,
+} from "../../api/http/index-expressions.js";
 import { flagOf, type Query } from "../../api/http/parameters.js";
 import { MasterError } from "../../base/errors.js";
 import { parseJson } from "../../base/exact-number.js";
@@ -79,9 +85,11 @@ export class IndexNames {
   async forSearch(given: string, query: Query): Promise<SearchedIndex[]> {
     const expression = withoutDateMath(given) || "_all";
     const indices = await this.select(expression, query);
-    const isNamed = matcherOf(expression);
+    const isNamed = matcherOf(expression, query);
     return indices.map((index) => {
-      const aliases = isNamed(index.name) ? [] : [...index.aliases].filter(([one]) => isNamed(one));
+      const aliases = isNamed(index.name, isHidden(index))
+        ? []
+        : [...index.aliases].filter(([one, alias]) => isNamed(one, alias.is_hidden === true));
       for (const [alias, { search_routing: routing }] of aliases) requireNoRouting(alias, routing);
       requireNoPipeline(index, ["index.search.default_pipeline"]);
       const texts = aliases.map(([, { filter }]) => filter);
@@ -130,13 +138,18 @@ function withoutDateMath(expression: string): string {
 }
 
 /** The last part of the expression that matches a name decides. */
-function matcherOf(expression: string): (name: string) => boolean {
+function matcherOf(expression: string, query: Query): (name: string, hidden: boolean) => boolean {
   if (expression === "_all") return () => true;
+  const kinds = expandWildcardsOf(query);
   const parts = expression.split(",").map((part) => {
     const isExcluded = part.startsWith("-");
-    return { isExcluded, matches: globOf(isExcluded ? part.slice(1) : part) };
+    const pattern = isExcluded ? part.slice(1) : part;
+    const isVisible = pattern.includes("*") ? isVisibleTo(pattern, kinds) : (): boolean => true;
+    return { isExcluded, isVisible, matches: globOf(pattern) };
   });
-  return (name) => parts.findLast(({ matches }) => matches(name))?.isExcluded === false;
+  return (name, hidden) =>
+    parts.findLast(({ matches, isVisible }) => matches(name) && isVisible(name, hidden))
+      ?.isExcluded === false;
 }
 
 function usable(index: IndexView, access: keyof typeof blocks): IndexView {
