@@ -188,6 +188,9 @@ function build(node) {
   const made = at("dist.new");
   rmSync(made, { recursive: true, force: true });
   runOrExit(node, [...masterFlags, at("src/tooling/launcher/bundle.mjs"), made], "esbuild failed");
+  const ofNode = ["main", "sqlite/worker"].map((name) => `${made}/sqlite-node/${name}.bundle.js`);
+  const compile = [...nodeFlags, at("src/tooling/launcher/compile.mjs"), ...ofNode];
+  runOrExit(node, compile, "the compilation of quidditch-node failed");
   runOrExit(node, [at("src/dashboard/bundle.mjs"), join(made, "dashboard")], "esbuild failed");
   const library = [at("src/tooling/launcher/library.mjs"), join(made, "library")];
   runOrExit(node, library, "the build of the library failed");
