@@ -114,7 +114,7 @@ export class ShardWriter {
 const refusalTexts = {
   REFUSAL_NOT_PRIMARY: "its primary does not accept writes yet",
   REFUSAL_OLD_POSITION: "its primary no longer knows if it has applied the write",
-  REFUSAL_BLOCKED: "the index is blocked for writes (index.blocks.*)",
+  REFUSAL_BLOCKED: "the index is blocked for writes (index.blocks.* or cluster.blocks.*)",
   REFUSAL_BUSY: "its primary has too many writes, or waits for a replica",
 } as const;
 

@@ -107,8 +107,8 @@ class BestHits {
     if (hits.length === 0) return;
     if (this.#order?.some((key, at) => key.isKeyword !== order[at]?.isKeyword) === true) {
       throw illegalArgument(
-        "cannot sort by a field that is a keyword in one index and a number in another; " +
-          "search these indices separately",
+        "cannot sort by a field that is a keyword in one shard and a number in another; " +
+          "set [unmapped_type] to the type of the field, or search the indices separately",
       );
     }
     this.#order = order;
