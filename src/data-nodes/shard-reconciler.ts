@@ -183,6 +183,11 @@ function reconcileInitializing(
     return { failed: { ...ref, allocationId, reason: "allocation_failed", detail } };
   }
   if (entry === undefined) {
+    // Without a source, no order could be sent, and the copy would keep its recovery slot.
+    if (copy.source === "peer" && shard.everStarted && hasLostPrimary(shard)) {
+      const detail = "the primary was lost before the recovery";
+      return { failed: { ...ref, allocationId, reason: "allocation_failed", detail } };
+    }
     if (!hasConflictingFiles(context, place)) return createIfPossible(context, place, copy);
     // The copy fails only after the state lists the old files as dangling, so that these files are
     // never mistaken for the new copy.
@@ -215,13 +220,17 @@ function reconcileInitializing(
   return order === undefined ? { recovering: true } : { order, recovering: true };
 }
 
+function hasLostPrimary(shard: ShardRecord): boolean {
+  return primaryOf(shard)?.state === "UNASSIGNED";
+}
+
 /** Returns the reason to end a recovery, which would otherwise occupy a recovery slot of its node. */
 function stallOf(
   context: NodeContext,
   shard: ShardRecord,
   allocationId: string,
 ): string | undefined {
-  if (primaryOf(shard)?.state === "UNASSIGNED") return "the primary was lost during the recovery";
+  if (hasLostPrimary(shard)) return "the primary was lost during the recovery";
   if (!context.isIdle(allocationId)) return undefined;
   return `the recovery made no progress for ${String(limits.recoveryIdleMs / 60_000)} min`;
 }

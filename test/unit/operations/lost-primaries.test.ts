@@ -67,3 +67,22 @@ it("frees the recovery slot of a replica whose only source is lost", async () =>
   await operated.startNode(source.nodeId);
   expect(await cluster.untilComplete("logs")).toBe(true);
 });
+
+it("frees the slot of a replica whose source is lost before its node has created it", async () => {
+  const operated = await OperatedCluster.start(2);
+  const { cluster } = operated;
+  await operated.createIndex("logs", 1, 0);
+  const sourceId = cluster.shard("logs").copies[0]?.nodeId ?? "";
+  const target = cluster.node(sourceId === "n1" ? "n2" : "n1");
+  target.setFaults({ failCreate: true });
+  await cluster.setReplicas("logs", 1);
+  await cluster.clock.pass(200);
+  const states = (): string[] => cluster.shard("logs").copies.map(({ state }) => state);
+  expect(states()).toEqual(["STARTED", "INITIALIZING"]);
+  inBackground(cluster.node(sourceId).stop());
+  await cluster.clock.pass(60_000);
+  expect(states()).toEqual(["UNASSIGNED", "UNASSIGNED"]);
+  target.setFaults({});
+  await operated.startNode(sourceId);
+  expect(await cluster.untilComplete("logs")).toBe(true);
+});
