@@ -79,7 +79,11 @@ async function explanationOf(index: string): Promise<string> {
 }
 
 async function reroute(command: object): Promise<void> {
-  const response = await send(cluster.master(), "POST /_cluster/reroute", { commands: [command] });
+  const attempt = async (): Promise<Awaited<ReturnType<typeof send>> | undefined> => {
+    const sent = await send(cluster.master(), "POST /_cluster/reroute", { commands: [command] });
+    return JSON.stringify(sent.body).includes("has not reported its shards") ? undefined : sent;
+  };
+  const response = await eventually("a restarted node has reported its shards", attempt);
   expect(response.status, JSON.stringify(response.body)).toBe(200);
 }
 

@@ -1,6 +1,9 @@
 /** The traffic, memory and disk use of quidditch-node. `--long` has the full sizes. */
+import { setTimeout as sleep } from "node:timers/promises";
+
 import { describe, expect, it, type TestContext } from "vitest";
 
+import { logAgeMsMin, trimIntervalMs } from "../../src/node-library/replication/limits.js";
 import { limitedProgram } from "../bench/cgroups.js";
 import { Lifetime } from "../bench/lifetime.js";
 import { casesCount, isLongRun } from "../support/cases.js";
@@ -113,9 +116,11 @@ describe("a shard", { concurrent: isLongRun, timeout: patienceMs }, () => {
     const cluster = await startCluster(context, 1);
     await createBooks(cluster, 0);
     await writeLarge(cluster.node(), idsFrom(0, count));
-    // Only then does the recovery need a snapshot.
-    if (isLongRun)
+    // A snapshot is needed only after a trim. The recovery also receives all that the log has kept.
+    if (isLongRun) {
+      await sleep(logAgeMsMin + 2 * trimIntervalMs);
       await untilDiskBelow(cluster.node(), diskBytesMax(count * largeBytes + logBytes));
+    }
     const bytesPerSec = casesCount({ all: 6, long: 20 }) * mebibyte;
     await recoverWithCrash(context, cluster, { count, bytesPerSec });
   });
