@@ -8,6 +8,7 @@ import type { DataCalls } from "../node-library/network/calls.js";
 import { ClientAccess } from "./cluster/client-access.js";
 import { Forwarder } from "./cluster/forwarder.js";
 import { Mappings } from "./cluster/mappings.js";
+import { ReturnedCopies } from "./cluster/returned-copies.js";
 import type { NodeConfig } from "./config/node-config.js";
 import { addDocumentService } from "./grpc/document-service.js";
 import { BodyBudget } from "./http/bodies.js";
@@ -125,5 +126,6 @@ function clientDepsOf(
     ...{ router, view, barrier, access, budget, metrics, notReady, clock, log },
     names: new IndexNames(node),
     forwarder: new Forwarder(node),
+    returnedCopies: new ReturnedCopies(node),
   };
 }

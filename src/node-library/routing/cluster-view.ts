@@ -28,7 +28,7 @@ export interface AliasView extends Partial<AliasOptions> {
 interface ShardView {
   /** Undefined while the primary is not started. */
   readonly primaryNodeId: string | undefined;
-  readonly activeCopiesCount: number;
+  readonly activeNodeIds: readonly string[];
 }
 
 interface NodeView {
@@ -90,7 +90,11 @@ export class ClusterView implements Routing {
   }
 
   activeCopiesCount(indexName: string, shard: number): number {
-    return this.#shards.get(indexName)?.[shard]?.activeCopiesCount ?? 0;
+    return this.activeNodeIds(indexName, shard).length;
+  }
+
+  activeNodeIds(indexName: string, shard: number): readonly string[] {
+    return this.#shards.get(indexName)?.[shard]?.activeNodeIds ?? [];
   }
 
   find(indexName: string): IndexRoute | undefined {
@@ -167,7 +171,7 @@ export class ClusterView implements Routing {
     this.#shards.set(indexName, shards);
     shards[shard] = {
       primaryNodeId: allocation !== null && isActive(allocation) ? allocation.node_id : undefined,
-      activeCopiesCount: copies.filter(isActive).length,
+      activeNodeIds: copies.filter(isActive).map((copy) => copy.node_id),
     };
   }
 }

@@ -8,12 +8,14 @@ import type { Credentials } from "../../node-library/network/call-access.js";
 import { connectionCaller, secretOf } from "../../security/access/callers.js";
 import type { ClientAccess } from "../cluster/client-access.js";
 import type { Forwarder } from "../cluster/forwarder.js";
+import type { ReturnedCopies } from "../cluster/returned-copies.js";
 import type { NodeMetrics } from "../metrics.js";
 import type { BodyBudget } from "./bodies.js";
 import type { RouteDeps } from "./route.js";
 
 export interface HttpDeps extends RouteDeps, Pick<AssembledNode, "barrier"> {
   readonly access: ClientAccess;
+  readonly returnedCopies: Pick<ReturnedCopies, "whyNotBack">;
   readonly forwarder: Forwarder;
   readonly budget: BodyBudget;
   readonly metrics: NodeMetrics;

@@ -111,10 +111,12 @@ function createApp(): FastifyInstance {
   return app;
 }
 
-function addProbes(app: FastifyInstance, { access, metrics, notReady }: HttpDeps): void {
+function addProbes(app: FastifyInstance, deps: HttpDeps): void {
+  const { access, metrics, notReady, returnedCopies } = deps;
   for (const path of ["/livez", "/health"]) app.get(path, () => ({ status: "alive" }));
-  app.get("/ready", (_request, reply) => {
-    const reason = notReady();
+  app.get<{ Querystring: { copies?: string } }>("/ready", async ({ query }, reply) => {
+    const needsCopies = query.copies === "true";
+    const reason = notReady() ?? (needsCopies ? await returnedCopies.whyNotBack() : undefined);
     if (reason === undefined) return { status: "ready" };
     return reply.code(503).send({ status: "not ready", reason });
   });
