@@ -65,6 +65,7 @@ const verbs = {
   damage: testProgram("damage", { build: true }),
   chaos: testProgram("chaos", { build: true }),
   compare: testProgram("opensearch", { build: true }),
+  pods: testProgram("pods", { build: true }),
   ways: testProgram("ways", { build: true }),
   upgrade: testProgram("upgrade", { build: true }),
 };
@@ -98,6 +99,7 @@ const launchers = [
   { program: "quidditch-master", main: "main.js", flags: masterFlags },
   { program: "quidditch-admin", main: "cli/main.js", flags: [] },
   { program: "quidditch-node", main: "sqlite-node/main.js", flags: nodeFlags },
+  { program: "quidditch-hooks", main: "kubernetes/hooks/main.js", flags: [] },
   { program: "quidditch-devnode", main: "devnode/main.js", flags: [] },
 ];
 

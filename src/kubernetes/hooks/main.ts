@@ -1,0 +1,96 @@
+/**
+ * Entry point of quidditch-hooks, which the Helm chart runs in its Jobs, its webhook and the init
+ * container of data pods. The chart is its only caller: `quidditch-hooks TASK OPTIONS-AS-JSON`.
+ */
+import { readFileSync, writeFileSync } from "node:fs";
+
+import { exitCode, FatalError, MasterError } from "../../base/errors.js";
+import { openCredentials } from "../../cli/connect.js";
+import { MasterClient } from "../../cli/master-client.js";
+import { adminVariables, kubernetesService } from "../../config/environment.js";
+import { systemClock as clock } from "../../host/system-clock.js";
+import { KubeClient } from "../client/client.js";
+import { podAccess, serviceAccountFolder as folder } from "../client/credentials.js";
+import { type CertificatePlan, issueCertificates } from "./certificates.js";
+import { Masters } from "./masters.js";
+import { Objects } from "./objects.js";
+import { drainSurplus, forgetSurplus, type Scale } from "./scaling.js";
+import { serveWebhook, type WebhookOptions } from "./webhook.js";
+
+interface ZoneOptions {
+  readonly node: string;
+  readonly label: string;
+  /** The configuration file of the data node. */
+  readonly file: string;
+}
+
+const tasks: Readonly<Record<string, (options: never) => Promise<void>>> = {
+  certificates: (plan: CertificatePlan) =>
+    issueCertificates(plan, { ...kubernetes(), nowMs: () => clock.wallMs(), say }),
+  webhook: (options: WebhookOptions) =>
+    serveWebhook(options, { ...kubernetes(), withMasters, say }),
+  async zone({ node, label, file }: ZoneOptions) {
+    const found = await kubernetes().objects.find(`/api/v1/nodes/${node}`);
+    const zone = found?.metadata?.labels?.[label];
+    say(zone === undefined ? `${node} has no label ${label}` : `the zone is ${zone}`);
+    writeFileSync(file, JSON.stringify({ zone }));
+  },
+  // Needs the masters only if pods are removed, so that an upgrade can repair the masters.
+  async drain(scale: Scale) {
+    const { objects, namespace } = kubernetes();
+    const path = `/apis/apps/v1/namespaces/${namespace}/statefulsets/${scale.name}`;
+    const found = await objects.find<{ readonly spec: { readonly replicas: number } }>(path);
+    if ((found?.spec.replicas ?? 0) <= scale.count) return say("no data pod is removed");
+    await withMasters((masters) => drainSurplus(scale, { masters, clock, say }));
+  },
+  // A failure leaves only drains, which `status` shows. It must not make Helm roll back.
+  forget: (scale: Scale) =>
+    withMasters((masters) => forgetSurplus(scale, { masters, clock, say })).catch(
+      (thrown: unknown) => say(`warning: ${textOf(thrown)}; see quidditch-admin status`),
+    ),
+};
+
+function say(line: string): void {
+  process.stdout.write(`${line}\n`);
+}
+
+function textOf(thrown: unknown): string {
+  if (thrown instanceof FatalError || thrown instanceof MasterError) return thrown.message;
+  return String(thrown instanceof Error ? thrown.stack : thrown);
+}
+
+function kubernetes(): { readonly objects: Objects; readonly namespace: string } {
+  const kube = new KubeClient(podAccess({ ...kubernetesService(), folder }), clock);
+  return { objects: new Objects(kube), namespace: readFileSync(`${folder}/namespace`, "utf8") };
+}
+
+/** Each use reads the certificate again, and connects to a master that is ready now. */
+async function withMasters<Result>(work: (masters: Masters) => Promise<Result>): Promise<Result> {
+  const { endpoint, ca, cert, key } = adminVariables();
+  const security = await openCredentials({ tls: ca === "" ? undefined : { ca, cert, key } }, clock);
+  const client = new MasterClient([endpoint], clock, security);
+  try {
+    return await work(new Masters(client));
+  } finally {
+    client.close();
+  }
+}
+
+async function main([name = "", options = "{}"]: readonly string[]): Promise<void> {
+  const task = Object.hasOwn(tasks, name) ? tasks[name] : undefined;
+  if (task === undefined) {
+    const text = `usage: quidditch-hooks ${Object.keys(tasks).join("|")} OPTIONS-AS-JSON`;
+    throw new FatalError(exitCode.usage, text);
+  }
+  await task(JSON.parse(options) as never);
+}
+
+// Process 1 of a container ignores this signal by default.
+process.on("SIGTERM", () => process.exit(exitCode.temporary));
+main(process.argv.slice(2)).then(
+  () => process.exit(exitCode.clean),
+  (thrown: unknown) => {
+    process.stderr.write(`quidditch-hooks: ${textOf(thrown)}\n`);
+    process.exit(thrown instanceof FatalError ? thrown.exit : exitCode.bug);
+  },
+);

@@ -1,0 +1,170 @@
+/** The webhook with the real API handlers, controller and data nodes, in virtual time. */
+import { expect, it } from "vitest";
+
+import { createRandom, type Random } from "../../../../src/base/random.js";
+import { pause } from "../../../../src/host/pause.js";
+import { type DataPod, Disruptions } from "../../../../src/kubernetes/hooks/disruptions.js";
+import { Masters } from "../../../../src/kubernetes/hooks/masters.js";
+import { respondTo } from "../../../../src/kubernetes/hooks/reviews.js";
+import { isActive } from "../../../../src/state/model.js";
+import { casesCount } from "../../../support/cases.js";
+import { clientOf } from "../../../support/cli/simulated-admin.js";
+import { inBackground } from "../../../support/cli/simulated-rollout.js";
+import { OperatedCluster } from "../../../support/devnode/operated-cluster.js";
+
+let idsCount = 0;
+
+function podOf(name: string, more: Partial<DataPod> = {}): DataPod {
+  return { name, nodeId: name, isReady: true, isTerminating: false, ...more };
+}
+
+function webhookOf({ cluster }: OperatedCluster, terminating = new Set<string>()): Disruptions {
+  return new Disruptions({
+    clock: cluster.clock,
+    restartMs: 1_800_000,
+    newId: () => String((idsCount += 1)),
+    withMasters: (work) => work(new Masters(clientOf(cluster))),
+    findPod: (name) => Promise.resolve(podOf(name, { isTerminating: terminating.has(name) })),
+  });
+}
+
+async function startPair(): Promise<OperatedCluster> {
+  const operated = await OperatedCluster.start(2);
+  await operated.createIndex("books", 1, 1);
+  return operated;
+}
+
+it("announces nothing in a dry run", async () => {
+  const operated = await startPair();
+  const review = webhookOf(operated).reviewEviction(podOf("n1"), true);
+  expect(await operated.finish(review)).toBeUndefined();
+  expect(operated.state.intents.size).toBe(0);
+});
+
+it("rejects a ready pod whose node is unknown, and allows a pod that has not started", async () => {
+  const operated = await startPair();
+  const review = (pod: DataPod): Promise<string | undefined> =>
+    operated.finish(webhookOf(operated).reviewEviction(pod, false));
+  expect(await review(podOf("other"))).toContain("quidditch.io/node-id");
+  expect(await review(podOf("other", { isReady: false }))).toBeUndefined();
+});
+
+it.each([
+  ["ends", "was not evicted after all", [], 0],
+  ["keeps", "is still terminating", ["n1"], 1],
+])("%s the announcement of a pod that %s", async (_verb, _why, terminating, count) => {
+  const operated = await startPair();
+  const webhook = webhookOf(operated, new Set(terminating));
+  await operated.finish(webhook.reviewEviction(podOf("n1"), false));
+  await operated.finish(webhook.endAnnouncements());
+  expect(await operated.finish(webhook.reviewEviction(podOf("n2"), false))).toContain("[books][0]");
+  await operated.cluster.clock.pass(61_000);
+  await operated.finish(webhook.endAnnouncements());
+  await operated.cluster.clock.pass(2000);
+  expect(operated.state.intents.size).toBe(count);
+});
+
+it("lets an update wait for an evicted pod, but not the deletion by an operator", async () => {
+  const operated = await startPair();
+  const webhook = webhookOf(operated);
+  await operated.finish(webhook.reviewEviction(podOf("n1"), false));
+  await operated.stopNode("n1");
+  expect(await operated.finish(webhook.reviewDeletion(podOf("n2"), true))).toContain("[books][0]");
+  expect(await operated.finish(webhook.reviewDeletion(podOf("n2"), false))).toBeUndefined();
+});
+
+it("updates the only pod, although its shards can never get their replicas", async () => {
+  const operated = await OperatedCluster.start(1);
+  await operated.requestIndex("books", 1, 1);
+  await operated.cluster.clock.pass(5000);
+  const review = webhookOf(operated).reviewDeletion(podOf("n1"), true);
+  expect(await operated.finish(review)).toBeUndefined();
+});
+
+it("keeps the announcement of an operator", async () => {
+  const operated = await startPair();
+  await operated.admin("node restart n1 --expires 1h");
+  const webhook = webhookOf(operated);
+  await operated.finish(webhook.reviewDeletion(podOf("n1"), false));
+  await operated.stopNode("n1");
+  await operated.startNode("n1");
+  await operated.finish(webhook.endAnnouncements());
+  expect(operated.state.intents.sortedValues()).toMatchObject([{ owner: "eve" }]);
+});
+
+it.each([
+  [{ subResource: "eviction" }, { allowed: false, status: { code: 429 } }],
+  [{}, { allowed: true }],
+])("responds to %j with %j if it cannot read the pod", async (fields, response) => {
+  const deps = {
+    disruptions: webhookOf(await OperatedCluster.start(0)),
+    findPod: () => Promise.reject(new Error("no response")),
+    say: () => undefined,
+  };
+  expect(await respondTo({ uid: "u", name: "n1", ...fields }, deps)).toMatchObject({ response });
+});
+
+/** Evicts its pod again and again. An allowed eviction takes effect seconds later. */
+async function evictRepeatedly(
+  { cluster }: OperatedCluster,
+  nodeId: string,
+  scene: { random: Random; webhooks: readonly Disruptions[]; terminating: Set<string> },
+  onEvicted: () => void,
+): Promise<never> {
+  const { random, webhooks, terminating } = scene;
+  const node = cluster.node(nodeId);
+  for (;;) {
+    await pause(cluster.clock, 2000 - (cluster.clock.monotonicMs() % 2000) + random.below(10));
+    const webhook = webhooks.at(random.below(4) === 0 ? -1 : 0);
+    const pod = podOf(nodeId, { isReady: true });
+    // An update that starts at the same moment in another webhook is not checked against this one.
+    const isUpdate = random.below(3) === 0 && webhooks.length === 1;
+    const review = isUpdate
+      ? webhook?.reviewDeletion(pod, true)
+      : webhook?.reviewEviction(pod, false);
+    if ((await review?.catch(String)) !== undefined) continue;
+    terminating.add(nodeId);
+    await pause(cluster.clock, random.below(4000));
+    if (random.below(3) === 0) node.crash();
+    else await node.stop();
+    terminating.delete(nodeId);
+    onEvicted();
+    await pause(cluster.clock, random.below(90_000));
+    inBackground(node.start());
+    await pause(cluster.clock, 1000);
+  }
+}
+
+const seeds = Array.from({ length: casesCount({ all: 6, long: 200 }) }, (_, at) => at + 1);
+
+it.each(seeds)(
+  "keeps each shard usable under evictions, updates and elections: seed %i",
+  async (seed) => {
+    const random = createRandom(seed);
+    const machine = { equipment: { recoveryMs: random.below(8000) } };
+    const operated = await OperatedCluster.start(3 + random.below(3), machine, seed);
+    const { cluster } = operated;
+    await operated.createIndex("books", 1 + random.below(5), 1 + random.below(2));
+    const terminating = new Set<string>();
+    // During an update of the webhook, two processes run.
+    const webhooks = Array.from({ length: 1 + (seed % 2) }, () => webhookOf(operated, terminating));
+    let evictionsCount = 0;
+    for (const nodeId of cluster.nodes.keys()) {
+      const scene = { random, webhooks, terminating };
+      inBackground(evictRepeatedly(operated, nodeId, scene, () => (evictionsCount += 1)));
+    }
+    const isDown = (): boolean =>
+      cluster.plane.cluster
+        .index("books")
+        .shards.some(
+          ({ copies }) => !copies.some((copy) => isActive(copy) && cluster.node(copy.nodeId).isUp),
+        );
+    for (let step = 0; step < 200; step += 1) {
+      for (const one of webhooks) inBackground(one.endAnnouncements().catch(() => undefined));
+      const hasLeader = random.below(30) !== 0;
+      if (hasLeader !== cluster.plane.leader().isSelf) cluster.plane.lead(hasLeader);
+      expect(await cluster.clock.passUntil(isDown, 2000), `step ${step}`).toBe(false);
+    }
+    expect(evictionsCount).toBeGreaterThan(3);
+  },
+);
