@@ -26,6 +26,11 @@ controlPlane:
       limits:
         memory: 2Gi
 
+  # Other names, from Quidditch's design documents, which win over those in `k8s`: `replicas`,
+  # `resources.memory` (request and limit) and `resources.cpu` (request). `enabled` has no effect.
+  # `raft.resources` accepts `memory` and `cpu`, too.
+  operator: {}
+
   raft:
     # In k8s mode, true prepares a move to raft mode: one Raft master waits to take the cluster over.
     enabled: false
@@ -53,6 +58,61 @@ controlPlane:
       # A follower that hears nothing for one to two of these calls an election. Default: 1s.
       electionTimeout: ""
 
+dataNodes:
+  # Number of pods with quidditch-node. Before a lower number applies, a Job empties the last pods.
+  replicas: 0
+  resources:
+    requests:
+      cpu: 500m
+      memory: 1Gi
+    limits:
+      memory: 2Gi
+  storage:
+    class: ""
+    size: 8Gi
+  # required: never two data pods on one host. With preferred, one host can have all copies of a shard.
+  antiAffinity: required
+  # The label of Kubernetes nodes that has their zone. Reading it needs a ClusterRole. "": no zones.
+  zoneLabel: topology.kubernetes.io/zone
+  # With tls.existingSecret: a Secret with ca.crt, and with POD.crt and POD.key for each data pod.
+  existingSecret: ""
+  # More variables, such as QUIDDITCH_NODE_TIER. docs/configuration.md lists them.
+  env: []
+  nodeSelector: {}
+  tolerations: []
+  priorityClassName: ""
+  podAnnotations: {}
+  podLabels: {}
+
+evictions:
+  # Allows the eviction of a data pod only if that is safe. It needs rights for the whole Kubernetes
+  # cluster. auto: with dataNodes.replicas. true: also for the data pods of other charts alone.
+  webhook: auto
+  # Time for which the copies of an evicted or deleted data pod wait for its return.
+  restartMinutes: 30
+
+backup:
+  # When to back up the cluster state, such as "0 * * * *". Backups contain no documents.
+  schedule: ""
+  keep: 48
+  storage:
+    class: ""
+    size: 8Gi
+  # A PersistentVolumeClaim to use instead of RELEASE-backups, which the chart creates.
+  existingClaim: ""
+  # For `helm install` in raft mode: the name of a backup on that volume, or newest.
+  restore: ""
+
+networkPolicy:
+  # true: only the pods of this release, and those below, reach the masters and the data nodes.
+  enabled: false
+  # Peers as in a NetworkPolicy, such as [{ podSelector: { matchLabels: { app: shop } } }].
+  # These reach the HTTP ports 9200 and 9400. The default is all pods of the namespace.
+  clients:
+    - podSelector: {}
+  # These reach the gRPC ports 9301 and 9303, and 9400: Go coordination nodes, for example.
+  nodes: []
+
 image:
   # Built by `docker build -t REPOSITORY:TAG .` in the project's folder.
   repository: quidditch-master
@@ -63,6 +123,8 @@ image:
   pullSecrets: []
 
 tls:
+  # true: Jobs create a CA, and issue and renew all certificates. existingSecret wins over this.
+  issue: false
   # A Secret with the keys tls.crt, tls.key and ca.crt, as cert-manager makes it: docs/kubernetes.md has
   # its Certificate. Default: the masters speak plain text.
   existingSecret: ""
@@ -86,7 +148,7 @@ serviceAccount:
   # Default: the release's name and -master.
   name: ""
 
-# Where pods may run, and what is written on them.
+# Where masters and Jobs may run, and what is written on the masters.
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""

@@ -157,7 +157,52 @@ describe("values", () => {
     expect(render("q", ...values)).toEqual(render("q"));
   });
 
+  it.each(["operator", "raft"])("of controlPlane.%s set replicas, memory and cpu", (name) => {
+    const given = ["enabled=true", "replicas=5", "resources.memory=1Gi", "resources.cpu=2"];
+    const mode = name === "raft" ? "raft" : "k8s";
+    const values = given.map((value) => `controlPlane.${name}.${value}`);
+    const { workload, container } = mastersOf(render("q", `controlPlane.mode=${mode}`, ...values));
+    expect(workload.spec?.replicas).toBe(5);
+    expect(container).toHaveProperty("resources", {
+      requests: { cpu: 2, memory: "1Gi" },
+      limits: { memory: "1Gi" },
+    });
+  });
+
+  it("of controlPlane.operator prepare no move", () => {
+    const raft = "controlPlane.mode=raft";
+    expect(render("q", raft, "controlPlane.operator.enabled=true")).toEqual(render("q", raft));
+  });
+
+  it("can turn off all rights outside the namespace", () => {
+    const sharedKinds = (...values: string[]): string[] =>
+      render("q", "dataNodes.replicas=3", "tls.issue=true", ...values)
+        .map(({ kind }) => kind)
+        .filter((kind) => /^Cluster|Webhook/.test(kind));
+    expect(sharedKinds()).toHaveLength(3);
+    expect(sharedKinds("evictions.webhook=false", "dataNodes.zoneLabel=")).toEqual([]);
+  });
+
   it.each([
+    [[], true],
+    [["tls.existingSecret=masters", "tls.mode=optional"], true],
+    [["tls.issue=true"], false],
+  ])("%j let masters accept forwarded changes in plain text: %s", (values, accepts) => {
+    const { stdout } = helmTemplate("q", "dataNodes.replicas=3", ...values);
+    expect(stdout.includes("QUIDDITCH_HTTP_WRITES")).toBe(accepts);
+  });
+
+  it("without the defaults of this release work until a newer one is set", () => {
+    const without = ["evictions=null", "backup=null", "networkPolicy=null", "tls.issue=null"];
+    expect(render("q", ...without, "dataNodes=null")).toEqual(render("q"));
+    const { stderr } = helmTemplate("q", ...without, "dataNodes.replicas=3");
+    expect(stderr).toContain("--reset-then-reuse-values");
+  });
+
+  it.each([
+    ["dataNodes.replicas=1,tls.existingSecret=masters", "dataNodes.existingSecret"],
+    ["dataNodes.replicas=1,dataNodes.existingSecret=nodes", "tls.existingSecret"],
+    ["backup.restore=newest", "controlPlane.mode=raft"],
     ["controlPlane.mode=etcd", "/controlPlane/mode"],
     ["controlPlane.raft.replicas=0", "/controlPlane/raft/replicas"],
     ["clusterName=Books", "/clusterName"],

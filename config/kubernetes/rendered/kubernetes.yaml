@@ -1,6 +1,6 @@
 # Written by test/packaging/render.sh from the Helm chart. Change the chart, not this file.
 # kubectl apply -f config/kubernetes/crds -f config/kubernetes/rendered/kubernetes.yaml
-# sha256 of the chart: 31bd1152d55d048c13ea009a2331c45c166b1062c3907c639bce694ada020a1b
+# sha256 of the chart: 083750b43e985986571efa5bbdbe8190500b4a491ad1ce3742026d85f83e5662
 ---
 # Source: quidditch-master/templates/kubernetes-masters.yaml
 apiVersion: policy/v1
@@ -142,10 +142,10 @@ spec:
         quidditch.io/control-plane: k8s
     spec:
       serviceAccountName: quidditch-master
-      # Else the variables of a Service named quidditch-grpc would look like settings.
-      enableServiceLinks: false
       # A master stops within 2 s of the signal, which comes after preStop.
       terminationGracePeriodSeconds: 10
+      # Else the variables of a Service named quidditch-grpc would look like settings.
+      enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
         runAsUser: 9300

@@ -1,8 +1,25 @@
 {{/* Names and labels that several templates need. */}}
 
-{{/* What all objects of this release are called. */}}
+{{/* The start of the names of all objects of this release. */}}
+{{- define "quidditch.release" -}}
+{{ .Release.Name | trunc 40 | trimSuffix "-" }}
+{{- end }}
+
 {{- define "quidditch.name" -}}
-{{ .Release.Name | trunc 40 | trimSuffix "-" }}-master
+{{ include "quidditch.release" . }}-master
+{{- end }}
+
+{{- define "quidditch.dataName" -}}
+{{ include "quidditch.release" . }}-data
+{{- end }}
+
+{{/*
+The volumes get these labels, too. They lack app.kubernetes.io/instance, with which operators delete
+the volumes of the masters.
+*/}}
+{{- define "quidditch.dataSelector" -}}
+app.kubernetes.io/name: quidditch-node
+quidditch.io/data-node-of: {{ .Release.Name }}
 {{- end }}
 
 {{/* The name between the Raft masters' own names and the namespace. */}}

@@ -20,10 +20,17 @@ annotations:
 {{- define "quidditch.podSpec" -}}
 {{- $root := index . 0 -}}
 serviceAccountName: {{ include "quidditch.accountName" $root }}
-# Else the variables of a Service named quidditch-grpc would look like settings.
-enableServiceLinks: false
 # A master stops within 2 s of the signal, which comes after preStop.
 terminationGracePeriodSeconds: 10
+{{ include "quidditch.podBasics" (list $root $root.Values) }}
+{{- end }}
+
+{{/* For every pod of the chart. Takes a list: the root, and the values that say where it may run. */}}
+{{- define "quidditch.podBasics" -}}
+{{- $root := index . 0 -}}
+{{- $place := index . 1 -}}
+# Else the variables of a Service named quidditch-grpc would look like settings.
+enableServiceLinks: false
 securityContext:
   runAsNonRoot: true
   runAsUser: 9300
@@ -36,15 +43,15 @@ securityContext:
 imagePullSecrets:
   {{- toYaml . | nindent 2 }}
 {{- end }}
-{{- with $root.Values.nodeSelector }}
+{{- with $place.nodeSelector }}
 nodeSelector:
   {{- toYaml . | nindent 2 }}
 {{- end }}
-{{- with $root.Values.tolerations }}
+{{- with $place.tolerations }}
 tolerations:
   {{- toYaml . | nindent 2 }}
 {{- end }}
-{{- with $root.Values.priorityClassName }}
+{{- with $place.priorityClassName }}
 priorityClassName: {{ . }}
 {{- end }}
 {{- end }}
@@ -53,8 +60,7 @@ priorityClassName: {{ . }}
 {{- $root := index . 0 -}}
 {{- $mode := index . 1 -}}
 name: master
-image: {{ $root.Values.image.repository }}:{{ $root.Values.image.tag | default $root.Chart.AppVersion }}
-imagePullPolicy: {{ $root.Values.image.pullPolicy }}
+{{ include "quidditch.image" $root }}
 ports:
   - name: grpc
     containerPort: 9301
@@ -69,7 +75,7 @@ startupProbe:
   httpGet:
     path: /livez
     port: http
-    {{- if $root.Values.tls.existingSecret }}
+    {{- if include "quidditch.tlsSecret" $root }}
     scheme: HTTPS
     {{- end }}
   periodSeconds: 1
@@ -78,7 +84,7 @@ livenessProbe:
   httpGet:
     path: /livez
     port: http
-    {{- if $root.Values.tls.existingSecret }}
+    {{- if include "quidditch.tlsSecret" $root }}
     scheme: HTTPS
     {{- end }}
   periodSeconds: 10
@@ -87,7 +93,7 @@ readinessProbe:
   httpGet:
     path: /ready
     port: http
-    {{- if $root.Values.tls.existingSecret }}
+    {{- if include "quidditch.tlsSecret" $root }}
     scheme: HTTPS
     {{- end }}
   periodSeconds: 2
@@ -99,7 +105,29 @@ lifecycle:
     exec:
       command: [sleep, "3"]
 resources:
-  {{- toYaml (index $root.Values.controlPlane $mode).resources | nindent 2 }}
+  {{- include "quidditch.resources" . | nindent 2 }}
+{{ include "quidditch.containerSecurity" $root }}
+{{- end }}
+
+{{- define "quidditch.image" -}}
+image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+{{- end }}
+
+{{/* Takes a list: the labels of the pods, and "required" or "preferred". */}}
+{{- define "quidditch.antiAffinity" -}}
+{{- $hosts := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (index . 0)) -}}
+podAntiAffinity:
+  {{- if eq (index . 1) "required" }}
+  requiredDuringSchedulingIgnoredDuringExecution:
+    {{- list $hosts | toYaml | nindent 4 }}
+  {{- else }}
+  preferredDuringSchedulingIgnoredDuringExecution:
+    {{- list (dict "weight" 100 "podAffinityTerm" $hosts) | toYaml | nindent 4 }}
+  {{- end }}
+{{- end }}
+
+{{- define "quidditch.containerSecurity" -}}
 securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
@@ -117,7 +145,12 @@ securityContext:
   value: {{ include "quidditch.clusterName" . }}
 - name: QUIDDITCH_LOG_LEVEL
   value: {{ .Values.logLevel }}
-{{- if .Values.tls.existingSecret }}
+{{- if and (include "quidditch.hasData" .) (or (not (include "quidditch.tlsSecret" .)) (eq .Values.tls.mode "optional")) }}
+# The data nodes forward the changes of their clients.
+- name: QUIDDITCH_HTTP_WRITES
+  value: "true"
+{{- end }}
+{{- if include "quidditch.tlsSecret" . }}
 - name: QUIDDITCH_TLS_MODE
   value: {{ .Values.tls.mode }}
 # For the masters, and for quidditch-admin in their pods.
@@ -132,7 +165,7 @@ securityContext:
 
 {{/* Where the masters find their certificate; Kubernetes puts a renewed one in its place. */}}
 {{- define "quidditch.volumeMounts" -}}
-{{- if .Values.tls.existingSecret }}
+{{- if include "quidditch.tlsSecret" . }}
 - name: tls
   mountPath: /etc/quidditch/tls
   readOnly: true
@@ -143,10 +176,10 @@ securityContext:
 {{- end }}
 
 {{- define "quidditch.volumes" -}}
-{{- if .Values.tls.existingSecret }}
+{{- if include "quidditch.tlsSecret" . }}
 - name: tls
   secret:
-    secretName: {{ .Values.tls.existingSecret }}
+    secretName: {{ include "quidditch.tlsSecret" . }}
     # 0440: the group is the masters' own. They refuse a key that everybody may read.
     defaultMode: 288
 {{- end }}

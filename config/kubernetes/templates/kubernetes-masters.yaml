@@ -9,7 +9,7 @@ metadata:
     {{- include "quidditch.labels" . | nindent 4 }}
 spec:
   {{- if eq (include "quidditch.mode" .) "k8s" }}
-  replicas: {{ .Values.controlPlane.k8s.replicas }}
+  replicas: {{ (.Values.controlPlane.operator).replicas | default .Values.controlPlane.k8s.replicas }}
   {{- else }}
   # For a move. Before the Raft masters have copied the state, others would begin an empty cluster.
   replicas: 0

@@ -5,6 +5,11 @@
 {{- $port := 9300 }}
 {{- $takesOver := eq (include "quidditch.mode" .) "k8s" }}
 {{- $replicas := $takesOver | ternary 1 (int $raft.replicas) }}
+{{- /* A removed member is not ready, so the ready pods are members. */}}
+{{- $ready := dig "status" "readyReplicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) | int }}
+{{- if and (not $takesOver) (le (mul 2 $replicas) $ready) }}
+{{- fail (printf "\n\n%d Raft masters are ready, so %d of them are no majority, and the cluster would stop. First remove the others with `quidditch-admin member remove`: see docs/kubernetes.md." $ready $replicas) }}
+{{- end }}
 # Masters that keep the state in a Raft log of their own, each on its volume.
 apiVersion: apps/v1
 kind: StatefulSet
@@ -27,15 +32,7 @@ spec:
     spec:
       {{- include "quidditch.podSpec" (list . "raft") | nindent 6 }}
       affinity:
-        podAntiAffinity:
-          {{- $hosts := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (merge (dict "quidditch.io/control-plane" "raft") (include "quidditch.selector" . | fromYaml))) }}
-          {{- if eq $raft.antiAffinity "required" }}
-          requiredDuringSchedulingIgnoredDuringExecution:
-            {{- list $hosts | toYaml | nindent 12 }}
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution:
-            {{- list (dict "weight" 100 "podAffinityTerm" $hosts) | toYaml | nindent 12 }}
-          {{- end }}
+        {{- include "quidditch.antiAffinity" (list (merge (dict "quidditch.io/control-plane" "raft") (include "quidditch.selector" . | fromYaml)) $raft.antiAffinity) | nindent 8 }}
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1

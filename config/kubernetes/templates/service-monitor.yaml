@@ -17,7 +17,7 @@ spec:
     - port: http
       path: /metrics
       interval: {{ .Values.serviceMonitor.interval }}
-      {{- with .Values.tls.existingSecret }}
+      {{- with include "quidditch.tlsSecret" . }}
       scheme: https
       tlsConfig:
         serverName: {{ include "quidditch.name" $ }}

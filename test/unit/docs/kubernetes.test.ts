@@ -58,8 +58,9 @@ it("calls quidditch-admin as it wants to be called", () => {
 
 it("names files and kinds of objects that there are", () => {
   const files = calls.flatMap((call) => valuesOf(call, "-f"));
-  // The page shows what is in this one.
-  const missing = files.filter((file) => file !== "books.yaml" && !existsSync(join(root, file)));
+  // The page shows the content of these.
+  const shown = ["books.yaml", "-"];
+  const missing = files.filter((file) => !shown.includes(file) && !existsSync(join(root, file)));
   expect(missing).toEqual([]);
   const kinds = new Set(
     readdirSync(join(chart, "crds")).flatMap((file) => {

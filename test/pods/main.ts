@@ -1,0 +1,30 @@
+/** `npm run pods [-- SCENARIO...]` runs the chart on a real Kubernetes with one node. Needs root. */
+import { spawnSync } from "node:child_process";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+const root = join(import.meta.dirname, "../..");
+const skippedExit = 77;
+
+if (process.getuid?.() !== 0 || !existsSync("/sys/fs/cgroup/memory")) {
+  console.log("skipped: npm run pods needs root and cgroup v1");
+  process.exit(skippedExit);
+}
+const directory = mkdtempSync(join(tmpdir(), "quidditch-pods-"));
+
+function cluster(verb: string, ...command: readonly string[]): boolean {
+  const script = join(root, "test/support/kubernetes/cluster.sh");
+  const options = { cwd: root, stdio: "inherit" } as const;
+  return spawnSync(script, [verb, directory, ...command], options).status === 0;
+}
+
+// Ctrl-C ends only the running step, so that the cluster is always stopped.
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => undefined);
+const scenarios = [...process.execArgv, join(root, "test/pods/scenarios.ts")];
+const hasPassed =
+  cluster("start") && cluster("run", process.execPath, ...scenarios, ...process.argv.slice(2));
+cluster("stop");
+if (hasPassed) rmSync(directory, { recursive: true });
+else console.log(`the logs of Kubernetes and of the pods are in ${directory}/log`);
+process.exit(hasPassed ? 0 : 1);
