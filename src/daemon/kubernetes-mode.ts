@@ -28,6 +28,8 @@ import {
 import type { Audit } from "../security/audit/audit-log.js";
 import type { Controller } from "../data-nodes/controller.js";
 import { startCustomResources } from "../kubernetes/objects/custom-resources.js";
+import { MissingLeader } from "../kubernetes/objects/missing-leader.js";
+import type { Finding } from "../base/finding.js";
 import type { ProcessLogger } from "../host/logger.js";
 
 export function openKubernetesMember(config: MasterConfig, deps: ModeDeps): OpenedMember {
@@ -103,34 +105,35 @@ function statusOf(member: KubernetesMember): MemberStatus {
 
 interface KubectlDeps extends Pick<ServerDeps, "controlPlane" | "capacities"> {
   readonly controller: Controller;
+  readonly findings: () => Promise<readonly Finding[]>;
   readonly audit: Audit | undefined;
   readonly log: ProcessLogger;
   readonly soon: (callback: () => void) => void;
   readonly onBug: (thrown: unknown) => void;
 }
 
+export interface Kubectl {
+  /** Must follow the attempt to transfer the leadership. */
+  readonly close: () => Promise<void>;
+}
+
 /**
  * Publishes the custom resources for `kubectl`, if a Kubernetes API is configured. Uses a separate
  * API client, so that no connections are shared with the replicated log.
  */
-export function openKubectl(
-  config: MasterConfig,
-  deps: KubectlDeps,
-): { readonly close: () => void } {
-  const { controlPlane, controller, audit, log, soon, onBug } = deps;
+export function openKubectl(config: MasterConfig, deps: KubectlDeps): Kubectl {
+  const { controlPlane, controller, audit, log, soon, onBug, findings } = deps;
   const { access, namespace, cluster } = placeOf(config, ownPod());
-  if (access.server === "") return { close: () => undefined };
+  if (access.server === "") return { close: () => Promise.resolve() };
   const kube = new KubeClient(access, systemClock);
   const memory = new MemoryGuard(deps);
+  const names = { namespace, clusterName: cluster, nodeId: config.nodeId };
+  const shared = { ...names, controlPlane, kube, onBug, clock: systemClock };
+  const missingLeader = new MissingLeader(shared);
   const resources = startCustomResources({
-    controlPlane,
+    ...shared,
     admit: (command, propose) => memory.admit(command, propose),
-    kube,
-    namespace,
-    clusterName: cluster,
-    nodeId: config.nodeId,
-    onBug,
-    clock: systemClock,
+    findings,
     defer: soon,
     audit,
     log: log.child({ component: "custom-resources" }),
@@ -138,8 +141,10 @@ export function openKubectl(
     isAwaited: (nodeId) => (controller.leader().view()?.load(nodeId).awaited ?? 0) > 0,
   });
   return {
-    close: () => {
+    close: async () => {
       resources.close();
+      missingLeader.close();
+      await missingLeader.noteStop();
       kube.close();
     },
   };

@@ -19,6 +19,7 @@ import {
 } from "../kubernetes/client/credentials.js";
 import { clusterObjectName } from "../kubernetes/client/paths.js";
 import type { KubeApi } from "../kubernetes/client/types.js";
+import { type Founder, whyNotFound } from "../kubernetes/objects/earlier-cluster.js";
 import { systemClock } from "../host/system-clock.js";
 import { holdsCluster } from "../storage/data-directory.js";
 import { createDisk, systemCode } from "../storage/disk.js";
@@ -149,7 +150,26 @@ export async function detectMode(
   const kube = new KubeClient(location.access, systemClock);
   const logProblem = await findLogProblem(kube, location);
   kube.close();
-  return chooseMode({ ...facts, logProblem });
+  const choice = chooseMode({ ...facts, logProblem });
+  const why =
+    choice.mode === "kubernetes" ? await findEarlierCluster(config, choice.mode, pod) : undefined;
+  return why === undefined ? choice : refused(why);
+}
+
+/** Returns the reason why this master must not found a cluster. */
+export async function findEarlierCluster(
+  config: MasterConfig,
+  mode: Founder["mode"],
+  pod: Pod = ownPod(),
+): Promise<string | undefined> {
+  const { access, ...place } = placeOf(config, pod);
+  if (access.server === "") return undefined;
+  const kube = new KubeClient(access, systemClock);
+  try {
+    return await whyNotFound(kube, { ...place, mode, clusterUuid: config.clusterUuid });
+  } finally {
+    kube.close();
+  }
 }
 
 /**

@@ -13,7 +13,14 @@ import { systemClock, systemClock as clock } from "../host/system-clock.js";
 import type { RaftStatus } from "../api/deps.js";
 import { createDisk } from "../storage/disk.js";
 import type { DaemonTls } from "./daemon-tls.js";
-import { type ModeDeps, type OpenedMember, ownPod, placeOf, type JoinProgress } from "./mode.js";
+import {
+  findEarlierCluster,
+  type ModeDeps,
+  type OpenedMember,
+  ownPod,
+  placeOf,
+  type JoinProgress,
+} from "./mode.js";
 import { exitCode, FatalError, MasterError } from "../base/errors.js";
 import type { MasterConfig } from "../config/model.js";
 import { programVersion } from "../config/environment.js";
@@ -48,6 +55,7 @@ export async function openRaftMember(
   const { config } = running;
   const member = await RaftMember.open(memberOptions(running, deps), {
     ...openDeps(deps),
+    whyNotFound: () => findEarlierCluster(config, "raft"),
     ...(config.fromKubernetes && { takeOver: takeoverOf(config, deps) }),
   });
   const move = createMoveToKubernetes(member, config, deps);

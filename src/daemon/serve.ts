@@ -11,6 +11,7 @@ import { createController, type Controller } from "../data-nodes/controller.js";
 import { createDataNodeClient } from "../data-nodes/data-node-client.js";
 import { PendingRegistrations, reconcileRestoredCluster } from "../data-nodes/restored-cluster.js";
 import { exitCode, FatalError, MasterError } from "../base/errors.js";
+import type { Finding } from "../base/finding.js";
 import { hostPortText } from "../base/host-port.js";
 import type { Random } from "../base/random.js";
 import { loadProcessConfig, localSocketOf } from "../config/process.js";
@@ -27,7 +28,7 @@ import { unsecuredBindText } from "../config/picker.js";
 import { RunningConfig, type ServeInvocation } from "../config/running.js";
 import { nameCluster } from "../cluster/name-cluster.js";
 import { denialRecorder, misuseRecorder, openAudit } from "./audit.js";
-import { openKubectl, openKubernetesMember } from "./kubernetes-mode.js";
+import { type Kubectl, openKubectl, openKubernetesMember } from "./kubernetes-mode.js";
 import {
   detectMode,
   type ModeDeps,
@@ -219,7 +220,7 @@ interface Daemon extends JoinProgress {
   readonly grpc: GrpcServer;
   readonly http: HttpServer;
   readonly controller: Controller;
-  readonly kubectl: { readonly close: () => void };
+  readonly kubectl: Kubectl;
   readonly monitor: FindingsMonitor;
 }
 
@@ -269,8 +270,9 @@ async function startDaemon(
   const parts = { self, running, tls, controller, metrics, audit, log, arrivals };
   const link = new GrpcMemberLink(clock, tls.toLeader());
   const ofServers = withMemoryLimits(depsOfServers(opened, parts), link);
-  const kubectl = openKubectl(config, { ...ofServers, controller, audit, log, soon, onBug });
   const deps = withFindings(withSharedCalls(ofServers, tls.toLeader()), link);
+  const ofKubectl = { controller, audit, log, soon, onBug, findings: findingsOf(deps.monitor) };
+  const kubectl = openKubectl(config, { ...ofServers, ...ofKubectl });
   const { bindAddr: host, grpcPort, httpPort } = config;
   const server = { networkClock: clock, advertiseHost, descriptorSetFile, host, port: grpcPort };
   const localSocket = localSocketPath(config, options.mode);
@@ -295,6 +297,15 @@ async function startDaemon(
   grpc.setServing(true);
   deps.monitor.start();
   return { audit, opened, grpc, http, controller, kubectl, monitor: deps.monitor, ...joining };
+}
+
+/** The monitor's own checks log its errors. */
+function findingsOf(monitor: FindingsMonitor): () => Promise<readonly Finding[]> {
+  return () =>
+    monitor.report(false).then(
+      ({ findings }) => findings,
+      () => [],
+    );
 }
 
 /**
@@ -435,12 +446,12 @@ async function stopDaemon(daemon: Daemon): Promise<void> {
   http.setStopping();
   grpc.setServing(false);
   await member.handOver(handOverWaitMs);
-  kubectl.close();
+  const reported = kubectl.close();
   controller.close();
   setTimeout(() => {
     member.endCalls();
   }, endCallsMs);
-  await Promise.all([grpc.stop(drainMs), http.stop(drainMs)]);
+  await Promise.all([grpc.stop(drainMs), http.stop(drainMs), reported]);
   await member.close();
 }
 

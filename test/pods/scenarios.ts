@@ -114,6 +114,8 @@ const scenarios: Readonly<Record<string, () => Promise<Observed | undefined>>> =
   async leaderless() {
     await kubectl("scale deployment/quidditch-master --replicas=0");
     await kubectl("wait --for=delete pod -l app.kubernetes.io/name=quidditch-master --timeout=60s");
+    await kubectl("wait --for=condition=Ready=Unknown qcluster/quidditch --timeout=1s");
+    assert.match(await kubectl("get events"), /LeaderElected/);
     const { isOk, output } = await attempt(`${drainCommand} --timeout=8s`);
     assert.ok(!isOk && output.includes("the masters cannot say"), output);
     assert.equal((await readyPods()).length, 3);
@@ -121,6 +123,17 @@ const scenarios: Readonly<Record<string, () => Promise<Observed | undefined>>> =
     await kubectl("scale deployment/quidditch-master --replicas=2");
     await untilSettled(3);
     return undefined;
+  },
+  async "wrong-mode"() {
+    await run("helm uninstall quidditch --namespace search --wait");
+    await run(`${installCommand} --set controlPlane.mode=raft,controlPlane.raft.replicas=1`);
+    const isNamed = async (): Promise<true | undefined> =>
+      (await kubectl("logs quidditch-master-0")).includes("controlPlane.mode=k8s") || undefined;
+    await eventually("the master names the right mode", isNamed, patienceMs);
+    await run("helm uninstall quidditch --namespace search --wait");
+    await run(installCommand);
+    await untilSettled(3);
+    return underLoad(client, () => sleep(1000));
   },
   async restore() {
     await run(blockText("docs/kubernetes.md", "backup.schedule="));

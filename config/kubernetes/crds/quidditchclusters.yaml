@@ -38,6 +38,9 @@ spec:
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
+        - name: Reported
+          type: date
+          jsonPath: .status.reportedAt
       schema:
         openAPIV3Schema:
           type: object
@@ -73,6 +76,10 @@ spec:
                 unassigned:
                   type: integer
                   description: Copies of shards that are on no node.
+                reportedAt:
+                  type: string
+                  format: date-time
+                  description: Time of the leader's last report. If it is old, so is this status.
                 version:
                   type: integer
                   format: int64

@@ -77,6 +77,8 @@ export interface OpenDeps {
   /** Returns 22 characters of base64url. */
   readonly newUuid: () => string;
   readonly newClusterUuid: () => string;
+  /** Asked before this member founds a cluster. It waits while there is a reason. */
+  readonly whyNotFound?: () => Promise<string | undefined>;
   /** Ends the process with the exit code of the error. */
   readonly onFatal: (error: unknown) => void;
   /**

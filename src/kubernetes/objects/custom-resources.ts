@@ -21,6 +21,8 @@ import { KindWriter, PacedWriter } from "./object-writer.js";
 import { type KubeObject, retryDelayMs, viewNameOf } from "./kube-object.js";
 import { limits } from "./limits.js";
 import { ObjectMirror } from "./object-mirror.js";
+import { ClusterEvents } from "./cluster-events.js";
+import type { Finding } from "../../base/finding.js";
 import type { Audit } from "../../security/audit/audit-log.js";
 import type { Logger } from "../../base/log.js";
 import type { KubeApi } from "../client/types.js";
@@ -59,6 +61,9 @@ class ResourceController {
   readonly #indices: IndexReconciler;
   readonly #nodes: ViewReconciler;
   readonly #cluster: ViewReconciler;
+  readonly #clusterWriter: KindWriter;
+  readonly #events: ClusterEvents;
+  #reportTimer: TimerHandle | undefined;
   readonly #timers = new Map<Subject, TimerHandle>();
   readonly #failures = new Map<Subject, number>();
   #currentSubject: Subject = "cluster";
@@ -119,10 +124,9 @@ class ResourceController {
       },
     });
     this.#nodes = new ViewReconciler(node, writerOf("QuidditchNode", "quidditchnodes", node));
-    this.#cluster = new ViewReconciler(
-      cluster,
-      writerOf("QuidditchCluster", "quidditchclusters", cluster),
-    );
+    this.#clusterWriter = writerOf("QuidditchCluster", "quidditchclusters", cluster);
+    this.#cluster = new ViewReconciler(cluster, this.#clusterWriter);
+    this.#events = new ClusterEvents(deps.nodeId, epoch);
     this.#areViewsShown = this.#indicesCount() <= limits.shownIndicesCountMax;
   }
 
@@ -141,6 +145,21 @@ class ResourceController {
       },
     });
     for (const mirror of Object.values(this.#mirrors)) mirror.start();
+    this.#reportLater();
+  }
+
+  #reportLater(): void {
+    const { clock, findings, onBug } = this.#deps;
+    this.#reportTimer = clock.after(limits.reportMs, () => {
+      this.#reportLater();
+      this.#add("cluster");
+      findings?.()
+        .then((found) => {
+          this.#events.noteFindings(found);
+          this.#add("cluster");
+        })
+        .catch(onBug);
+    });
   }
 
   close(): void {
@@ -149,6 +168,7 @@ class ResourceController {
     this.#watch?.close();
     for (const mirror of Object.values(this.#mirrors)) mirror.close();
     this.#rejectedCheck?.cancel();
+    this.#reportTimer?.cancel();
     for (const timer of this.#timers.values()) timer.cancel();
   }
 
@@ -212,6 +232,7 @@ class ResourceController {
 
   #noteChange(change: Change): void {
     if (isBookkeeping(change)) return;
+    this.#events.noteChange(change);
     switch (change.kind) {
       case "index":
         this.#add(`index/${change.name}`);
@@ -363,6 +384,9 @@ class ResourceController {
       statusOf: (object: KubeObject) =>
         clusterStatusOf(object, { state, leader, areIndicesShown, wallMs: clock.wallMs() }),
     });
+    const object = this.#mirrors.cluster.get(clusterName);
+    if (object === undefined) return;
+    for (const event of this.#events.take()) await this.#clusterWriter.recordEvent(object, event);
   }
 }
 
@@ -442,6 +466,8 @@ interface CustomResourcesDeps {
   readonly copiesOn: (nodeId: string) => number | undefined;
   /** Returns true if unassigned copies wait for this node. */
   readonly isAwaited?: (nodeId: string) => boolean;
+  /** The findings of `status`. Must not reject. */
+  readonly findings?: () => Promise<readonly Finding[]>;
   /** `setImmediate` in the daemon. */
   readonly defer: (callback: () => void) => void;
   readonly onBug: (thrown: unknown) => void;

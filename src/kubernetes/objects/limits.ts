@@ -20,7 +20,13 @@ export const limits = {
   pageObjectsCount: 50,
   /** Minimum time between two updates of the status of one object. */
   restMs: 1_000,
+  /** Time between two reports of the leader in the QuidditchCluster, even if nothing changes. */
+  reportMs: 10_000,
+  /** Further Events of the cluster are dropped, as when hundreds of nodes are lost at once. */
+  waitingEventsCountMax: 20,
   callTimeoutMs: 10_000,
+  /** For each of the two calls of a master that stops. */
+  stopCallMs: 300,
   proposeBudgetMs: 8_000,
   /** Delay after a failed attempt, doubled up to the maximum. */
   retryBaseMs: 1_000,

@@ -10,6 +10,7 @@ import {
   type Finding,
   type KubeObject,
   mergePatchOf,
+  timeText,
   viewLabel,
 } from "./kube-object.js";
 import type { ObjectMirror } from "./object-mirror.js";
@@ -71,7 +72,11 @@ export function clusterStatusOf(
   },
 ): Fields {
   const { state, leader, areIndicesShown, wallMs } = found;
-  const { conditions } = (object.status ?? {}) as { readonly conditions?: readonly Condition[] };
+  const { conditions, reportedAt = "" } = (object.status ?? {}) as {
+    readonly conditions?: readonly Condition[];
+    readonly reportedAt?: string;
+  };
+  const isRecent = Math.abs(wallMs - Date.parse(reportedAt)) < limits.reportMs / 2;
   const { status, numberOfNodes, redShards, unassignedShards } = clusterHealth(state);
   const observedGeneration = object.metadata.generation ?? 0;
   const isRed = status === "RED";
@@ -101,6 +106,7 @@ export function clusterStatusOf(
     nodes: numberOfNodes,
     indices: state.indices.size,
     unassigned: unassignedShards,
+    reportedAt: isRecent ? reportedAt : timeText(wallMs),
     conditions: conditionsOf(conditions, [ready, shown], wallMs),
   };
 }

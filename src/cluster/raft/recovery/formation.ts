@@ -435,6 +435,7 @@ export interface FormationDeps {
   readonly clock: Clock;
   readonly log: Logger;
   readonly newClusterUuid: () => string;
+  readonly whyNotFound?: () => Promise<string | undefined>;
   readonly existing: Pick<ExistingCluster, "known">;
   readonly onWait: (step: Extract<FormationStep, { kind: "wait" }>) => void;
   /** Aborted when the process stops. */
@@ -500,13 +501,16 @@ async function nextStep(
   if (step.kind !== "found") delay.restart();
   else if (!delay.hasPassed(step.members.map(({ memberId }) => memberId))) {
     return { kind: "wait", why: "all founders respond; checking for an existing cluster" };
+  } else if (deps.whyNotFound !== undefined) {
+    const why = await deps.whyNotFound();
+    if (why !== undefined) return { kind: "wait", why };
   }
   const leader = [...probed, ...existing].find(({ answer }) => (answer?.leaderEpoch ?? 0) > 0);
   if (step.kind !== "wait" || leader?.answer === undefined) return step;
   return { ...step, leaderId: leader.answer.nodeId };
 }
 
-interface FindingDeps {
+interface FindingDeps extends Pick<FormationDeps, "whyNotFound"> {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -538,7 +542,11 @@ export async function findCluster(
   const joining = waitsToBeAdded(options, identity);
   const isAlone = options.peers.length === 0 && !joining;
   const existing = isAlone ? await awaitExistingCluster(identity, deps) : undefined;
-  if (isAlone && existing === undefined) return foundAlone(identity, options, deps);
+  if (isAlone && existing === undefined) {
+    const why = deps.whyNotFound && (await deps.whyNotFound());
+    if (why !== undefined) throw new FatalError(exitCode.config, why);
+    return foundAlone(identity, options, deps);
+  }
   const { nodeId, peerAddress, dataDir } = options;
   const { memberId, replaces } = identity;
   const { transport, clock, logger: log, nonce } = deps;

@@ -256,9 +256,10 @@ describe("an index whose object somebody deletes", () => {
     kubectl.delete("products");
     await block("true");
     await kubectl.pass(10_000);
-    const writesCount = kubectl.writes.length;
+    const writes = (): object[] => kubectl.writes.filter(({ what }) => !what.includes("clusters/"));
+    const writesCount = writes().length;
     await kubectl.pass(30_000);
-    expect([hasIndex("products"), kubectl.writes.length]).toEqual([true, writesCount]);
+    expect([hasIndex("products"), writes().length]).toEqual([true, writesCount]);
     expect(kubectl.events("products").at(-1)).toContain("protected from deletion");
     await block(null);
     await kubectl.pass(3_000);

@@ -95,6 +95,7 @@ describe("whatever happens", () => {
     }
     kubectl.writes.length = 0;
     await kubectl.pass(100_000);
-    expect(kubectl.writes).toEqual([]);
+    const report = "PATCH quidditchclusters/quidditch/status";
+    expect(kubectl.writes.map(({ what }) => what)).toEqual(Array(10).fill(report));
   });
 });

@@ -220,18 +220,20 @@ describe("writes to the API server", () => {
     expect(writesPerSec()).toBe(limits.writesPerSecCount);
   });
 
-  it("end when everything is shown, also by a new leader", async () => {
+  it("end when everything is shown, apart from the reports, also under a new leader", async () => {
     await kubectl.leader.createIndex("logs", { numberOfShards: 2 });
     kubectl.create("products", { shards: 1 });
     await kubectl.pass(10_000);
     kubectl.writes.length = 0;
     await kubectl.pass(120_000);
-    expect(kubectl.writes).toEqual([]);
+    const report = "PATCH quidditchclusters/quidditch/status";
+    expect(kubectl.writes.splice(0).map(({ what }) => what)).toEqual(Array(12).fill(report));
     await kubectl.changeLeader();
-    await kubectl.pass(10_000);
+    await kubectl.pass(9_000);
     // The epoch is news.
     expect(kubectl.writes.map(({ what }) => what)).toEqual([
-      "PATCH quidditchclusters/quidditch/status",
+      report,
+      expect.stringMatching(/^POST .*events$/),
     ]);
   });
 

@@ -1,0 +1,94 @@
+/** Sets `Ready=Unknown` in the QuidditchCluster while no leader keeps its status current. */
+import type { Clock, TimerHandle } from "../../base/clock.js";
+import { MasterError } from "../../base/errors.js";
+import type { ControlPlane } from "../../cluster/control-plane.js";
+import { customPath } from "../client/paths.js";
+import type { KubeApi } from "../client/types.js";
+import { type Condition, fieldManager, timeText } from "./kube-object.js";
+import { limits } from "./limits.js";
+
+interface MissingLeaderDeps {
+  readonly controlPlane: Pick<ControlPlane, "leader">;
+  readonly kube: Pick<KubeApi, "call">;
+  readonly clock: Clock;
+  readonly namespace: string;
+  readonly clusterName: string;
+  readonly nodeId: string;
+  readonly onBug: (thrown: unknown) => void;
+}
+
+interface Status {
+  readonly reportedAt?: string;
+  readonly leader?: string;
+  readonly conditions?: readonly Condition[];
+}
+
+export class MissingLeader {
+  readonly #deps: MissingLeaderDeps;
+  #timer: TimerHandle;
+  /** An older CustomResourceDefinition has no time of the report. Then this limits the writes. */
+  #isMarked = false;
+
+  constructor(deps: MissingLeaderDeps) {
+    this.#deps = deps;
+    this.#timer = this.#checkLater();
+  }
+
+  close(): void {
+    this.#timer.cancel();
+  }
+
+  /** For a master that stops, after it has tried to transfer its leadership. */
+  async noteStop(): Promise<void> {
+    const { controlPlane, nodeId } = this.#deps;
+    const leader = controlPlane.leader();
+    if (!leader.isSelf && leader.nodeId !== "") return;
+    const message = `the leader ${nodeId} has stopped, and no other master has taken over`;
+    await this.#mark(message, (status) => status.leader === nodeId, limits.stopCallMs);
+  }
+
+  #checkLater(): TimerHandle {
+    const { controlPlane, clock, nodeId, onBug } = this.#deps;
+    return clock.after(limits.reportMs / 2, () => {
+      this.#timer = this.#checkLater();
+      const hasLeader = controlPlane.leader().nodeId !== "";
+      this.#isMarked &&= !hasLeader;
+      if (hasLeader || this.#isMarked) return;
+      // A master that is cut off must not contradict a leader that still reports.
+      const isOld = ({ reportedAt = "" }: Status): boolean =>
+        !(clock.wallMs() - Date.parse(reportedAt) < 2 * limits.reportMs);
+      this.#mark(`the master ${nodeId} has no leader`, isOld, limits.callTimeoutMs).catch(onBug);
+    });
+  }
+
+  async #mark(
+    message: string,
+    isDue: (status: Status) => boolean,
+    timeoutMs: number,
+  ): Promise<void> {
+    const { kube, clock, namespace, clusterName } = this.#deps;
+    const path = customPath(namespace, "quidditchclusters");
+    try {
+      const { items = [] } = (await kube.call("GET", path, { timeoutMs })).body;
+      const object = items.find(({ metadata }) => metadata?.name === clusterName);
+      const status = (object?.status ?? {}) as Status;
+      const ready = status.conditions?.find(({ type }) => type === "Ready");
+      this.#isMarked = ready?.status === "Unknown";
+      if (ready === undefined || this.#isMarked || !isDue(status)) return;
+      const lastTransitionTime = timeText(clock.wallMs());
+      const unknown = { status: "Unknown", reason: "NoLeader", message, lastTransitionTime };
+      const conditions = status.conditions?.map((one) =>
+        one === ready ? { ...one, ...unknown } : one,
+      );
+      const body = {
+        metadata: { resourceVersion: object?.metadata?.resourceVersion },
+        status: { conditions, health: null, leader: null },
+      };
+      const target = `${path}/${clusterName}/status?fieldManager=${fieldManager}`;
+      this.#isMarked = (await kube.call("PATCH", target, { body, timeoutMs })).status === 200;
+    } catch (thrown) {
+      // Without the API, nobody can read the status either.
+      if (!(thrown instanceof MasterError)) throw thrown;
+    }
+  }
+}

@@ -1,0 +1,104 @@
+/** The QuidditchCluster shows when its status is old, and keeps a second cluster from starting. */
+import { beforeEach, expect, it } from "vitest";
+
+import type { Finding } from "../../../../src/base/finding.js";
+import type { LeaderView } from "../../../../src/cluster/control-plane.js";
+import { ClusterEvents } from "../../../../src/kubernetes/objects/cluster-events.js";
+import { type Founder, whyNotFound } from "../../../../src/kubernetes/objects/earlier-cluster.js";
+import { MissingLeader } from "../../../../src/kubernetes/objects/missing-leader.js";
+import { KubectlHarness } from "../../../support/kubernetes/kubectl-harness.js";
+
+let kubectl: KubectlHarness;
+
+beforeEach(async () => {
+  kubectl = await KubectlHarness.leading();
+});
+
+function status(): object | undefined {
+  return kubectl.get("quidditch", "quidditchclusters")?.status as object | undefined;
+}
+
+function ready(value: string): object {
+  return { conditions: [{ type: "Ready", status: value }, {}] };
+}
+
+function masterWith(nodeId: string, leaderId: string): MissingLeader {
+  return new MissingLeader({
+    controlPlane: { leader: () => ({ nodeId: leaderId, isSelf: false }) as LeaderView },
+    kube: kubectl.client,
+    clock: kubectl.leader.clock,
+    namespace: "search",
+    clusterName: "quidditch",
+    nodeId,
+    onBug: (thrown) => expect.fail(String(thrown)),
+  });
+}
+
+async function resultOf<Result>(work: Promise<Result>): Promise<Result> {
+  await kubectl.pass(500);
+  return work;
+}
+
+it("is Unknown while no leader reports, but not because one master is cut off", async () => {
+  masterWith("m2", "");
+  kubectl.writes.length = 0;
+  await kubectl.pass(60_000);
+  expect(kubectl.writes).toHaveLength(6);
+  kubectl.leader.plane.lead(false);
+  await kubectl.pass(30_000);
+  expect(status()).toMatchObject(ready("Unknown"));
+  expect(status()).not.toHaveProperty("health");
+  await kubectl.changeLeader();
+  await kubectl.pass(3_000);
+  expect(status()).toMatchObject({ ...ready("True"), health: "green" });
+});
+
+it.each([
+  ["the leader without a successor", true, "", "Unknown"],
+  ["the leader with a successor", true, "m2", "True"],
+  ["another master", false, "", "True"],
+])("after the stop of %s", async (_who, wasLeader, leaderId, expected) => {
+  const { nodeId } = kubectl.leader.plane.leader();
+  kubectl.leader.plane.lead(false);
+  await resultOf(masterWith(wasLeader ? nodeId : "m3", leaderId).noteStop());
+  expect(status()).toMatchObject(ready(expected));
+});
+
+it("has Events for a new leader and a lost node", async () => {
+  await kubectl.changeLeader();
+  kubectl.leader.node("n2").condition = "dead";
+  await kubectl.pass(60_000);
+  const events = kubectl.events("quidditch");
+  expect(events.filter((one) => one.startsWith("Normal LeaderElected"))).toHaveLength(2);
+  expect(
+    events.filter((one) => /^Warning NodeLost: the node n\d is offline: ./.test(one)),
+  ).toHaveLength(1);
+});
+
+it("has one Event each time that a kind of finding appears", () => {
+  const events = new ClusterEvents("m1", 1);
+  const finding = { kind: "backup_overdue", severity: "warning", text: "late" } as Finding;
+  for (const found of [[finding, finding], [finding], [], [finding]]) events.noteFindings(found);
+  const reasons = events.take().map(({ reason }) => reason);
+  expect(reasons).toEqual(["LeaderElected", "BackupOverdue", "BackupOverdue"]);
+});
+
+it.each([
+  ["raft", "controlPlane.mode=k8s"],
+  ["kubernetes", "controlPlane.mode=raft"],
+] as const)("keeps masters in %s mode from founding a cluster, and names %s", async (mode, way) => {
+  const founder: Founder = {
+    mode,
+    namespace: "search",
+    cluster: "quidditch",
+    clusterUuid: undefined,
+  };
+  const why = (more: Partial<Founder>): Promise<string | undefined> =>
+    resultOf(whyNotFound(kubectl.client, { ...founder, ...more }));
+  kubectl.leader.plane.lead(false);
+  const path = "/apis/quidditch.io/v1/namespaces/search/quidditchclusters/quidditch/status";
+  kubectl.server.answer("PATCH", path, JSON.stringify({ status: { clusterUuid: "earlier" } }));
+  expect(await why({})).toContain(way);
+  expect(await why({ cluster: "other" })).toBeUndefined();
+  expect(await why({ clusterUuid: "earlier" })).toBeUndefined();
+});
