@@ -29,7 +29,7 @@ import type { Audit } from "../security/audit/audit-log.js";
 import type { Controller } from "../data-nodes/controller.js";
 import { startCustomResources } from "../kubernetes/objects/custom-resources.js";
 import { MissingLeader } from "../kubernetes/objects/missing-leader.js";
-import type { Finding } from "../base/finding.js";
+import type { FindingsMonitor } from "../api/findings/monitor.js";
 import type { ProcessLogger } from "../host/logger.js";
 
 export function openKubernetesMember(config: MasterConfig, deps: ModeDeps): OpenedMember {
@@ -105,7 +105,7 @@ function statusOf(member: KubernetesMember): MemberStatus {
 
 interface KubectlDeps extends Pick<ServerDeps, "controlPlane" | "capacities"> {
   readonly controller: Controller;
-  readonly findings: () => Promise<readonly Finding[]>;
+  readonly monitor: FindingsMonitor;
   readonly audit: Audit | undefined;
   readonly log: ProcessLogger;
   readonly soon: (callback: () => void) => void;
@@ -122,7 +122,7 @@ export interface Kubectl {
  * API client, so that no connections are shared with the replicated log.
  */
 export function openKubectl(config: MasterConfig, deps: KubectlDeps): Kubectl {
-  const { controlPlane, controller, audit, log, soon, onBug, findings } = deps;
+  const { controlPlane, controller, audit, log, soon, onBug, monitor } = deps;
   const { access, namespace, cluster } = placeOf(config, ownPod());
   if (access.server === "") return { close: () => Promise.resolve() };
   const kube = new KubeClient(access, systemClock);
@@ -133,7 +133,8 @@ export function openKubectl(config: MasterConfig, deps: KubectlDeps): Kubectl {
   const resources = startCustomResources({
     ...shared,
     admit: (command, propose) => memory.admit(command, propose),
-    findings,
+    // The monitor's own checks log its errors.
+    findings: async () => (await monitor.report(false).catch(() => undefined))?.findings ?? [],
     defer: soon,
     audit,
     log: log.child({ component: "custom-resources" }),

@@ -19,7 +19,7 @@ import {
 } from "../kubernetes/client/credentials.js";
 import { clusterObjectName } from "../kubernetes/client/paths.js";
 import type { KubeApi } from "../kubernetes/client/types.js";
-import { type Founder, whyNotFound } from "../kubernetes/objects/earlier-cluster.js";
+import { type Founder, FoundingGuard } from "../kubernetes/objects/earlier-cluster.js";
 import { systemClock } from "../host/system-clock.js";
 import { holdsCluster } from "../storage/data-directory.js";
 import { createDisk, systemCode } from "../storage/disk.js";
@@ -151,25 +151,31 @@ export async function detectMode(
   const logProblem = await findLogProblem(kube, location);
   kube.close();
   const choice = chooseMode({ ...facts, logProblem });
-  const why =
-    choice.mode === "kubernetes" ? await findEarlierCluster(config, choice.mode, pod) : undefined;
+  if (choice.mode !== "kubernetes") return choice;
+  const why = await foundingGuardOf(config, choice.mode, pod)?.whyNotFound(0);
   return why === undefined ? choice : refused(why);
 }
 
-/** Returns the reason why this master must not found a cluster. */
-export async function findEarlierCluster(
+/** Returns undefined without a Kubernetes API. */
+export function foundingGuardOf(
   config: MasterConfig,
   mode: Founder["mode"],
   pod: Pod = ownPod(),
-): Promise<string | undefined> {
+): FoundingGuard | undefined {
   const { access, ...place } = placeOf(config, pod);
   if (access.server === "") return undefined;
-  const kube = new KubeClient(access, systemClock);
-  try {
-    return await whyNotFound(kube, { ...place, mode, clusterUuid: config.clusterUuid });
-  } finally {
-    kube.close();
-  }
+  // The guard is rarely needed, so it keeps no connection.
+  const call: KubeApi["call"] = (...request) => {
+    const kube = new KubeClient(access, systemClock);
+    return kube.call(...request).finally(() => {
+      kube.close();
+    });
+  };
+  return new FoundingGuard({ call }, systemClock, {
+    ...place,
+    mode,
+    clusterUuid: config.clusterUuid,
+  });
 }
 
 /**

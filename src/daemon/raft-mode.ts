@@ -14,7 +14,7 @@ import type { RaftStatus } from "../api/deps.js";
 import { createDisk } from "../storage/disk.js";
 import type { DaemonTls } from "./daemon-tls.js";
 import {
-  findEarlierCluster,
+  foundingGuardOf,
   type ModeDeps,
   type OpenedMember,
   ownPod,
@@ -32,6 +32,8 @@ import { KubeClient } from "../kubernetes/client/client.js";
 import { logCapacityBytes, memoryLimits } from "../host/memory-capacity.js";
 
 const logBytesMax = logCapacityBytes(memoryLimits());
+/** A founder waits this long for a Kubernetes API that could show an earlier cluster. */
+const guardPatienceMs = 10_000;
 
 export interface RaftModeDeps extends ModeDeps {
   /** Initial members, from the configuration or from the masters that invited this one. */
@@ -53,9 +55,10 @@ export async function openRaftMember(
   deps: RaftModeDeps,
 ): Promise<OpenedMember> {
   const { config } = running;
+  const guard = foundingGuardOf(config, "raft");
   const member = await RaftMember.open(memberOptions(running, deps), {
     ...openDeps(deps),
-    whyNotFound: () => findEarlierCluster(config, "raft"),
+    ...(guard && { whyNotFound: () => guard.whyNotFound(guardPatienceMs) }),
     ...(config.fromKubernetes && { takeOver: takeoverOf(config, deps) }),
   });
   const move = createMoveToKubernetes(member, config, deps);

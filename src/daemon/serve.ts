@@ -11,7 +11,6 @@ import { createController, type Controller } from "../data-nodes/controller.js";
 import { createDataNodeClient } from "../data-nodes/data-node-client.js";
 import { PendingRegistrations, reconcileRestoredCluster } from "../data-nodes/restored-cluster.js";
 import { exitCode, FatalError, MasterError } from "../base/errors.js";
-import type { Finding } from "../base/finding.js";
 import { hostPortText } from "../base/host-port.js";
 import type { Random } from "../base/random.js";
 import { loadProcessConfig, localSocketOf } from "../config/process.js";
@@ -271,8 +270,7 @@ async function startDaemon(
   const link = new GrpcMemberLink(clock, tls.toLeader());
   const ofServers = withMemoryLimits(depsOfServers(opened, parts), link);
   const deps = withFindings(withSharedCalls(ofServers, tls.toLeader()), link);
-  const ofKubectl = { controller, audit, log, soon, onBug, findings: findingsOf(deps.monitor) };
-  const kubectl = openKubectl(config, { ...ofServers, ...ofKubectl });
+  const kubectl = openKubectl(config, { ...deps, controller, audit, log, soon, onBug });
   const { bindAddr: host, grpcPort, httpPort } = config;
   const server = { networkClock: clock, advertiseHost, descriptorSetFile, host, port: grpcPort };
   const localSocket = localSocketPath(config, options.mode);
@@ -297,15 +295,6 @@ async function startDaemon(
   grpc.setServing(true);
   deps.monitor.start();
   return { audit, opened, grpc, http, controller, kubectl, monitor: deps.monitor, ...joining };
-}
-
-/** The monitor's own checks log its errors. */
-function findingsOf(monitor: FindingsMonitor): () => Promise<readonly Finding[]> {
-  return () =>
-    monitor.report(false).then(
-      ({ findings }) => findings,
-      () => [],
-    );
 }
 
 /**

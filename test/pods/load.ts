@@ -50,7 +50,8 @@ export async function underLoad(
   let longestWriteMs = 0;
   const ended = new AbortController();
   const write = async (): Promise<void> => {
-    for (; !ended.signal.aborted; await sleep(100)) {
+    while (!ended.signal.aborted) {
+      await sleep(100);
       const startMs = performance.now();
       await put(client, `/books/_doc/${documentsCount}`, { number: documentsCount });
       longestWriteMs = Math.max(longestWriteMs, performance.now() - startMs);
@@ -59,7 +60,8 @@ export async function underLoad(
     }
   };
   const watch = async (): Promise<void> => {
-    for (; !ended.signal.aborted; await sleep(200)) {
+    while (!ended.signal.aborted) {
+      await sleep(200);
       const copies = await eventually("the shards are listed", () => shardsOf(client), writeMsMax);
       for (const { shard, node, prirep, state } of copies) {
         if (node !== null) places.add(`${shard}@${node?.split(" ")[0]}`);
@@ -70,9 +72,10 @@ export async function underLoad(
       }
     }
   };
-  await Promise.all([write(), watch(), work().finally(() => ended.abort())]).finally(() => {
+  const end = (): void => {
     ended.abort();
-  });
+  };
+  await Promise.all([write(), watch(), work().finally(end)]).finally(end);
   await untilGreen(client);
   const { body } = await send(client, "GET /books/_count");
   assert.equal((JSON.parse(body) as { count: number }).count, documentsCount, body);

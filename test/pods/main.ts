@@ -8,7 +8,7 @@ const root = join(import.meta.dirname, "../..");
 const skippedExit = 77;
 
 if (process.getuid?.() !== 0 || !existsSync("/sys/fs/cgroup/memory")) {
-  console.log("skipped: npm run pods needs root and cgroup v1");
+  process.stdout.write("skipped: npm run pods needs root and cgroup v1\n");
   process.exit(skippedExit);
 }
 const directory = mkdtempSync(join(tmpdir(), "quidditch-pods-"));
@@ -26,5 +26,5 @@ const hasPassed =
   cluster("start") && cluster("run", process.execPath, ...scenarios, ...process.argv.slice(2));
 cluster("stop");
 if (hasPassed) rmSync(directory, { recursive: true });
-else console.log(`the logs of Kubernetes and of the pods are in ${directory}/log`);
+else process.stdout.write(`the logs of Kubernetes and of the pods are in ${directory}/log\n`);
 process.exit(hasPassed ? 0 : 1);

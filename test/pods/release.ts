@@ -58,10 +58,9 @@ export function send(options: RequestOptions, line: string, body?: object): Prom
   const signal = AbortSignal.timeout(40_000);
   return new Promise((resolve, reject) => {
     request({ ...target, method, path, headers, signal }, (response) => {
-      text(response).then(
-        (all) => resolve({ status: response.statusCode ?? 0, body: all }),
-        reject,
-      );
+      text(response).then((all) => {
+        resolve({ status: response.statusCode ?? 0, body: all });
+      }, reject);
     })
       .on("error", reject)
       .end(body && JSON.stringify(body));

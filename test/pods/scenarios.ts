@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import type { RequestOptions } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
+import { inspect } from "node:util";
 
 import { assertDefined } from "../../src/base/assert.js";
 import { blockText } from "../support/page-commands.js";
@@ -137,10 +138,11 @@ const scenarios: Readonly<Record<string, () => Promise<Observed | undefined>>> =
   },
   async restore() {
     await run(blockText("docs/kubernetes.md", "backup.schedule="));
+    await run(blockText("docs/kubernetes.md", "Retain"));
     // These writes are newer than the backup.
     await underLoad(client, () => sleep(3000));
     await run("kubectl delete namespace search --timeout=180s");
-    await run(blockText("docs/kubernetes.md", "claimRef"));
+    await run(blockText("docs/kubernetes.md", "create -f -"));
     const restored = "backup.existingClaim=quidditch-backups,backup.restore=newest";
     const raft = "controlPlane.mode=raft,controlPlane.raft.replicas=1";
     await run(`${installCommand} --set ${restored},${raft}`);
@@ -156,8 +158,8 @@ async function play(name: string, scenario: () => Promise<Observed | undefined>)
   const writes =
     observed &&
     `; ${observed.writesCount} writes, ${Math.round(observed.longestWriteMs)} ms at most`;
-  console.log(
-    `${name}: passed in ${Math.round((performance.now() - startMs) / 1000)} s${writes ?? ""}`,
+  process.stdout.write(
+    `${name}: passed in ${Math.round((performance.now() - startMs) / 1000)} s${writes ?? ""}\n`,
   );
 }
 
@@ -168,7 +170,8 @@ try {
   await play("install", install);
   for (const name of names) await play(name, assertDefined(scenarios[name], "it is known"));
 } catch (error) {
-  console.log(error, (await attempt("kubectl -n search get pods,jobs")).output);
+  const { output } = await attempt("kubectl -n search get pods,jobs");
+  process.stdout.write(`${inspect(error)}\n${output}`);
   process.exit(1);
 }
 process.exit(0);

@@ -1,6 +1,6 @@
 # Written by test/packaging/render.sh from the Helm chart. Change the chart, not this file.
 # kubectl apply -f config/kubernetes/crds -f config/kubernetes/rendered/kubernetes.yaml
-# sha256 of the chart: 083750b43e985986571efa5bbdbe8190500b4a491ad1ce3742026d85f83e5662
+# sha256 of the chart: ac57997be3590e36d2290101d6043ec700e9b1c7fa3423b5bb3aafafc5ec3179
 ---
 # Source: quidditch-master/templates/kubernetes-masters.yaml
 apiVersion: policy/v1

@@ -33,6 +33,8 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 2
+      # A pod that cannot start would otherwise prevent all later backups.
+      activeDeadlineSeconds: 1800
       template:
         metadata:
           labels:

@@ -1,6 +1,6 @@
 /**
- * Issues and renews the certificates in the Secrets of the chart. The Secret of the CA has the files
- * of `quidditch-admin tls init`. It is stored first, and its key is never replaced.
+ * Issues and renews the certificates in the Secrets of the chart. The Secret of the CA has the
+ * files of `quidditch-admin tls init`. It is stored first, and its key is never replaced.
  */
 import { X509Certificate } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -80,7 +80,7 @@ async function issueIn(
     }
     if (due.length > 0) changed.push({ ...secret, data });
   }
-  if (changed.length === 0) return say("all certificates are current");
+  if (changed.length === 0) return;
   const files = Object.fromEntries(authorityFiles.map((name) => [name, read(name)]));
   const updated: Secret = { ...stored, data: { ...stored.data, ...files } };
   for (const secret of [updated, ...changed]) await objects.save(collection, secret);

@@ -2,11 +2,12 @@
  * Decides if a data pod may be evicted, and announces its restart to the masters.
  *
  * Invariant: an eviction is allowed only if the masters have called it safe after its announcement.
- * They count each announced node as down, so two allowed evictions never take all copies of a shard.
- * Two webhooks run during an update, so each change names the announcement that it replaces.
+ * They count each announced node as down, so two allowed evictions never take all copies of a
+ * shard. Two webhooks run during an update, so each change names the announcement that it replaces.
  */
 import type { Clock } from "../../base/clock.js";
-import { FatalError } from "../../base/errors.js";
+import { exitCode, FatalError } from "../../base/errors.js";
+import { pause } from "../../host/pause.js";
 import { type DataNode, drainKind, intentOf, type Masters } from "./masters.js";
 import { ownIntentOf, restartKind, type Risk } from "./masters.js";
 
@@ -18,7 +19,7 @@ export interface DataPod {
 }
 
 export interface DisruptionDeps {
-  readonly clock: Pick<Clock, "monotonicMs">;
+  readonly clock: Clock;
   /** Time for which the copies of a pod wait for its return. */
   readonly restartMs: number;
   readonly newId: () => string;
@@ -28,6 +29,9 @@ export interface DisruptionDeps {
 
 /** Something else can still reject an eviction, such as a PodDisruptionBudget. */
 const evictionMsMax = 60_000;
+/** The API server waits 10 s. A later review would announce a restart that does not happen. */
+const turnMsMax = 5_000;
+const endingMs = 1_000;
 const endedReason = "the restart has ended";
 
 export class Disruptions {
@@ -58,25 +62,40 @@ export class Disruptions {
   async reviewDeletion(pod: DataPod, isUpdate: boolean): Promise<string | undefined> {
     if (pod.isTerminating) return undefined;
     return this.#inTurn(async (masters) => {
+      // After each rejection, a StatefulSet waits longer. So the previous pod must not cause one.
+      if (isUpdate && (await this.#endFinished(masters)))
+        await pause(this.#deps.clock, 1.5 * endingMs);
       const nodes = await masters.dataNodes();
       const node = runningNode(nodes, pod);
-      if (node === undefined || intentOf(node, drainKind) !== undefined) return undefined;
+      if (node === undefined) return undefined;
       const canWait = isUpdate && nodes.some((other) => other !== node && isReturning(other));
-      return this.#announceUnless(masters, { pod, node }, (risk) => canWait && risk.hasReplicas);
+      const forbids = (risk: Risk): boolean => canWait && risk.hasReplicas;
+      if (intentOf(node, drainKind) === undefined)
+        return this.#announceUnless(masters, { pod, node }, forbids);
+      // A drained node may never return, so it gets no announcement.
+      const risk = await masters.riskOf(pod.nodeId);
+      return risk !== undefined && forbids(risk) ? risk.text : undefined;
     });
   }
 
   /** Ends the announcement of each pod that is back, or that was not evicted after all. */
-  endAnnouncements(): Promise<void> {
-    return this.#inTurn(async (masters) => {
-      for (const node of await masters.dataNodes()) {
-        const intent = ownIntentOf(node, restartKind);
-        if (intent === undefined || intent.reason === endedReason) this.#seen.delete(node.node_id);
-        else if (await this.#hasEnded(node, intent.reason)) {
-          await end(masters, node, intent.reason);
-        }
+  async endAnnouncements(): Promise<void> {
+    await this.#inTurn((masters) => this.#endFinished(masters));
+  }
+
+  /** Returns true if an announcement is about to expire. */
+  async #endFinished(masters: Masters): Promise<boolean> {
+    let isEnding = false;
+    for (const node of await masters.dataNodes()) {
+      const { reason } = ownIntentOf(node, restartKind) ?? {};
+      if (reason !== undefined && reason !== endedReason) {
+        if (!(await this.#hasEnded(node, reason))) continue;
+        await end(masters, node, reason);
       }
-    });
+      this.#seen.delete(node.node_id);
+      isEnding ||= reason !== undefined;
+    }
+    return isEnding;
   }
 
   async #hasEnded(node: DataNode, reason: string): Promise<boolean> {
@@ -130,7 +149,12 @@ export class Disruptions {
 
   /** `kubectl drain` evicts all pods at once. In parallel, each would block all others. */
   #inTurn<Result>(work: (masters: Masters) => Promise<Result>): Promise<Result> {
-    const result = this.#last.then(() => this.#deps.withMasters(work));
+    const { clock, withMasters } = this.#deps;
+    const endMs = clock.monotonicMs() + turnMsMax;
+    const result = this.#last.then(() => {
+      if (clock.monotonicMs() <= endMs) return withMasters(work);
+      throw new FatalError(exitCode.temporary, "they respond too slowly");
+    });
     this.#last = result.catch(() => undefined);
     return result;
   }
@@ -138,7 +162,7 @@ export class Disruptions {
 
 /** ClearNodeIntent has no condition, so this replaces the announcement by one that expires soon. */
 function end(masters: Masters, node: DataNode, reason: string): Promise<void> {
-  return masters.announce(node.node_id, reason, endedReason, 1_000);
+  return masters.announce(node.node_id, reason, endedReason, endingMs);
 }
 
 function runningNode(nodes: readonly DataNode[], { nodeId }: DataPod): DataNode | undefined {

@@ -40,13 +40,15 @@ const tasks: Readonly<Record<string, (options: never) => Promise<void>>> = {
     const { objects, namespace } = kubernetes();
     const path = `/apis/apps/v1/namespaces/${namespace}/statefulsets/${scale.name}`;
     const found = await objects.find<{ readonly spec: { readonly replicas: number } }>(path);
-    if ((found?.spec.replicas ?? 0) <= scale.count) return say("no data pod is removed");
+    if ((found?.spec.replicas ?? 0) <= scale.count) return;
     await withMasters((masters) => drainSurplus(scale, { masters, clock, say }));
   },
   // A failure leaves only drains, which `status` shows. It must not make Helm roll back.
   forget: (scale: Scale) =>
     withMasters((masters) => forgetSurplus(scale, { masters, clock, say })).catch(
-      (thrown: unknown) => say(`warning: ${textOf(thrown)}; see quidditch-admin status`),
+      (thrown: unknown) => {
+        say(`warning: ${textOf(thrown)}; see quidditch-admin status`);
+      },
     ),
 };
 

@@ -104,7 +104,7 @@ function whyStuck(nodeId: string, progress: Progress | null | undefined): string
 
 /** Runs the step until it returns true. An election does not end this. */
 async function repeat({ clock }: ScalingDeps, step: () => Promise<boolean>): Promise<void> {
-  for (let answeredAtMs = clock.monotonicMs(); ; await pause(clock, pollMs)) {
+  for (let answeredAtMs = clock.monotonicMs(); ;) {
     try {
       if (await step()) return;
       answeredAtMs = clock.monotonicMs();
@@ -112,5 +112,6 @@ async function repeat({ clock }: ScalingDeps, step: () => Promise<boolean>): Pro
       const isTemporary = thrown instanceof FatalError && thrown.exit === exitCode.temporary;
       if (!isTemporary || clock.monotonicMs() - answeredAtMs > leaderlessMsMax) throw thrown;
     }
+    await pause(clock, pollMs);
   }
 }

@@ -51,9 +51,10 @@ export async function serveWebhook(options: WebhookOptions, deps: WebhookDeps): 
     respondTo(body.request, { disruptions, findPod, say }),
   );
   await app.listen({ host: "::", port }).catch(() => app.listen({ host: "0.0.0.0", port }));
-  for (let lastProblem = ""; ; await pause(clock, checkIntervalMs)) {
+  for (let lastProblem = ""; ;) {
     const problem = await disruptions.endAnnouncements().then(() => "", String);
     if (problem !== "" && problem !== lastProblem) say(`cannot check the restarts: ${problem}`);
     lastProblem = problem;
+    await pause(clock, checkIntervalMs);
   }
 }

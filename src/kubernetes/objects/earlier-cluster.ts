@@ -1,7 +1,9 @@
 /**
- * Finds the QuidditchCluster of an earlier cluster with the same name. Masters that would found a new
- * one have usually been installed in the wrong mode, or without their volumes.
+ * Finds the QuidditchCluster of an earlier cluster with the same name. Masters that would found a
+ * new one have usually been installed in the wrong mode, or without their volumes.
  */
+import type { Clock } from "../../base/clock.js";
+import { pause } from "../../host/pause.js";
 import { MasterError } from "../../base/errors.js";
 import { customPath, type CustomResource } from "../client/paths.js";
 import type { KubeApi, KubeBody } from "../client/types.js";
@@ -17,42 +19,76 @@ export interface Founder {
 
 const waysBack = {
   raft:
-    "these masters have no data. If it ran in Kubernetes mode, set controlPlane.mode=k8s " +
-    "(control_plane_mode: kubernetes). Otherwise, give the masters their volumes",
+    "these masters have no data. If it ran in Kubernetes mode, uninstall the chart, and install it " +
+    "with controlPlane.mode=k8s (control_plane_mode: kubernetes). Otherwise, give the masters their volumes",
   kubernetes:
-    "its log is not in the Kubernetes API. If it ran in Raft mode, set controlPlane.mode=raft " +
-    "(control_plane_mode: raft). If masters still have its state, run `quidditch-admin cluster rewrite` there",
+    "its log is not in the Kubernetes API. If it ran in Raft mode, uninstall the chart, and install it " +
+    "with controlPlane.mode=raft (control_plane_mode: raft). If masters still have its state, run " +
+    "`quidditch-admin cluster rewrite` there",
 } as const;
 
-/**
- * Returns undefined if the API cannot be read, because Raft masters must also start without it. In
- * Kubernetes mode, a master that finds a log continues it, and so founds nothing.
- */
-export async function whyNotFound(
-  kube: Pick<KubeApi, "call">,
-  { mode, namespace, cluster, clusterUuid }: Founder,
-): Promise<string | undefined> {
-  const list = async (resource: CustomResource): Promise<readonly KubeBody[] | undefined> => {
+/** `denied` is final, and `silent` can be temporary. */
+type Listed = readonly KubeBody[] | "denied" | "silent";
+
+const checkIntervalMs = 5_000;
+const retryMs = 1_000;
+
+/** Raft masters must also start without the API. But an error never ends a reason that was seen. */
+export class FoundingGuard {
+  readonly #kube: Pick<KubeApi, "call">;
+  readonly #clock: Clock;
+  readonly #founder: Founder;
+  #why: string | undefined;
+  #checkedAtMs = -Infinity;
+
+  constructor(kube: Pick<KubeApi, "call">, clock: Clock, founder: Founder) {
+    this.#kube = kube;
+    this.#clock = clock;
+    this.#founder = founder;
+  }
+
+  /** @param patienceMs Time for which it waits for an API that does not respond. */
+  async whyNotFound(patienceMs: number): Promise<string | undefined> {
+    const startMs = this.#clock.monotonicMs();
+    if (this.#why !== undefined && startMs - this.#checkedAtMs < checkIntervalMs) return this.#why;
+    this.#checkedAtMs = startMs;
+    let clusters = await this.#list("quidditchclusters");
+    while (clusters === "silent" && this.#clock.monotonicMs() - startMs < patienceMs) {
+      await pause(this.#clock, retryMs);
+      clusters = await this.#list("quidditchclusters");
+    }
+    if (typeof clusters !== "string") this.#why = await this.#reasonIn(clusters);
+    return this.#why;
+  }
+
+  async #reasonIn(clusters: readonly KubeBody[]): Promise<string | undefined> {
+    const { mode, namespace, cluster, clusterUuid } = this.#founder;
+    const { status = {} } = clusters.find((one) => one.metadata?.name === cluster) ?? {};
+    const { clusterUuid: earlier = "" } = status as { readonly clusterUuid?: string };
+    if (earlier === "" || earlier === clusterUuid) return undefined;
+    // A master that finds a log continues it. The log is the older object, so it is read second.
+    const log = mode === "raft" ? [] : await this.#list("quidditchlogs");
+    const isOwn = ({ metadata }: KubeBody): boolean =>
+      metadata?.name?.replace(/-\d{4}$/, "") === cluster;
+    if (typeof log === "string" || log.some(isOwn)) return undefined;
+    return (
+      `the cluster ${cluster} (${earlier}) already exists, but ${waysBack[mode]}, or restore a backup. ` +
+      `For a new, empty cluster: \`kubectl -n ${namespace} delete quidditchcluster ${cluster}\``
+    );
+  }
+
+  async #list(resource: CustomResource): Promise<Listed> {
     const metadata = resource === "quidditchlogs" && { metadataOf: "list" as const };
     const options = { timeoutMs: limits.callTimeoutMs, ...metadata };
     try {
-      const { status, body } = await kube.call("GET", customPath(namespace, resource), options);
-      return status === 200 ? (body.items ?? []) : undefined;
+      const path = customPath(this.#founder.namespace, resource);
+      const { status, body } = await this.#kube.call("GET", path, options);
+      if (status === 200) return body.items ?? [];
+      return status === 429 || status >= 500 ? "silent" : "denied";
     } catch (thrown) {
-      if (thrown instanceof MasterError) return undefined;
-      throw thrown;
+      if (!(thrown instanceof MasterError)) throw thrown;
+      // The error of a pod without a token names the missing file.
+      return "file" in thrown.details ? "denied" : "silent";
     }
-  };
-  const object = (await list("quidditchclusters"))?.find((one) => one.metadata?.name === cluster);
-  const { clusterUuid: earlier = "" } = (object?.status ?? {}) as { readonly clusterUuid?: string };
-  if (earlier === "" || earlier === clusterUuid) return undefined;
-  // The log is older than the QuidditchCluster, so it is read second.
-  const log = mode === "raft" ? [] : await list("quidditchlogs");
-  const isOwn = ({ metadata }: KubeBody): boolean =>
-    metadata?.name?.startsWith(`${cluster}-`) === true;
-  if (log === undefined || log.some(isOwn)) return undefined;
-  return (
-    `the cluster ${cluster} (${earlier}) already exists, but ${waysBack[mode]}, or restore a backup. ` +
-    `For a new, empty cluster: \`kubectl -n ${namespace} delete quidditchcluster ${cluster}\``
-  );
+  }
 }

@@ -44,7 +44,11 @@ export class MissingLeader {
     const leader = controlPlane.leader();
     if (!leader.isSelf && leader.nodeId !== "") return;
     const message = `the leader ${nodeId} has stopped, and no other master has taken over`;
-    await this.#mark(message, (status) => status.leader === nodeId, limits.stopCallMs);
+    await this.#mark(
+      message,
+      (status) => leader.isSelf || status.leader === nodeId,
+      limits.stopCallMs,
+    );
   }
 
   #checkLater(): TimerHandle {
@@ -69,8 +73,8 @@ export class MissingLeader {
     const { kube, clock, namespace, clusterName } = this.#deps;
     const path = customPath(namespace, "quidditchclusters");
     try {
-      const { items = [] } = (await kube.call("GET", path, { timeoutMs })).body;
-      const object = items.find(({ metadata }) => metadata?.name === clusterName);
+      const { items } = (await kube.call("GET", path, { timeoutMs })).body;
+      const object = items?.find(({ metadata }) => metadata?.name === clusterName);
       const status = (object?.status ?? {}) as Status;
       const ready = status.conditions?.find(({ type }) => type === "Ready");
       this.#isMarked = ready?.status === "Unknown";

@@ -2,15 +2,16 @@
 # A real one-node Kubernetes (etcd, API server, controllers, scheduler, kubelet, containerd, runc,
 # kube-proxy, CoreDNS) from conda-forge's and Debian's packages. No image is pulled. Needs root.
 #
-#   cluster.sh start DIR            fetch what CACHE lacks, build the images, start, wait until ready
+#   cluster.sh start DIR            fetch what CACHE lacks, build the images, and start
 #   cluster.sh run DIR COMMAND...   run a command on the node, with kubectl, helm, ctr and DNS
 #   cluster.sh stop DIR             end everything; remove namespace, cgroups and state; keep DIR/log
 #
-# Environment: PRODUCT (a built checkout; default: the current folder), CACHE (programs and images), CPU_SHARES.
+# Environment: PRODUCT (a built checkout; default: the current folder), CACHE (programs and
+# images), CPU_SHARES.
 # The image is quidditch-master:VERSION, laid out like the last stage of the Dockerfile.
 #
-# The cluster has its own network namespace without a route out, and its own PID, mount, IPC, UTS and
-# cgroup namespaces. So the kubelet sees no process and no cgroup that is not the cluster's, and all
+# The cluster has its own network namespace without a route out, and its own PID, mount, IPC, UTS
+# and cgroup namespaces. So the kubelet sees only the cluster's processes and cgroups, and all
 # mounts end with process 1. Machine-wide sysctls are read-only inside. Written for cgroup v1.
 set -euo pipefail
 
@@ -84,7 +85,10 @@ images() {
 #include <signal.h>
 #include <unistd.h>
 static void end(int s) { _exit(0); }
-int main(void) { signal(SIGTERM, end); signal(SIGINT, end); signal(SIGCHLD, SIG_IGN); for (;;) pause(); }
+int main(void) {
+  signal(SIGTERM, end); signal(SIGINT, end); signal(SIGCHLD, SIG_IGN);
+  for (;;) pause();
+}
 C
     pack "$root" "$CACHE/pause.tar" localhost/pause:local '{"Entrypoint":["/pause"],"User":"65535:65535"}'
   fi

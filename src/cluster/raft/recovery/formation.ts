@@ -40,7 +40,8 @@ import { noResponseText, probeAll, type ProbedAddress, wrongPortsText } from "./
 import type { Disk } from "../../../storage/disk.js";
 import type { MemberOptions } from "../member-options.js";
 import { type AdmissionDeps, requestSpareAdmission } from "./admission.js";
-import { addMembersHint, recordCluster } from "./cluster-record.js";
+import { recordCluster } from "./cluster-record.js";
+import { foundAlone } from "./lone-founder.js";
 import { type ExistingCluster, FoundingDelay } from "./existing-cluster.js";
 import { findCopiedDirectory, findDuplicate } from "./founder-duplicates.js";
 import { requestRejoin } from "./healing.js";
@@ -542,11 +543,7 @@ export async function findCluster(
   const joining = waitsToBeAdded(options, identity);
   const isAlone = options.peers.length === 0 && !joining;
   const existing = isAlone ? await awaitExistingCluster(identity, deps) : undefined;
-  if (isAlone && existing === undefined) {
-    const why = deps.whyNotFound && (await deps.whyNotFound());
-    if (why !== undefined) throw new FatalError(exitCode.config, why);
-    return foundAlone(identity, options, deps);
-  }
+  if (isAlone && existing === undefined) return foundAlone(identity, options, deps);
   const { nodeId, peerAddress, dataDir } = options;
   const { memberId, replaces } = identity;
   const { transport, clock, logger: log, nonce } = deps;
@@ -615,20 +612,4 @@ async function awaitExistingCluster(
     if (signal.aborted) throw new MasterError("stopping", "stopped while forming a cluster");
   }
   return existing.known;
-}
-
-function foundAlone(
-  { memberId }: Identity,
-  { nodeId, peerAddress, dataDir, clusterUuid }: MemberOptions,
-  { disk, logger, newClusterUuid, featureVersion }: FindingDeps,
-): FormationRecord {
-  const members = [{ memberId, nodeId, address: peerAddress }];
-  const formation = { clusterUuid: clusterUuid ?? newClusterUuid(), members, featureVersion };
-  recordCluster(disk, dataDir, formation);
-  logger.warn(
-    { event: "founded-alone", clusterUuid: formation.clusterUuid, dataDir },
-    "no peers are configured, so this member has founded its own cluster. While it is empty, other " +
-      `masters that list this member can replace it. For more members later, ${addMembersHint}`,
-  );
-  return formation;
 }

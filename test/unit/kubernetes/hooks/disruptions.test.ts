@@ -73,6 +73,23 @@ it("lets an update wait for an evicted pod, but not the deletion by an operator"
   expect(await operated.finish(webhook.reviewDeletion(podOf("n2"), false))).toBeUndefined();
 });
 
+it("lets the update of a draining node wait, too", async () => {
+  const operated = await startPair();
+  await operated.setIntent("drain", "n2");
+  await operated.stopNode("n1");
+  const review = webhookOf(operated).reviewDeletion(podOf("n2"), true);
+  expect(await operated.finish(review)).toContain("[books][0]");
+});
+
+it("updates the next pod as soon as the previous one is back", async () => {
+  const operated = await startPair();
+  const webhook = webhookOf(operated);
+  await operated.finish(webhook.reviewDeletion(podOf("n2"), true));
+  await operated.stopNode("n2");
+  await operated.startNode("n2");
+  expect(await operated.finish(webhook.reviewDeletion(podOf("n1"), true))).toBeUndefined();
+});
+
 it("updates the only pod, although its shards can never get their replicas", async () => {
   const operated = await OperatedCluster.start(1);
   await operated.requestIndex("books", 1, 1);

@@ -3,8 +3,9 @@ import { beforeEach, expect, it } from "vitest";
 
 import type { Finding } from "../../../../src/base/finding.js";
 import type { LeaderView } from "../../../../src/cluster/control-plane.js";
+import type { KubeResponse } from "../../../../src/kubernetes/client/types.js";
 import { ClusterEvents } from "../../../../src/kubernetes/objects/cluster-events.js";
-import { type Founder, whyNotFound } from "../../../../src/kubernetes/objects/earlier-cluster.js";
+import { type Founder, FoundingGuard } from "../../../../src/kubernetes/objects/earlier-cluster.js";
 import { MissingLeader } from "../../../../src/kubernetes/objects/missing-leader.js";
 import { KubectlHarness } from "../../../support/kubernetes/kubectl-harness.js";
 
@@ -94,11 +95,51 @@ it.each([
     clusterUuid: undefined,
   };
   const why = (more: Partial<Founder>): Promise<string | undefined> =>
-    resultOf(whyNotFound(kubectl.client, { ...founder, ...more }));
+    resultOf(
+      new FoundingGuard(kubectl.client, kubectl.leader.clock, { ...founder, ...more }).whyNotFound(
+        0,
+      ),
+    );
   kubectl.leader.plane.lead(false);
   const path = "/apis/quidditch.io/v1/namespaces/search/quidditchclusters/quidditch/status";
   kubectl.server.answer("PATCH", path, JSON.stringify({ status: { clusterUuid: "earlier" } }));
   expect(await why({})).toContain(way);
   expect(await why({ cluster: "other" })).toBeUndefined();
   expect(await why({ clusterUuid: "earlier" })).toBeUndefined();
+});
+
+it.each([403, 429, 500])("keeps a reason not to found after the status %i", async (failure) => {
+  const items = [{ metadata: { name: "quidditch" }, status: { clusterUuid: "earlier" } }];
+  const responses = [{ status: 503 }, { status: 200, body: { items } }, { status: failure }];
+  const call = (): Promise<KubeResponse> =>
+    Promise.resolve((responses.shift() ?? { status: 200, body: {} }) as KubeResponse);
+  const founder = { mode: "raft", namespace: "search", cluster: "quidditch" } as const;
+  const guard = new FoundingGuard({ call }, kubectl.leader.clock, {
+    ...founder,
+    clusterUuid: undefined,
+  });
+  const reasons = [];
+  for (const patienceMs of [10_000, 0, 0]) {
+    const why = guard.whyNotFound(patienceMs);
+    await kubectl.pass(6_000);
+    reasons.push((await why) !== undefined);
+  }
+  expect(reasons).toEqual([true, true, false]);
+});
+
+it.each([
+  ["quidditch-0001", false],
+  ["quidditch-test-0001", true],
+])("stops a master in Kubernetes mode that finds only the log %s: %s", async (name, isStopped) => {
+  const cluster = { metadata: { name: "quidditch" }, status: { clusterUuid: "earlier" } };
+  const call = (_: string, path: string): Promise<KubeResponse> => {
+    const items = [path.endsWith("logs") ? { metadata: { name } } : cluster];
+    return Promise.resolve({ status: 200, body: { items }, retryAfterMs: 0, dateMs: undefined });
+  };
+  const founder = { mode: "kubernetes", namespace: "search", cluster: "quidditch" } as const;
+  const guard = new FoundingGuard({ call }, kubectl.leader.clock, {
+    ...founder,
+    clusterUuid: undefined,
+  });
+  expect((await guard.whyNotFound(0)) !== undefined).toBe(isStopped);
 });
