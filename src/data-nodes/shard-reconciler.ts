@@ -182,20 +182,7 @@ function reconcileInitializing(
     const detail = "the node cannot open the files of another copy";
     return { failed: { ...ref, allocationId, reason: "allocation_failed", detail } };
   }
-  if (entry === undefined) {
-    // Without a source, no order could be sent, and the copy would keep its recovery slot.
-    if (copy.source === "peer" && shard.everStarted && hasLostPrimary(shard)) {
-      const detail = "the primary was lost before the recovery";
-      return { failed: { ...ref, allocationId, reason: "allocation_failed", detail } };
-    }
-    if (!hasConflictingFiles(context, place)) return createIfPossible(context, place, copy);
-    // The copy fails only after the state lists the old files as dangling, so that these files are
-    // never mistaken for the new copy.
-    const detail = "the node has files of another index with this name";
-    return isNameListed(context.node, index.name)
-      ? { failed: { ...ref, allocationId, reason: "allocation_failed", detail } }
-      : {};
-  }
+  if (entry === undefined) return reconcileUncreated(context, place, copy);
   if (!hasCapability(context.node, "peer_recovery")) {
     // A node without this capability reports no IDs, so `entry` has the allocation ID only after
     // the node has acknowledged an order of this leader. Until then, the order is repeated.
@@ -218,6 +205,29 @@ function reconcileInitializing(
   }
   const order = updateIfNeeded(context, place, { copy, entry });
   return order === undefined ? { recovering: true } : { order, recovering: true };
+}
+
+/** For an initializing copy that its node does not report. */
+function reconcileUncreated(
+  context: NodeContext,
+  place: IndexAndShard,
+  copy: InitializingCopy,
+): Reconciled {
+  const { index, shard } = place;
+  const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
+  const { allocationId } = copy;
+  // Without a source, no order could be sent, and the copy would keep its recovery slot.
+  if (copy.source === "peer" && shard.everStarted && hasLostPrimary(shard)) {
+    const detail = "the primary was lost before the recovery";
+    return { failed: { ...ref, allocationId, reason: "allocation_failed", detail } };
+  }
+  if (!hasConflictingFiles(context, place)) return createIfPossible(context, place, copy);
+  // The copy fails only after the state lists the old files as dangling, so that these files are
+  // never mistaken for the new copy.
+  const detail = "the node has files of another index with this name";
+  return isNameListed(context.node, index.name)
+    ? { failed: { ...ref, allocationId, reason: "allocation_failed", detail } }
+    : {};
 }
 
 function hasLostPrimary(shard: ShardRecord): boolean {
