@@ -4,7 +4,7 @@ export interface Operation {
   /** `update` merges the source into an existing document. `upsert` also creates a missing one. */
   readonly action: "index" | "create" | "update" | "upsert" | "delete";
   readonly id: string;
-  /** Saves a read. Set it only for an ID that was generated for this call, and that nobody knows. */
+  /** Saves a read. Set it only if the ID was generated for this call, and no client has it yet. */
   readonly hasNewId?: boolean;
   /** Omitted for `delete`. */
   readonly source?: Uint8Array;

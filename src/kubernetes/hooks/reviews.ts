@@ -27,7 +27,7 @@ export interface ReviewDeps {
   readonly say: (line: string) => void;
 }
 
-/** The controller of StatefulSets has the second name if it has no account of its own. */
+/** User names of the StatefulSet controller: with service account credentials, and without. */
 const controllerNames = [
   "system:serviceaccount:kube-system:statefulset-controller",
   "system:kube-controller-manager",

@@ -91,7 +91,7 @@ export class MissingLeader {
       const target = `${path}/${clusterName}/status?fieldManager=${fieldManager}`;
       this.#isMarked = (await kube.call("PATCH", target, { body, timeoutMs })).status === 200;
     } catch (thrown) {
-      // Without the API, nobody can read the status either.
+      // While the API is down, kubectl cannot show an old status either.
       if (!(thrown instanceof MasterError)) throw thrown;
     }
   }

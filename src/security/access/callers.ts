@@ -67,7 +67,7 @@ export interface Caller {
   readonly name: string;
   /**
    * Method of authentication. A caller without a certificate or token is `plain`, even over TLS. On
-   * a listener that requires TLS, such a caller is {@link nobody}, which has no role.
+   * a listener that requires TLS, such a caller gets the last of these values, and no role.
    */
   readonly via: "certificate" | "token" | "socket" | "plain" | "nobody";
   readonly roles: readonly AccessRole[];
