@@ -19,8 +19,12 @@ const program = "dist/quidditch-master";
 
 /** The daemon of `from`; what has to be built for it goes below `scratch`. */
 export function builtProgram(from: string, scratch: string): string {
-  const there = resolve(from, program);
-  if (existsSync(there)) return there;
+  return join(builtCheckout(from, scratch), program);
+}
+
+/** Returns the folder with the files of `from` and its build. A commit is built below `scratch`. */
+export function builtCheckout(from: string, scratch: string): string {
+  if (existsSync(resolve(from, program))) return resolve(from);
   const folder = join(scratch, "build");
   mkdirSync(folder);
   const archive = run("git", ["-C", root, "archive", from]);
@@ -33,7 +37,7 @@ export function builtProgram(from: string, scratch: string): string {
   }
   hurry(folder);
   run(process.execPath, [join(folder, "src/bootstrap.mjs"), "build"]);
-  return join(folder, program);
+  return folder;
 }
 
 /** Omits the linter, which a build does not need. */

@@ -3,6 +3,7 @@
 # kube-proxy, CoreDNS) from conda-forge's and Debian's packages. No image is pulled. Needs root.
 #
 #   cluster.sh start DIR            fetch what CACHE lacks, build the images, and start
+#   cluster.sh load DIR CHECKOUT    import the image of a built checkout; new pods get it by its tag
 #   cluster.sh run DIR COMMAND...   run a command on the node, with kubectl, helm, ctr and DNS
 #   cluster.sh stop DIR             end everything; remove namespace, cgroups and state; keep DIR/log
 #
@@ -19,7 +20,7 @@ self=$(readlink -f "$0")
 PRODUCT=${PRODUCT:-$PWD}
 CACHE=${CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/quidditch-pods}
 verb=${1:-help}
-[ $# -ge 2 ] || { sed -n '2,14p' "$self"; exit 64; }
+[ $# -ge 2 ] || { sed -n '2,15p' "$self"; exit 64; }
 dir=$(readlink -m "$2")
 shift 2
 name=qk-$(printf %s "$dir" | sha256sum | cut -c 1-8)
@@ -42,7 +43,6 @@ wait_for() { # WHAT COMMAND...
 }
 
 fetch() {
-  mkdir -p "$CACHE"
   if [ ! -e "$CACHE/conda/.done" ]; then
     MAMBA_ROOT_PREFIX=$CACHE/mamba micromamba create -q -y -p "$CACHE/conda" --override-channels \
       -c conda-forge 'kubernetes-server=1.34' 'kubernetes-node=1.34' 'kubernetes-client=1.34' \
@@ -76,12 +76,9 @@ pack() { # ROOT ARCHIVE TAG CONFIG: an archive like that of `docker save`
   rm -rf "$1" "$work"
 }
 
-images() {
-  local root=$CACHE/root app stamp program file
-  rm -rf "$root" "$root.pack"
-  if [ ! -f "$CACHE/pause.tar" ]; then
-    mkdir "$root"
-    gcc -static -Os -o "$root/pause" -x c - << 'C'
+pause_image() { # ROOT ARCHIVE
+  mkdir "$1"
+  gcc -static -Os -o "$1/pause" -x c - << 'C'
 #include <signal.h>
 #include <unistd.h>
 static void end(int s) { _exit(0); }
@@ -90,11 +87,11 @@ int main(void) {
   for (;;) pause();
 }
 C
-    pack "$root" "$CACHE/pause.tar" localhost/pause:local '{"Entrypoint":["/pause"],"User":"65535:65535"}'
-  fi
-  stamp=$(cat "$PRODUCT/dist/.stamp" "$PRODUCT/package-lock.json" | sha256sum)
-  [ "$stamp" != "$(cat "$CACHE/product.stamp" 2> /dev/null)" ] || return 0
-  app=$root/usr/lib/quidditch-master
+  pack "$1" "$2" localhost/pause:local '{"Entrypoint":["/pause"],"User":"65535:65535"}'
+}
+
+product_image() { # ROOT ARCHIVE
+  local root=$1 app=$1/usr/lib/quidditch-master program file
   mkdir -p "$app" "$root"/{etc,tmp,usr/bin,usr/lib64}
   for file in bin lib lib64; do ln -s "usr/$file" "$root/$file"; done
   chmod 1777 "$root/tmp"
@@ -107,6 +104,7 @@ C
     tar -c -C "$PRODUCT" --ignore-failed-read package.json proto dist -T - | tar -x -C "$app"
   cp "$PRODUCT"/node_modules/node-linux-*/bin/node "$app/dist/node"
   for program in master admin node devnode; do
+    [ -e "$app/dist/quidditch-$program" ] || continue
     ln -s "/usr/lib/quidditch-master/dist/quidditch-$program" "$root/usr/bin/quidditch-$program"
   done
   # Instead of the base image: the few programs of this Debian that launchers and hooks need.
@@ -116,11 +114,31 @@ C
   for file in "$root"/usr/bin/* "$app/dist/node"; do ldd "$file" 2> /dev/null || true; done |
     grep -o '/lib[^ ]* (' | tr -d ' (' | sort -u |
     while read -r file; do install -D "$file" "$root/usr$file"; done
-  pack "$root" "$CACHE/product.tar" "quidditch-master:$(jq -r .version "$PRODUCT/package.json")" '{
+  pack "$root" "$2" "quidditch-master:$(jq -r .version "$PRODUCT/package.json")" '{
     "User": "quidditch", "WorkingDir": "/usr/lib/quidditch-master", "Volumes": {"/data": {}},
     "Env": ["PATH=/usr/bin", "QUIDDITCH_BIND_ADDR=0.0.0.0", "QUIDDITCH_DATA_DIR=/data"],
     "Entrypoint": ["quidditch-master"]}'
-  echo "$stamp" > "$CACHE/product.stamp"
+}
+
+import_image() { # BUILDER NAME: builds the image unless CACHE has it; CACHE keeps five images
+  local images=$CACHE/images
+  mkdir -p "$images"
+  (
+    flock 9
+    rm -rf "$images"/root* "$images"/*.new
+    [ -f "$images/$2.tar" ] || "$1" "$images/root" "$images/$2.tar"
+    touch "$images/$2.tar"
+    ls -t "$images"/*.tar | tail -n +6 | xargs -r -d '\n' rm
+    run ctr images import "$images/$2.tar" > /dev/null
+  ) 9> "$images/lock"
+}
+
+load() { # CHECKOUT
+  local PRODUCT=$1 stamp
+  [ -f "$PRODUCT/dist/.stamp" ] || die "$PRODUCT is not built: run 'npm run build' there"
+  stamp=$(cat "$PRODUCT"/{dist/.stamp,package.json,package-lock.json} "$self" | sha256sum)
+  import_image product_image "${stamp:0:16}"
+  say "quidditch-master:$(jq -r .version "$PRODUCT/package.json") is the build in $PRODUCT"
 }
 
 configure() {
@@ -263,13 +281,12 @@ inside() { # process 1 of the cluster
   launch containerd containerd --config "$state/containerd.toml"
   launch apiserver kube-apiserver --etcd-servers=http://127.0.0.1:2379 --bind-address=$ip \
     --advertise-address=$ip --service-cluster-ip-range=10.96.0.0/16 --authorization-mode=RBAC \
+    --feature-gates=MutatingAdmissionPolicy=true --runtime-config=admissionregistration.k8s.io/v1beta1=true \
     --tls-cert-file="$pki/node.crt" --tls-private-key-file="$pki/node.key" --client-ca-file="$pki/ca.crt" \
     --kubelet-client-certificate="$pki/node.crt" --kubelet-client-key="$pki/node.key" \
     --kubelet-preferred-address-types=InternalIP --service-account-issuer=https://kubernetes.default.svc \
     --service-account-key-file="$pki/accounts.key" --service-account-signing-key-file="$pki/accounts.key"
   wait_for containerd ctr version
-  ctr images import "$CACHE/pause.tar"
-  ctr images import "$CACHE/product.tar"
   wait_for "the API server" kubectl get --raw /readyz
   launch controllers kube-controller-manager --kubeconfig="$KUBECONFIG" --leader-elect=false --secure-port=0 \
     --use-service-account-credentials --root-ca-file="$pki/ca.crt" --service-account-private-key-file="$pki/accounts.key" \
@@ -289,7 +306,7 @@ volumes() { # a default StorageClass with volumes that are each used once
   echo '{"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "provisioner": "kubernetes.io/no-provisioner",
     "volumeBindingMode": "WaitForFirstConsumer",
     "metadata": {"name": "local", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}}}'
-  for i in $(seq 40); do
+  for i in $(seq 100); do
     mkdir -p "$state/volumes/$i"
     echo '{"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "local-'"$i"'"}, "spec": {
       "storageClassName": "local", "capacity": {"storage": "8Gi"}, "accessModes": ["ReadWriteOnce"],
@@ -314,10 +331,9 @@ run() {
 start() {
   [ ! -e "$state" ] || die "$dir is in use: stop it first"
   [ -d /sys/fs/cgroup/memory ] || die "this script needs cgroup v1"
-  fetch
+  mkdir -p "$CACHE"
+  (flock 9; fetch) 9> "$CACHE/lock"
   say "programs are there"
-  images
-  say "images are built"
   trap '[ $? = 0 ] || { tail -n 5 "$dir/log/init.log" >&2; stop; }' EXIT
   configure
   ip netns add "$name"
@@ -333,6 +349,8 @@ start() {
   wait_for "the control plane" launched
   run true
   say "the API server is ready, the kubelet has registered"
+  import_image pause_image pause
+  load "$PRODUCT"
   volumes | run kubectl create -f - > /dev/null
   run kubectl wait --for=condition=Ready node/node1 --timeout=120s > /dev/null
   wait_for "the default account" run kubectl get serviceaccount default
@@ -368,6 +386,7 @@ stop() {
 
 case $verb in
   start | stop | inside) "$verb" ;;
+  load) load "${1:?name a built checkout}" ;;
   run) run "$@" ;;
-  *) sed -n '2,14p' "$self"; exit 64 ;;
+  *) sed -n '2,15p' "$self"; exit 64 ;;
 esac

@@ -1,0 +1,36 @@
+# While these objects exist, the container of each new master pod starts after 60 s, as during an
+# image pull. The API server needs about a second to notice that they were applied or deleted.
+apiVersion: admissionregistration.k8s.io/v1beta1
+kind: MutatingAdmissionPolicy
+metadata:
+  name: slow-pods
+spec:
+  failurePolicy: Fail
+  reinvocationPolicy: Never
+  matchConstraints:
+    objectSelector:
+      matchLabels:
+        app.kubernetes.io/name: quidditch-master
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [CREATE]
+        resources: [pods]
+  mutations:
+    # Process 1 ignores SIGTERM unless it has a handler.
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: >-
+          (has(object.spec.initContainers) ? [] : [JSONPatch{op: "add", path: "/spec/initContainers", value: []}]) +
+          [JSONPatch{op: "add", path: "/spec/initContainers/0", value: {
+            "name": dyn("slow-start"),
+            "image": dyn(object.spec.containers[0].image),
+            "command": dyn(["sh", "-c", "trap 'exit 1' TERM; sleep 60 & wait"])
+          }}]
+---
+apiVersion: admissionregistration.k8s.io/v1beta1
+kind: MutatingAdmissionPolicyBinding
+metadata:
+  name: slow-pods
+spec:
+  policyName: slow-pods
