@@ -362,3 +362,15 @@ assert(
   "drain checks must be more frequent than repeats of unchanged progress",
 );
 assert(callBudgetDefaultMs < callBudgetMaxMs, "the default timeout must be below the maximum");
+
+/** Interval of the checks for the end of a move, once the log of this master is closed. */
+export const retirementCheckMs = 100;
+/** The same while the log is open. */
+export const retirementIdleCheckMs = 1000;
+/**
+ * Age at which a retired master closes a connection. A client that receives GOAWAY before it has
+ * sent its call would connect again at once, in a loop.
+ */
+export const retiredConnectionMs = 200;
+/** Delay of the warning, because a master that replays its log passes through earlier moves. */
+export const retirementWarningMs = 2000;

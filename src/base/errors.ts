@@ -16,6 +16,7 @@ export type ErrorCode =
   | "no_leader"
   | "stopping"
   | "leader_lost"
+  | "cluster_moved"
   | "version_conflict"
   | "wrong_state"
   | "cluster_blocked"
@@ -91,6 +92,7 @@ export const errorTable: Readonly<Record<ErrorCode, ErrorMapping>> = {
   ),
   stopping: row(grpcStatus.failedPrecondition, 503, "node_closed_exception", true),
   leader_lost: row(grpcStatus.unavailable, 503, "cluster_manager_not_discovered_exception", false),
+  cluster_moved: row(grpcStatus.unavailable, 503, "cluster_manager_not_discovered_exception", true),
   version_conflict: row(grpcStatus.aborted, 409, "version_conflict_engine_exception", false),
   wrong_state: row(grpcStatus.aborted, 400, "illegal_state_exception", false),
   cluster_blocked: row(grpcStatus.aborted, 403, "cluster_block_exception", false),

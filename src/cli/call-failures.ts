@@ -59,7 +59,8 @@ export function isFinal(error: ServiceError): boolean {
 
 /** True if the called master certainly did not make the change, and another master can. */
 export function canUseOther(error: ServiceError): boolean {
-  return isUnsent(error) || ["stopping", "falling_behind"].includes(codeOf(error) ?? "");
+  const codes = ["stopping", "falling_behind", "cluster_moved"];
+  return isUnsent(error) || codes.includes(codeOf(error) ?? "");
 }
 
 function isUnsent(error: ServiceError): boolean {
@@ -96,6 +97,7 @@ const retryableCodes: readonly (string | undefined)[] = [
   "stopping",
   "overloaded",
   "falling_behind",
+  "cluster_moved",
 ];
 
 /**

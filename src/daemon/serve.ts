@@ -64,6 +64,8 @@ import { createHttpServer, type HttpServer } from "../api/http/server.js";
 import { createMetrics, exposeWarnings, type ClusterMetrics } from "../api/metrics.js";
 import { isCollectingGarbage } from "../api/grpc/slicer.js";
 import { Reader } from "../api/read-policy.js";
+import { logRetirement } from "../api/retirement.js";
+import type { Subscription } from "../cluster/control-plane.js";
 import { handOverWaitMs } from "../cluster/limits.js";
 import { DaemonTls } from "./daemon-tls.js";
 import { withMemoryLimits } from "./memory.js";
@@ -221,6 +223,7 @@ interface Daemon extends JoinProgress {
   readonly controller: Controller;
   readonly kubectl: Kubectl;
   readonly monitor: FindingsMonitor;
+  readonly retirement: Subscription;
 }
 
 async function startDaemon(
@@ -259,7 +262,6 @@ async function startDaemon(
       ? await openRaftMember(running, { ...modeDeps, ...options })
       : openKubernetesMember(config, modeDeps);
   const { member } = opened;
-  const { controlPlane } = member;
   const { tls, audit } = options;
   const controller = startController(opened, { metrics, random, tls, log });
   tls.expose(metrics.registry);
@@ -281,7 +283,7 @@ async function startDaemon(
   const http = createHttpServer(web, deps);
   Object.assign(servers, { grpc, http });
   // If this member leads a new cluster, it writes the cluster name and UUID to the state.
-  nameCluster(controlPlane, {
+  nameCluster(member.controlPlane, {
     ...{ clusterName: config.clusterName, log, clock, clusterUuid: () => member.clusterUuid },
     featureVersion: () => member.foundingFeatureVersion,
   });
@@ -294,7 +296,8 @@ async function startDaemon(
   await listening;
   grpc.setServing(true);
   deps.monitor.start();
-  return { audit, opened, grpc, http, controller, kubectl, monitor: deps.monitor, ...joining };
+  const checks = { monitor: deps.monitor, retirement: logRetirement(deps) };
+  return { audit, opened, grpc, http, controller, kubectl, ...checks, ...joining };
 }
 
 /**
@@ -431,6 +434,7 @@ async function stopDaemon(daemon: Daemon): Promise<void> {
   const { opened, grpc, http, controller, kubectl, monitor } = daemon;
   const { member } = opened;
   monitor.close();
+  daemon.retirement.close();
   opened.stopBackgroundTasks();
   http.setStopping();
   grpc.setServing(false);

@@ -258,6 +258,7 @@ it.skipIf(noApiServer !== undefined)(
       () => copied.includes("start them") || undefined,
       patienceMs,
     );
+    const before = await client.state();
     const there = start(0, "k1", ["--control-plane-mode", "kubernetes"]);
     start(1, "k2", ["--control-plane-mode", "kubernetes"]);
     await moving;
@@ -266,7 +267,7 @@ it.skipIf(noApiServer !== undefined)(
     closing.push(() => {
       kubernetes.close();
     });
-    const before = await client.state();
+    await expect(client.state()).rejects.toThrow("UNAVAILABLE: the cluster has moved");
     const after = await kubernetes.state("CONSISTENCY_LINEARIZABLE");
     expect(after.cluster_uuid).toBe(before.cluster_uuid);
     expect(after.version).toBeGreaterThanOrEqual(before.version);
@@ -301,6 +302,16 @@ it.skipIf(noApiServer !== undefined)(
       expect(await documents.read(raft, index)).toEqual([`${index}-0`, `${index}-1`]);
     }
     await load.stop();
+    await expect(kubernetes.state()).rejects.toThrow("UNAVAILABLE: the cluster has moved");
+    for (const [master, mode] of [
+      [cluster.master(0), "k8s"],
+      [assertDefined(started.get("k1"), "it runs"), "raft"],
+    ] as const) {
+      const warning = await eventually("a warning", () => partsOf([master], "master-retired")[0]);
+      expect(JSON.stringify(warning)).toContain(`controlPlane.mode=${mode}`);
+    }
+    await expect(admin(old, "status", "--timeout", "3s")).rejects.toThrow("no longer serve");
+    expect(await admin(old, "member", "list")).toContain("leader");
     const { indices, cluster_uuid: uuid } = await raft.state("CONSISTENCY_LINEARIZABLE");
     const names = indices.map((index) => index.index_name);
     expect(uuid).toBe(before.cluster_uuid);

@@ -38,6 +38,7 @@ import {
   originOf,
   requestIdField,
 } from "../request-origin.js";
+import { errorForClient } from "../retirement.js";
 import { isLarge, type LargeAnswers } from "./large-answers.js";
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import type { Admission } from "../admission.js";
@@ -300,7 +301,7 @@ export function toMasterError(failure: {
       throw thrown;
     });
   }
-  const error = MasterError.from(thrown);
+  const error = errorForClient(thrown);
   const fields = { event: "grpc-call-failed", method, code: error.code, origin, requestId };
   if (error.code === "internal" || error.code === "corrupt") {
     failure.deps.log.error(

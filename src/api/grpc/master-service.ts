@@ -8,9 +8,10 @@ import type { SharedAnswers } from "../../net/grpc/server.js";
 import type { GetAccessRequest__Output } from "../../net/protocol/gen/quidditch/master/GetAccessRequest.js";
 import { wire } from "../../net/protocol/load.js";
 import { fieldsOfNamesMax } from "../limits.js";
+import { requireNotRetired } from "../retirement.js";
 import { type AccessDeps, getAccess } from "./client-access.js";
 import { firstFields, withBoundedRequests } from "./bounded-requests.js";
-import { type Gate, type Methods, unaryMethods, withReadyBytes } from "./call.js";
+import { type Gate, type Handler, type Methods, unaryMethods, withReadyBytes } from "./call.js";
 import { createIndex, deleteIndex, updateIndexSettings, type WriteDeps } from "./indices.js";
 import { type LeaderCalls, memberMethods } from "./leader-calls.js";
 import { type NodeDeps, nodeHeartbeat, registerNode, unregisterNode } from "./node-registration.js";
@@ -70,11 +71,22 @@ export function masterService(deps: ServiceDeps, gate: Gate): UntypedServiceImpl
     ),
   };
   return {
-    ...unaryMethods(methods, deps, gate),
+    ...unaryMethods(unlessRetired(methods, deps), deps, gate),
     WatchClusterState: (call: WatchCall) => {
       deps.watches.serve(call);
     },
   };
+}
+
+function unlessRetired(methods: Methods, deps: ServiceDeps): Methods {
+  const guarded = Object.entries(methods).map(([name, handler]) => {
+    const run: Handler<never, unknown> = (request, context) => {
+      requireNotRetired(deps);
+      return handler(request, context);
+    };
+    return [name, run] as const;
+  });
+  return Object.fromEntries(guarded);
 }
 
 export function indexMethods(deps: WriteDeps & Pick<ServiceDeps, "leaderCalls">): Methods {

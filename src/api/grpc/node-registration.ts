@@ -20,6 +20,7 @@ import type { RegisterNodeResponse } from "../../net/protocol/gen/quidditch/mast
 import type { UnregisterNodeRequest__Output } from "../../net/protocol/gen/quidditch/master/UnregisterNodeRequest.js";
 import type { UnregisterNodeResponse } from "../../net/protocol/gen/quidditch/master/UnregisterNodeResponse.js";
 import { callBudgetDefaultMs, heartbeatForwardMs, registerRetryMs } from "../limits.js";
+import { errorForClient } from "../retirement.js";
 import { forwardedMarker } from "../request-origin.js";
 import { type Answer, type CallContext, withLimits } from "./call.js";
 import type { HeartbeatForwarder, LeaderCalls } from "./leader-calls.js";
@@ -61,7 +62,7 @@ export async function registerNode(
     deps.refusedNodes?.resolve(host, nodeId);
     return answer;
   } catch (thrown) {
-    if (thrown instanceof MasterError && permanentCodes.includes(thrown.code)) {
+    if (thrown instanceof MasterError && permanentCodes.includes(errorForClient(thrown).code)) {
       deps.refusedNodes?.add({ cause: "registration", host, nodeId, reason: thrown.message });
     }
     throw thrown;

@@ -9,6 +9,7 @@ import { AssertionError } from "../../base/assert.js";
 import type { Clock } from "../../base/clock.js";
 import { errorTable, exitCode, FatalError, MasterError } from "../../base/errors.js";
 import { hostPortText } from "../../base/host-port.js";
+import type { Subscription } from "../../cluster/control-plane.js";
 import { type ArrivingCall, NativeServer } from "../../net/grpc/server.js";
 import { BoundedListener } from "../../net/protocol/bounded-listener.js";
 import { LocalListener, NoSocketError } from "../../security/access/local-listener.js";
@@ -29,6 +30,7 @@ import {
   keepaliveTimeoutMs,
   requestBytesMax,
   requestsHeldBytesMax,
+  retiredConnectionMs,
   sessionMemoryMegabytesMax,
   shutdownSlackMs,
   streamsPerConnectionMax,
@@ -49,6 +51,7 @@ import { Watches } from "./watch.js";
 import { grpcPermissions } from "../../security/access/permissions.js";
 import type { Caller } from "../../security/access/callers.js";
 import { givenRequestId } from "../request-origin.js";
+import { clusterMovedError, whileRetired } from "../retirement.js";
 
 export interface GrpcServerOptions {
   /** Clock for client deadlines and idle connections. */
@@ -86,16 +89,16 @@ interface GrpcServerDeps extends AllocationDeps {
 
 /** The server can start before there is a leader: calls that need one wait for it. */
 export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDeps): GrpcServer {
-  const server = nativeServer(options, deps);
+  const native = nativeServer(options, deps);
+  // `NativeServer` implements the part of the `Server` class of grpc-js that this file uses.
+  const server = native as unknown as Server;
   const { security } = options;
   const bounds = { countMax: connectionsMax, perHostCountMax: connectionsPerHostMax };
   const listener = new BoundedListener(server, bounds, { ...deps, security });
   const local = options.localSocket && new LocalListener(options.localSocket, server);
   const largeAnswers = new LargeAnswers(deps.clock, (peer) => {
-    deps.log.warn(
-      { event: "unread-answer", peer },
-      "closed a connection that did not read a response",
-    );
+    const fields = { event: "unread-answer", peer };
+    deps.log.warn(fields, "closed a connection that did not read a response");
     listener.cut(peer);
     if (local) local.cut(peer);
   });
@@ -105,6 +108,7 @@ export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDep
   const fragments = new Fragments();
   const forwarder = new HeartbeatForwarder(deps.clock, security);
   const watches = new Watches(deps, gate);
+  const dismissal = dismissClients(native, watches, deps);
   const serviceDeps = {
     ...deps,
     fragments,
@@ -137,7 +141,8 @@ export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDep
     stop: async (graceMs) => {
       gate.stopping = true;
       setServing(false);
-      watches.endAll();
+      dismissal.close();
+      watches.endAll(new MasterError("leader_lost", stoppingText));
       allocation.endAll();
       listener.stop(graceMs);
       if (local) local.stop(graceMs);
@@ -154,15 +159,20 @@ export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDep
   };
 }
 
+const stoppingText = "this member is stopping: resume on another one";
 const servedNames: readonly string[] = [serviceName, adminServiceName, allocationServiceName];
 
-/**
- * {@link NativeServer}, the gRPC server of this project, implements the part of the `Server` class
- * of grpc-js that this file uses.
- */
-function nativeServer({ networkClock }: GrpcServerOptions, deps: GrpcServerDeps): Server {
+/** Makes the clients of a retired master connect again, so that they can reach another one. */
+function dismissClients(server: NativeServer, watches: Watches, deps: ServerDeps): Subscription {
+  return whileRetired(deps, (home) => {
+    server.drainConnections(retiredConnectionMs, connectionAgeGraceMs);
+    watches.endAll(clusterMovedError(home));
+  });
+}
+
+function nativeServer({ networkClock }: GrpcServerOptions, deps: GrpcServerDeps): NativeServer {
   const disconnects = new DisconnectLog(deps);
-  const server = new NativeServer({
+  return new NativeServer({
     clock: networkClock,
     requestBytesMax,
     answerBytesMax,
@@ -192,7 +202,6 @@ function nativeServer({ networkClock }: GrpcServerOptions, deps: GrpcServerDeps)
       deps.log.error(fields, "the gRPC server failed because of an internal error");
     },
   });
-  return server as unknown as Server;
 }
 
 async function bind(listener: BoundedListener, options: GrpcServerOptions): Promise<number> {

@@ -37,7 +37,7 @@ import { requireCount } from "./convert.js";
 import { withoutSourceVersions } from "./move-filter.js";
 import { Slicer } from "./slicer.js";
 import { homeOf } from "../../state/model.js";
-import { clusterMovedRejection } from "../../state/outcome.js";
+import { clusterMovedError, requireNotRetired } from "../retirement.js";
 import { type EventStream, eventsOf, snapshotEvents } from "./watch-events.js";
 
 /** Events can also be written as encoded bytes: see `withReadyBytes` in call.ts. */
@@ -80,16 +80,13 @@ export class Watches {
   }
 
   /** Ends all watches, so that clients resume them on another member from their last version. */
-  endAll(): void {
-    for (const watcher of [...this.#hostByWatcher.keys()]) {
-      watcher.fail(
-        new MasterError("leader_lost", "this member is stopping: resume on another one"),
-      );
-    }
+  endAll(error: MasterError): void {
+    for (const watcher of [...this.#hostByWatcher.keys()]) watcher.fail(error);
   }
 
   async #start(watcher: Watcher, call: WatchCall, context: CallContext): Promise<void> {
     admitStream(call, this.#gate);
+    requireNotRetired(this.#deps);
     const fromVersion = requireCount(call.request.from_version, "from_version");
     if (this.#hostByWatcher.size >= watchersCountMax) {
       const text = `this master serves ${String(watchersCountMax)} watches, the maximum: use another master`;
@@ -214,8 +211,7 @@ class Watcher {
     };
     const isMoved = (): boolean => controlPlane.leader().movedTo !== undefined;
     const reject = (): void => {
-      const { code, message, details } = clusterMovedRejection(homeOf(controlPlane.local().state));
-      this.fail(new MasterError(code, message, details));
+      this.fail(clusterMovedError(homeOf(controlPlane.local().state)));
     };
     const rejectNew = fromVersion === 0 ? reject : undefined;
     const filtered = withoutSourceVersions(sink, { isMoved, rejectNew });

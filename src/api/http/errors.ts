@@ -7,6 +7,7 @@ import { errorTable, MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
 import { errorItemsCountMax, errorTextLengthMax, httpBodyBytesMax } from "../limits.js";
 import { internalErrorText } from "../request-origin.js";
+import { errorForClient } from "../retirement.js";
 
 /**
  * An error that only the REST API returns. Errors that the gRPC API also returns are
@@ -139,7 +140,7 @@ function bodyOf(
       throw thrown;
     });
   }
-  const error = MasterError.from(thrown);
+  const error = errorForClient(thrown);
   if (error.code === "internal" || error.code === "corrupt") {
     const fields = { event: "http-request-failed", path: request.url, requestId: request.id };
     log.error({ ...fields, error: thrown }, "HTTP request failed: internal error");

@@ -83,7 +83,7 @@ export function indexTotals(
  */
 const unavailableCodes: readonly ErrorCode[] = [
   ...(["no_leader", "not_leader", "leader_lost", "deadline", "stopping"] as const),
-  ...(["overloaded", "unimplemented", "wrong_state", "falling_behind"] as const),
+  ...(["overloaded", "unimplemented", "wrong_state", "cluster_moved", "falling_behind"] as const),
 ];
 
 async function orLastIfUnavailable<T>(listing: Promise<T>, last: T): Promise<T> {

@@ -17,6 +17,7 @@ import type { LocalApi } from "../grpc/local-api.js";
 import { Slicer } from "../grpc/slicer.js";
 import { callBudgetDefaultMs, callBudgetMaxMs, callBudgetMinMs } from "../limits.js";
 import { originOf } from "../request-origin.js";
+import { requireNotRetired } from "../retirement.js";
 import type { ReadMode } from "../read-policy.js";
 import { bodyOfGet, parseError } from "./body.js";
 import type { ClusterFigures } from "./figures.js";
@@ -198,6 +199,7 @@ export function readRoute({
     permission: "read",
     ...route,
     respond: (deps) => async (request) => {
+      if (!flagOf(request.query, "local")) requireNotRetired(deps);
       const view = await deps.reader.read(readModeOf(request.query, deps), request.context);
       await request.slicer.begin();
       return respond({ ...request, view }, deps);

@@ -20,6 +20,7 @@ import {
   httpRequestMs,
 } from "../limits.js";
 import { givenRequestId, opaqueIdField, requestIdField } from "../request-origin.js";
+import { retiredTo, whileRetired } from "../retirement.js";
 import {
   auditChanges,
   checkOrigins,
@@ -97,7 +98,8 @@ export function createHttpServer(options: HttpServerOptions, deps: Deps): HttpSe
   limitConnectionsPerHost(app.server, bounds, deps);
   const connections = countConnections(app.server);
   const phase = { stopping: false };
-  addResponseHeaders(app, phase);
+  addResponseHeaders(app, () => phase.stopping || retiredTo(deps) !== undefined);
+  closeIdleAtRetirement(app, deps);
   respondToErrors(app, deps.log);
   checkOrigins(app, openness);
   respondToUnserved(app, coordinationUrl);
@@ -149,7 +151,7 @@ function requestedPath({ url = "/", headers }: IncomingMessage): string {
   return isRoot && isBrowser ? `/_dashboard${url.slice(1)}` : url;
 }
 
-function addResponseHeaders(app: FastifyInstance, phase: { readonly stopping: boolean }): void {
+function addResponseHeaders(app: FastifyInstance, closesConnections: () => boolean): void {
   app.addHook("onRequest", (request, reply, done) => {
     if (request.id !== "") reply.header(requestIdField, request.id);
     const opaqueId = request.headers[opaqueIdField];
@@ -159,7 +161,18 @@ function addResponseHeaders(app: FastifyInstance, phase: { readonly stopping: bo
   app.addHook("onSend", (request, reply, _payload, done) => {
     if (request.routeOptions.url === "/") addVary(reply, "Accept");
     // In HTTP/1.1, only a response can announce that the connection will close.
-    if (phase.stopping) reply.header("connection", "close");
+    if (closesConnections()) reply.header("connection", "close");
+    done();
+  });
+}
+
+/** Otherwise, one request would fail on each connection in the pool of a client. */
+function closeIdleAtRetirement(app: FastifyInstance, deps: ServerDeps): void {
+  const subscription = whileRetired(deps, (_home, checksCount) => {
+    if (checksCount === 0) app.server.closeIdleConnections();
+  });
+  app.addHook("onClose", (_app, done) => {
+    subscription.close();
     done();
   });
 }

@@ -133,6 +133,11 @@ export class NativeServer {
     };
   }
 
+  /** See {@link Http2Server.drainConnections}. */
+  drainConnections(ageMsMin: number, graceMs: number): void {
+    this.#http2.drainConnections(ageMsMin, graceMs);
+  }
+
   tryShutdown(callback: (error?: Error) => void): void {
     this.#http2.whenClosed(callback);
   }

@@ -14,7 +14,8 @@ export class Http2Server {
   readonly #clock: Clock;
   readonly #limits: ConnectionLimits;
   readonly #handler: Http2Handler;
-  readonly #connections = new Set<Connection>();
+  /** Each connection with the monotonic time at which it was accepted. */
+  readonly #connections = new Map<Connection, number>();
   #timeoutChecksTimer: TimerHandle | undefined;
   #graceTimer: TimerHandle | undefined;
   #acceptedCount = 0;
@@ -41,7 +42,7 @@ export class Http2Server {
     this.#acceptedCount += 1;
     const ageMsMax = withJitter(this.#limits.ageMsMax, this.#acceptedCount);
     const connection = new Connection(socket, { ...this.#limits, ageMsMax }, owner);
-    this.#connections.add(connection);
+    this.#connections.set(connection, this.#clock.monotonicMs());
     this.#scheduleTimeoutChecks();
     if (this.#graceMs !== undefined) connection.drain(this.#graceMs);
   }
@@ -49,13 +50,21 @@ export class Http2Server {
   /** Closes each connection when its requests have ended, or after `graceMs`. */
   drain(graceMs: number): void {
     this.#graceMs = graceMs;
-    for (const connection of [...this.#connections]) connection.drain(graceMs);
+    for (const connection of [...this.#connections.keys()]) connection.drain(graceMs);
     const destroyAll = (): void => {
-      for (const connection of [...this.#connections]) connection.destroy();
+      for (const connection of [...this.#connections.keys()]) connection.destroy();
     };
     this.#graceTimer?.cancel();
     if (graceMs <= 0) destroyAll();
     else if (this.#connections.size > 0) this.#graceTimer = this.#clock.after(graceMs, destroyAll);
+  }
+
+  /** Like {@link drain}, but younger and later connections stay open. */
+  drainConnections(ageMsMin: number, graceMs: number): void {
+    const nowMs = this.#clock.monotonicMs();
+    for (const [connection, acceptedMs] of this.#connections) {
+      if (nowMs - acceptedMs >= ageMsMin) connection.drain(graceMs);
+    }
   }
 
   whenClosed(callback: () => void): void {
@@ -77,7 +86,7 @@ export class Http2Server {
   #scheduleTimeoutChecks(): void {
     this.#timeoutChecksTimer ??= this.#clock.after(sweepMs, () => {
       this.#timeoutChecksTimer = undefined;
-      for (const connection of [...this.#connections]) connection.sweep();
+      for (const connection of [...this.#connections.keys()]) connection.sweep();
       if (this.#connections.size > 0) this.#scheduleTimeoutChecks();
     });
   }

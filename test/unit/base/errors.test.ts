@@ -23,6 +23,7 @@ const rows: readonly (readonly [ErrorCode, keyof typeof grpcStatus, number, bool
   ["no_leader", "failedPrecondition", 503, true],
   ["stopping", "failedPrecondition", 503, true],
   ["leader_lost", "unavailable", 503, false],
+  ["cluster_moved", "unavailable", 503, true],
   ["version_conflict", "aborted", 409, false],
   ["wrong_state", "aborted", 400, false],
   ["cluster_blocked", "aborted", 403, false],

@@ -33,7 +33,7 @@ export type Interference = (
 ) => Promise<unknown> | "fail" | undefined;
 
 /** The move commands of one Raft master. `move` lets time pass until its request is committed. */
-export interface HarnessMove extends Pick<MoveToKubernetes, "cancel" | "close"> {
+export interface HarnessMove extends Pick<MoveToKubernetes, "cancel" | "close" | "isMoving"> {
   move(to: Home, moveId?: number): Promise<MoveView>;
 }
 
@@ -107,6 +107,9 @@ export class TwoHomes implements KubernetesWorld {
     });
     this.moves[at] = {
       move: (to, moveId) => this.raft.settle(move.move(to, { deadlineMs: undefined, moveId })),
+      get isMoving() {
+        return move.isMoving;
+      },
       cancel: (options) => move.cancel(options),
       close: () => {
         move.close();

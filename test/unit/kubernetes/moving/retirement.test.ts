@@ -1,0 +1,57 @@
+/** Only the source of a finished move is retired. */
+import { afterEach, beforeEach, expect, it } from "vitest";
+
+import { retiredTo } from "../../../../src/api/retirement.js";
+import { assertDefined } from "../../../../src/base/assert.js";
+import type { Home } from "../../../../src/state/model.js";
+import { closeWithoutLeader, noDeadline } from "../../../support/kubernetes/moving/move-scenes.js";
+import { TwoHomes } from "../../../support/kubernetes/moving/two-homes.js";
+
+let homes: TwoHomes;
+
+beforeEach(async () => {
+  homes = await TwoHomes.start();
+});
+
+afterEach(() => homes.close());
+
+function retirements(): Record<Home, (Home | undefined)[]> {
+  const { raft, kubernetes, moves } = homes;
+  return {
+    raft: [0, 1, 2].map((at) => {
+      const { controlPlane } = raft.member(at);
+      return retiredTo({ controlPlane, moveAdmin: assertDefined(moves[at], "it runs") });
+    }),
+    kubernetes: kubernetes.places.map((at) => {
+      const { controlPlane, move } = kubernetes.member(at);
+      return retiredTo({ controlPlane, moveAdmin: move });
+    }),
+  };
+}
+
+it("retires each side when the other one leads, and no master earlier", async () => {
+  const { raft, kubernetes } = homes;
+  const seen = new Set<Home | undefined>();
+  const subscription = kubernetes.plane(0).onLeaderChange(() => {
+    seen.add(retirements().kubernetes[0]);
+  });
+  await closeWithoutLeader(homes);
+  subscription.close();
+  expect([...seen]).toEqual([undefined]);
+  expect(retirements().raft).toEqual([undefined, undefined, undefined]);
+
+  kubernetes.heal();
+  await homes.moveOut();
+  const onKubernetes = {
+    raft: ["kubernetes", "kubernetes", "kubernetes"],
+    kubernetes: [undefined, undefined],
+  };
+  expect(retirements()).toEqual(onKubernetes);
+
+  await raft.settle(kubernetes.member(0).move.move("raft", noDeadline));
+  expect(retirements()).toEqual(onKubernetes);
+  await homes.startArriving(4);
+  await raft.leader([4]);
+  await homes.pass(500);
+  expect(retirements().kubernetes).toEqual(["raft", "raft"]);
+});
