@@ -26,7 +26,6 @@ export const peerConnectionsMax = 1_024;
 export const peerConnectionsPerHostMax = 256;
 /** Lifetime of a connection whose only purpose is to make a removed member send its hello. */
 export const removedGreetingMs = 2000;
-export const peerAddressesMax = 6;
 export const memberTextCharsMax = 1024;
 /**
  * Time that is added to the timeout of a request to list or change members, so that its response
@@ -38,8 +37,8 @@ export const frameMessagesMax = 1024;
 /** Size after which a frame (a batch of messages that is sent at once) accepts no more messages. */
 export const frameFullBytes: number = 1024 * 1024;
 /**
- * First timeout ("patience") of a connection attempt. It doubles after each attempt without any
- * response.
+ * First timeout ("patience") of a connection attempt. It doubles after each round through the
+ * addresses of a peer in which an attempt got no response.
  */
 export const openingPatienceMinMs: number = 2000;
 export const openingPatienceMaxMs: number = 60_000;

@@ -9,7 +9,6 @@
  */
 import { type ClientWritableStream, type Metadata, type ServiceError, status } from "@grpc/grpc-js";
 
-import { assertDefined } from "../../base/assert.js";
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import { hostPortText, splitAddress } from "../../base/host-port.js";
@@ -29,7 +28,6 @@ import {
   openingPatienceMinMs,
   openingStaleMs,
   outboxBytesMax,
-  peerAddressesMax,
   peerClientOptions,
   reconnectBackoffMaxMs,
   reconnectBackoffMinMs,
@@ -38,6 +36,7 @@ import {
 import { encodeLineage, encodePosition } from "./lineage-codec.js";
 import { decodeNewerMaster, encodeReport } from "./member-codec.js";
 import { encodeMessage } from "./message-codec.js";
+import { PeerAddresses } from "./peer-addresses.js";
 import { PlainLink } from "./plain/link.js";
 import { plainTokenKey, plainVersion, plainVersionKey } from "./plain/records.js";
 import type {
@@ -111,6 +110,8 @@ export class PeerLink {
   #state: LinkState = { kind: "closed" };
   #backoffMs = reconnectBackoffMinMs;
   #openTimeoutMs = openingPatienceMinMs;
+  /** True if an attempt has timed out in this round through the addresses. */
+  #hasTimedOut = false;
   /** True after the stream has broken, so that the next failed attempt reports the peer as lost. */
   #isLostOnFailure = false;
   #dropped = 0;
@@ -144,13 +145,18 @@ export class PeerLink {
 
   /**
    * Reconnects at once after the peer has sent a hello, because the usual backoff could outlast the
-   * next election. The peer may have moved to one of `addresses`, most likely to the last one.
+   * next election. A hello from a new IP address redirects the link to it, because DNS may still
+   * return the previous one.
    */
-  onPeerAlive(addresses: readonly string[]): void {
+  onPeerAlive(seenAddress: string, reportedAddress: string): void {
     const state = this.#state;
-    for (const address of addresses) this.#addresses.add(address);
-    this.#backoffMs = reconnectBackoffMinMs;
-    this.#openTimeoutMs = openingPatienceMinMs;
+    const hasMoved = this.#addresses.noteHello(seenAddress, reportedAddress);
+    this.#resetDelays();
+    if (hasMoved && state.kind !== "up") {
+      this.#isLostOnFailure = false;
+      this.#redirect(seenAddress);
+      return;
+    }
     if (state.kind === "waiting") this.#openAtNextAddress(state.timer);
     if (state.kind !== "opening") return;
     // An old connection attempt is aborted, because it may have begun before the peer's machine
@@ -190,7 +196,7 @@ export class PeerLink {
       this.#onStreamEnd(stream, error);
     });
     const timer = this.#clock.after(this.#openTimeoutMs, () => {
-      this.#openTimeoutMs = Math.min(2 * this.#openTimeoutMs, openingPatienceMaxMs);
+      this.#hasTimedOut = true;
       this.#abortAttempt(stream, timer);
     });
     this.#state = { kind: "opening", stream, timer, sinceMs: this.#clock.monotonicMs() };
@@ -202,11 +208,10 @@ export class PeerLink {
       const reachedAt = stream.getPeer();
       const isSecured = stream.getAuthContext()?.transportSecurityType !== undefined;
       const plain = this.#openPlain(reachedAt, metadata, isSecured);
-      // Remembers the IP address, which also works if DNS fails.
-      if (/:\d+$/.test(reachedAt)) this.#addresses.add(hostPortText(splitAddress(reachedAt)));
+      if (/:\d+$/.test(reachedAt))
+        this.#addresses.noteReached(hostPortText(splitAddress(reachedAt)));
       this.#state = { kind: "up", stream, plain, outstandingBytes: 0 };
-      this.#backoffMs = reconnectBackoffMinMs;
-      this.#openTimeoutMs = openingPatienceMinMs;
+      this.#resetDelays();
       this.#isLostOnFailure = false;
       this.#log.info({ event: "peer-connected", ...this.#logFields() }, "connected to a peer");
     });
@@ -372,8 +377,8 @@ export class PeerLink {
     const fields = { event: "peer-refused-hello", reason: error.details, ...this.#logFields() };
     // Members that start at the same time can meet before they have formed their cluster.
     if (code === "noCluster") this.#log.debug(fields, "a peer is still starting");
-    // While a peer does not respond, the link keeps trying its previous addresses. Other members
-    // may use these addresses now, so this refusal is expected.
+    // While a peer does not respond, the link keeps trying its last address. Another member may
+    // use this address now, so this refusal is expected.
     else if (code === "wrongReceiver") {
       this.#log.debug(
         { ...fields, event: "peer-not-there" },
@@ -406,8 +411,7 @@ export class PeerLink {
     const state = this.#state;
     if (state.kind === "closed") return;
     if (state.kind !== "waiting" && this.#addresses.current === address) return;
-    this.#backoffMs = reconnectBackoffMinMs;
-    this.#openTimeoutMs = openingPatienceMinMs;
+    this.#resetDelays();
     this.#addresses.turnTo(address);
     if (state.kind === "up") {
       state.plain?.close();
@@ -419,7 +423,7 @@ export class PeerLink {
 
   /**
    * Opens the stream on a new client, because grpc-js may delay the next attempt of the previous
-   * client with its own backoff.
+   * client with its own backoff, and may use its cached DNS result.
    */
   #openOnNewClient(): void {
     this.#client.close();
@@ -429,8 +433,18 @@ export class PeerLink {
 
   #openAtNextAddress(timer: TimerHandle): void {
     timer.cancel();
+    if (this.#addresses.isLast && this.#hasTimedOut) {
+      this.#openTimeoutMs = Math.min(2 * this.#openTimeoutMs, openingPatienceMaxMs);
+      this.#hasTimedOut = false;
+    }
     this.#addresses.turn();
     this.#openOnNewClient();
+  }
+
+  #resetDelays(): void {
+    this.#backoffMs = reconnectBackoffMinMs;
+    this.#openTimeoutMs = openingPatienceMinMs;
+    this.#hasTimedOut = false;
   }
 
   #createClient(): PeerServiceClient {
@@ -488,52 +502,4 @@ function* framesOf(
 function estimatedBytes(message: Message): number {
   if (message.kind !== "append") return 64;
   return message.entries.reduce((sum, entry) => sum + entry.data.length + 32, 64);
-}
-
-/**
- * Possible addresses of a peer: the one in the applied membership, and others from probes and from
- * its hellos. The link tries them in turn. A wrong address is harmless, because a member rejects a
- * hello that is meant for another member.
- */
-class PeerAddresses {
-  /** The recorded address (from the applied membership) first, then the others, newest first. */
-  #all: readonly string[];
-  #current: string;
-
-  constructor(recorded: string) {
-    this.#all = [recorded];
-    this.#current = recorded;
-  }
-
-  get current(): string {
-    return this.#current;
-  }
-
-  get recorded(): string {
-    return assertDefined(this.#all[0], "member has no address");
-  }
-
-  get isLast(): boolean {
-    return this.#current === this.#all.at(-1);
-  }
-
-  record(address: string): void {
-    const others = this.#all.slice(1).filter((other) => other !== address);
-    this.#all = [address, ...others];
-  }
-
-  add(address: string): void {
-    if (address === "" || this.#all.includes(address)) return;
-    this.#all = [this.recorded, address, ...this.#all.slice(1)].slice(0, peerAddressesMax);
-  }
-
-  turn(): void {
-    const next = this.#all[this.#all.indexOf(this.#current) + 1];
-    this.#current = next ?? this.recorded;
-  }
-
-  turnTo(address: string): void {
-    this.add(address);
-    this.#current = address;
-  }
 }

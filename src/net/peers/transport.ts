@@ -273,7 +273,7 @@ export class GrpcTransport implements Transport {
     this.#facts.set(member, { nodeId, grpcAddress, peerAddress, featureVersion, release, zone });
     if (known === undefined) this.#openGuest({ memberId: member, nodeId, address: peerAddress });
     else if (wasOutdated) this.#openLink(known);
-    this.#links.get(member)?.onPeerAlive([hello.seenAddress, peerAddress]);
+    this.#links.get(member)?.onPeerAlive(hello.seenAddress, peerAddress);
     return undefined;
   }
 

@@ -12,6 +12,7 @@ import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 import { MasterError } from "../../../../src/base/errors.js";
 import type { Message } from "../../../../src/raft/types.js";
 import {
+  openingPatienceMaxMs,
   openingPatienceMinMs,
   reconnectBackoffMaxMs,
   reconnectBackoffMinMs,
@@ -99,6 +100,73 @@ describe("a probe of another service", () => {
     const probing = one.transport.probe(`127.0.0.1:${String(port)}`, 2000);
     const thrown = await probing.catch((error: unknown) => error);
     expect(MasterError.from(thrown).details["service"]).toBe(service);
+  });
+});
+
+describe("a member that restarts at new addresses", () => {
+  /** Like the address of a deleted pod, where an attempt ends only by its timeout. */
+  async function silenceAt(address: string, dialed: string[]): Promise<void> {
+    const sockets: Socket[] = [];
+    const server = createServer((socket) => {
+      sockets.push(socket.on("error", () => undefined));
+      dialed.push(address);
+    });
+    onTestFinished(() => {
+      for (const socket of sockets) socket.destroy();
+      server.close();
+    });
+    await once(server.listen(Number(address.split(":")[1]), "127.0.0.1"), "listening");
+  }
+
+  /** Member 2 runs at each address once, and stops. Its recorded address never responds. */
+  async function afterRestarts(
+    msPerPoll: number,
+  ): Promise<{ one: Peer; dialed: string[]; round: string[] }> {
+    const all = await formationOf(5);
+    const cluster = { ...all, members: all.members.slice(0, 2) };
+    const dialed: string[] = [];
+    await silenceAt(addressOf(all, 1), dialed);
+    const one = await members.listen(1, addressOf(all, 0));
+    one.transport.join(cluster);
+    for (const at of [2, 3, 4]) {
+      const address = addressOf(all, at);
+      const two = await members.listen(2, address);
+      two.transport.join(cluster);
+      await eventually("it is reached", () => {
+        one.clock.advance(at === 2 ? reconnectBackoffMaxMs : msPerPoll);
+        return one.transport.connectedAt(2) === address ? true : undefined;
+      });
+      one.lost.length = 0;
+      await two.transport.close();
+      await eventually("it is lost", () => (one.lost.length > 0 ? true : undefined));
+      await silenceAt(address, dialed);
+    }
+    return { one, dialed, round: [addressOf(all, 1), addressOf(all, 4)] };
+  }
+
+  it("is reached at its newest address without a timeout", async () => {
+    const { one } = await afterRestarts(0);
+    expect(one.logged.filter((event) => event === "peer-connected")).toHaveLength(3);
+  });
+
+  it("is dialed only at its recorded and its last address", async () => {
+    const { one, dialed, round } = await afterRestarts(reconnectBackoffMaxMs);
+    dialed.length = 0;
+    await eventually("it is dialed for several rounds", () => {
+      one.clock.advance(openingPatienceMaxMs / 4);
+      return dialed.length > 8 && round.every((address) => dialed.includes(address))
+        ? true
+        : undefined;
+    });
+    expect(new Set(dialed)).toEqual(new Set(round));
+  });
+
+  it("gets a longer timeout only after both addresses were tried", async () => {
+    const { one } = await afterRestarts(reconnectBackoffMaxMs);
+    one.logged.length = 0;
+    const twoRoundsMs = (1 + 1 + 2 + 2) * openingPatienceMinMs + reconnectBackoffMaxMs * 2;
+    for (let ms = 0; ms < twoRoundsMs; ms += 10) one.clock.advance(10);
+    expect(one.logged.filter((event) => event === "peer-silent")).toHaveLength(4);
   });
 });
 
