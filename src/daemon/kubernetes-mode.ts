@@ -28,6 +28,7 @@ import {
 import type { Audit } from "../security/audit/audit-log.js";
 import type { Controller } from "../data-nodes/controller.js";
 import { startCustomResources } from "../kubernetes/objects/custom-resources.js";
+import { FinalizerRelease } from "../kubernetes/objects/finalizer-release.js";
 import { MissingLeader } from "../kubernetes/objects/missing-leader.js";
 import type { FindingsMonitor } from "../api/findings/monitor.js";
 import type { ProcessLogger } from "../host/logger.js";
@@ -122,13 +123,15 @@ export interface Kubectl {
  * API client, so that no connections are shared with the replicated log.
  */
 export function openKubectl(config: MasterConfig, deps: KubectlDeps): Kubectl {
-  const { controlPlane, controller, audit, log, soon, onBug, monitor } = deps;
+  const { controlPlane, controller, audit, soon, onBug, monitor } = deps;
   const { access, namespace, cluster } = placeOf(config, ownPod());
   if (access.server === "") return { close: () => Promise.resolve() };
   const kube = new KubeClient(access, systemClock);
   const memory = new MemoryGuard(deps);
   const names = { namespace, clusterName: cluster, nodeId: config.nodeId };
-  const shared = { ...names, controlPlane, kube, onBug, clock: systemClock };
+  const log = deps.log.child({ component: "custom-resources" });
+  const shared = { ...names, controlPlane, kube, log, onBug, clock: systemClock };
+  const finalizers = new FinalizerRelease(shared);
   const missingLeader = new MissingLeader(shared);
   const resources = startCustomResources({
     ...shared,
@@ -137,7 +140,6 @@ export function openKubectl(config: MasterConfig, deps: KubectlDeps): Kubectl {
     findings: async () => (await monitor.report(false).catch(() => undefined))?.findings ?? [],
     defer: soon,
     audit,
-    log: log.child({ component: "custom-resources" }),
     copiesOn: (nodeId) => controller.leader().view()?.load(nodeId).held.size,
     isAwaited: (nodeId) => (controller.leader().view()?.load(nodeId).awaited ?? 0) > 0,
   });
@@ -145,7 +147,7 @@ export function openKubectl(config: MasterConfig, deps: KubectlDeps): Kubectl {
     close: async () => {
       resources.close();
       missingLeader.close();
-      await missingLeader.noteStop();
+      await Promise.all([missingLeader.noteStop(), finalizers.close()]);
       kube.close();
     },
   };

@@ -124,7 +124,7 @@ function describeKubectl(): void {
       expect(ready).toBe("quidditchindex.quidditch.io/products condition met\n");
       await until("health", "green");
       expect(await kubectl("get qidx")).toBe(
-        "NAME  INDEX  STATE  HEALTH  SHARDS  REPLICAS  ACTIVE  AGE\n" +
+        "NAME  INDEX  STATE  HEALTH  SHARDS  REPLICAS  ACTIVE  AGE  MESSAGE\n" +
           "products  products  ACTIVE  green  3  1  6/6  AGE\n",
       );
       const again = await kubectl("apply -f -", file);

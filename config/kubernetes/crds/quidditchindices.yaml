@@ -52,7 +52,6 @@ spec:
         - name: Message
           type: string
           jsonPath: .status.message
-          priority: 1
       schema:
         openAPIV3Schema:
           type: object
@@ -161,7 +160,7 @@ spec:
                   description: Active copies of all, as in 9/10.
                 message:
                   type: string
-                  description: Why the index is not as asked, or not ready.
+                  description: Why the index is not as asked, is not ready, or has unassigned replicas.
                 version:
                   type: integer
                   format: int64

@@ -73,6 +73,7 @@ class ResourceController {
    */
   readonly #throttledUntilMs = new Map<Subject, number>();
   #rejectedCheck: TimerHandle | undefined;
+  #replicasCheck: TimerHandle | undefined;
   #watch: Subscription | undefined;
   #areViewsShown: boolean;
   #isWorking = false;
@@ -168,6 +169,7 @@ class ResourceController {
     this.#watch?.close();
     for (const mirror of Object.values(this.#mirrors)) mirror.close();
     this.#rejectedCheck?.cancel();
+    this.#replicasCheck?.cancel();
     this.#reportTimer?.cancel();
     for (const timer of this.#timers.values()) timer.cancel();
   }
@@ -230,8 +232,19 @@ class ResourceController {
     });
   }
 
+  /** The reason for unassigned replicas can change while their shards stay the same. */
+  #checkReplicasSoon(): void {
+    const { yellow } = this.#indices;
+    if (yellow.size === 0 || this.#replicasCheck !== undefined) return;
+    this.#replicasCheck = this.#deps.clock.after(limits.replicasCheckMs, () => {
+      this.#replicasCheck = undefined;
+      for (const name of [...yellow]) this.#add(`index/${name}`);
+    });
+  }
+
   #noteChange(change: Change): void {
     if (isBookkeeping(change)) return;
+    if (["node", "intent", "settings"].includes(change.kind)) this.#checkReplicasSoon();
     this.#events.noteChange(change);
     switch (change.kind) {
       case "index":

@@ -63,6 +63,7 @@ const kubectl = { name: "kubectl", via: "kubernetes", roles: [] };
 export class IndexReconciler {
   readonly #deps: IndexReconcilerDeps;
   readonly #rejected = new Set<string>();
+  readonly #yellow = new Set<string>();
   /** Indices whose object was deleted since this process became the leader. */
   readonly #withDeletedObject = new Set<string>();
 
@@ -77,11 +78,17 @@ export class IndexReconciler {
     return this.#rejected;
   }
 
+  /** Names of the indices whose message can change with the nodes and the allocation rules. */
+  get yellow(): ReadonlySet<string> {
+    return this.#yellow;
+  }
+
   async reconcile(indexName: string): Promise<void> {
     const { controlPlane, claims, mirror, writer } = this.#deps;
     const objects = claims.of(indexName);
     if (!objects.every(({ name }) => mirror.isCurrent(name))) return;
     this.#rejected.delete(indexName);
+    this.#yellow.delete(indexName);
     const { state } = controlPlane.local();
     const index = state.indices.get(indexName);
     if (index === undefined) this.#withDeletedObject.delete(indexName);
@@ -151,14 +158,13 @@ export class IndexReconciler {
 
   async #reconcileSpec(pair: IndexWithObject): Promise<void> {
     const { object, index, state } = pair;
-    const { writer } = this.#deps;
     if (object.metadata.deletionTimestamp !== undefined) {
       await this.#reconcileDeletion(pair);
       return;
     }
     const metadataPatch = this.#missingMetadata(object);
     if (metadataPatch !== undefined) {
-      await writer.patch(object, { metadata: metadataPatch });
+      await this.#protect(object, metadataPatch);
       return;
     }
     const last = lastResultOf(object);
@@ -182,6 +188,14 @@ export class IndexReconciler {
       const isDone = await this.#propose(pair, command, { reason: "Created", message });
       if (isDone) await this.#warn(object, [...warnings, ...newIndexWarnings(state, command)]);
     }
+  }
+
+  /** Does not restore a finalizer that a master has released (finalizer-release.ts). */
+  async #protect(object: IndexObject, metadata: Fields): Promise<void> {
+    const { writer } = this.#deps;
+    const wasProtected = object.metadata.labels?.[clusterLabel] !== undefined;
+    if (wasProtected && (await writer.isNamespaceTerminating(object.name, { shards: 1 }))) return;
+    await writer.patch(object, { metadata });
   }
 
   async #warn(object: IndexObject, warnings: readonly string[]): Promise<void> {
@@ -296,6 +310,7 @@ export class IndexReconciler {
   async #updateStatus(pair: IndexWithObject, outcome: SpecResult | undefined): Promise<void> {
     const { object, state } = pair;
     const status = indexStatusOf(object, { ...pair, outcome, wallMs: this.#deps.clock.wallMs() });
+    if (status.health === "yellow") this.#yellow.add(pair.indexName);
     // Compare without the version of the cluster state, because a new version alone needs no write.
     const { version } = object.status ?? {};
     const patch = mergePatchOf({ ...object.status }, { ...status, version });

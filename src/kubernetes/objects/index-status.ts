@@ -2,7 +2,9 @@
  * Builds the `status` of a QuidditchIndex: the state of its index, and the result for its `spec`.
  */
 import { indexHealth, whyUnassigned } from "../../state/health.js";
+import { replicaWarnings } from "../../state/index-outlook.js";
 import { assert } from "../../base/assert.js";
+import { counted } from "../../base/counted.js";
 import { sortedStrings } from "../../base/sorted.js";
 import { isActive, primaryOf, type ClusterState, type IndexRecord } from "../../state/model.js";
 import { conditionsOf, type Finding } from "./kube-object.js";
@@ -41,7 +43,8 @@ export function indexStatusOf(object: IndexObject, sources: StatusSources): Inde
     index: indexName,
     ...acceptedOf(object, index, outcome),
     state,
-    message: findings.find(({ status }) => status !== "True")?.message ?? "",
+    message:
+      findings.find(({ status }) => status !== "True")?.message ?? replicasMessageOf(sources),
     ...(index === undefined ? {} : shardStatusOf(index)),
     conditions: conditionsOf(object.status?.conditions, findings, wallMs),
   };
@@ -105,6 +108,22 @@ function readinessOf({ index, outcome }: StatusSources, state: IndexObjectState)
     (why === "" ? "" : `; shard ${first.number}: ${why}`);
   const reason = state === "CREATING" ? "Creating" : "PrimariesMissing";
   return { type, status: "False", reason, message };
+}
+
+/** Says how many replicas have no node, and why. Empty if all have one. */
+function replicasMessageOf({ index, state }: StatusSources): string {
+  if (index === undefined) return "";
+  const unassigned = index.shards.flatMap(({ number, copies }) =>
+    copies.flatMap((copy) => (copy.state === "UNASSIGNED" ? [{ number, copy }] : [])),
+  );
+  if (unassigned.length === 0) return "";
+  const failed = unassigned.find(({ copy }) => copy.detail !== "");
+  const why =
+    replicaWarnings(state, index)[0] ??
+    (failed === undefined ? "" : `shard ${failed.number}: ${failed.copy.detail}; `) +
+      `for details: quidditch-admin shard explain ${index.name}`;
+  const all = counted(index.shards.length * index.settings.numberOfReplicas, "replica");
+  return `${unassigned.length} of ${all} unassigned; ${why}`.slice(0, limits.messageLengthMax);
 }
 
 function syncedConditionOf(outcome: SpecResult | undefined): ConditionDraft[] {

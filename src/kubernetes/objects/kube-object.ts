@@ -119,6 +119,11 @@ export function responseError({ status, body, retryAfterMs }: KubeResponse): Mas
   return new MasterError("wrong_state", `${text}${remedyOf(status)}`, { status, retryAfterMs });
 }
 
+/** True if the server has rejected a creation because the namespace is being deleted. */
+export function isNamespaceTerminating({ status, body }: KubeResponse): boolean {
+  return status === 403 && / namespace \S+ because it is being terminated/.test(body.message ?? "");
+}
+
 function remedyOf(status: number): string {
   if (status === 403) return "; grant this account the permissions in config/kubernetes";
   if (status === 404)

@@ -27,12 +27,21 @@ export const limits = {
   callTimeoutMs: 10_000,
   /** For each of the two calls of a master that stops. */
   stopCallMs: 300,
+  /** Time between two checks whether the namespace is being deleted. */
+  namespaceCheckMs: 2_000,
+  /** Maximum time for this check in a master that stops. */
+  stopCheckMs: 600,
+  /** Maximum time for the check and the removal of finalizers in a master that stops. */
+  stopReleaseMs: 1_100,
+  parallelReleasesCount: 8,
   proposeBudgetMs: 8_000,
   /** Delay after a failed attempt, doubled up to the maximum. */
   retryBaseMs: 1_000,
   retryMaxMs: 60_000,
   /** Delay between a change of the cluster and the next attempt to apply rejected index specs. */
   rejectedCheckMs: 1_000,
+  /** Delay between a change of nodes or rules and the update of messages about replicas. */
+  replicasCheckMs: 1_000,
   /** Maximum length of a message in a status or an event, in characters. */
   messageLengthMax: 1_000,
   /** Time after which the controller yields to the event loop. */

@@ -10,6 +10,7 @@ import {
   clusterLabel,
   fieldManager,
   type Fields,
+  isNamespaceTerminating,
   type KubeObject,
   responseError,
   timeText,
@@ -163,6 +164,18 @@ export class KindWriter {
     // Success, a name conflict and a quota error all show that the server still accepts this kind.
     if (status === 201 || status === 409 || message.includes("quota")) return undefined;
     throw responseError(answer);
+  }
+
+  /**
+   * Checks only the namespace, with the same dry run.
+   *
+   * @throws MasterError if the server fails or is overloaded.
+   */
+  async isNamespaceTerminating(name: string, spec: object): Promise<boolean> {
+    const answer = await this.#write("POST", "?dryRun=All", this.#bodyOf(name, {}, spec));
+    if (answer === undefined) return false;
+    if (answer.status === 429 || answer.status >= 500) throw responseError(answer);
+    return isNamespaceTerminating(answer);
   }
 
   async #patch(object: KubeObject, subresource: string, patch: Fields): Promise<void> {

@@ -56,6 +56,8 @@ export class ModelServer {
   readonly #collections = new Map<string, Collection>();
   readonly #watchers = new Map<ServerWatcher, Collection>();
   readonly #removedPlurals = new Set<string>();
+  /** Namespaces that are being deleted, and still have their objects. */
+  readonly terminatingNamespaces: Set<string> = new Set();
   readonly #removedNamespaces = new Set<string>();
   readonly #resets = new Set<() => void>();
   /** Requests that wait for etcd; undefined = it answers. */
@@ -287,14 +289,22 @@ export class ModelServer {
     return collection.list(query, this.#version);
   }
 
+  #checkNamespace(namespace: string, name: string): void {
+    if (this.#removedNamespaces.has(namespace)) {
+      throw new Refusal(404, `namespaces "${namespace}" not found`);
+    }
+    if (this.terminatingNamespaces.has(namespace)) {
+      const why = `in namespace ${namespace} because it is being terminated`;
+      throw new Refusal(403, `"${name}" is forbidden: unable to create new content ${why}`);
+    }
+  }
+
   #create({ resource, collection, query }: Target, sent: Sent): StoredObject {
     const { generateName, name: asked } = (sent.metadata ?? {}) as Record<string, string>;
     const { resourceVersion = "" } = sent.metadata ?? {};
     this.#uids += 1;
     const name = asked ?? `${generateName ?? ""}${this.#uids.toString(36).padStart(5, "0")}`;
-    if (this.#removedNamespaces.has(collection.namespace)) {
-      throw new Refusal(404, `namespaces "${collection.namespace}" not found`);
-    }
+    this.#checkNamespace(collection.namespace, name);
     if (resourceVersion !== "") {
       throw new Refusal(500, "resourceVersion should not be set on objects to be created");
     }
@@ -317,6 +327,7 @@ export class ModelServer {
       ...(resource.hasStatus && { managedFields: withManager([], query) }),
     };
     if (resource.hasStatus) delete fields["status"];
+    if (query.has("dryRun")) return { ...fields, metadata: { ...metadata, resourceVersion: "" } };
     return this.#store(collection, "ADDED", { ...fields, metadata });
   }
 
