@@ -6,10 +6,10 @@
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 
 import { assertDefined } from "../../src/base/assert.js";
-import { builtProgram } from "../upgrade/build.js";
+import { builtCheckout } from "../upgrade/build.js";
 import { type ProbedBuild, startBuild } from "./probes.js";
 
 const commands = `status, member list, member add, member remove, member replace, member transfer,
@@ -29,7 +29,7 @@ const pathParts: Readonly<Record<string, string>> = {
 const commit = assertDefined(process.argv[2], "a commit");
 const scratch = mkdtempSync(join(tmpdir(), "quidditch-release-"));
 try {
-  const build = await startBuild(dirname(builtProgram(process.argv[3] ?? commit, scratch)));
+  const build = await startBuild(join(builtCheckout(process.argv[3] ?? commit, scratch), "dist"));
   try {
     const lines: string[] = [];
     for (const probe of await probesOf(build)) {
