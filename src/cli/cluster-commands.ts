@@ -155,7 +155,7 @@ export const clusterCommands: readonly Command[] = [
     flags: ["to", "cancel", "accept-data-loss"],
     flagTexts: {
       "accept-data-loss": "with --cancel: return to Raft even if the new log is damaged",
-      timeout: "maximum time to wait; the move continues afterwards (10m)",
+      timeout: "maximum time to wait; a started move continues afterwards (10m)",
     },
     summary: "Move the cluster state between Raft and the Kubernetes API",
     details: [
@@ -166,7 +166,8 @@ export const clusterCommands: readonly Command[] = [
       "waits until you start masters in Kubernetes mode.",
       "",
       "To move to Raft, first start one master with --from-kubernetes and an empty data",
-      "directory. Then run this command with --to raft.",
+      "directory. Then run this command with --to raft. It starts the move only when that master",
+      "has copied the state.",
       "",
       "--cancel works until the new masters lead the cluster. If objects of the log were deleted",
       "during a move to Kubernetes, it needs --accept-data-loss: changes that masters in Kubernetes",

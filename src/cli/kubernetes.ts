@@ -12,6 +12,7 @@ import {
   followCallMsMax,
   followIntervalMs,
   followTimeoutDefaultMs,
+  moveCallMsMin,
   rewriteTimeoutDefaultMs,
 } from "./limits.js";
 import { MasterClient } from "./master-client.js";
@@ -29,10 +30,9 @@ export async function moveCluster(first: MoveRequest, given: CommandContext): Pr
   const { clock, terminal, connection } = given;
   const startMs = clock.monotonicMs();
   const context = { ...given, endMs: given.endMs ?? startMs + followTimeoutDefaultMs };
-  terminal.interruptNote =
-    "to" in request
-      ? "the move continues; to cancel it: quidditch-admin cluster move --cancel"
-      : "the move may not be cancelled yet; repeat this command";
+  terminal.interruptNote = interruptNoteOf(request, false);
+  /** True if the move to Raft had not started at the last response. */
+  let isWaiting = false;
   let endpoints = connection.endpoints;
   let lastText = "";
   let hasStarted = false;
@@ -53,17 +53,46 @@ export async function moveCluster(first: MoveRequest, given: CommandContext): Pr
         show(response, () => [response.text], context);
         return;
       }
-      if (response.text !== "" && response.text !== lastText) say(response.text, context);
+      if (!["", lastText].includes(response.text)) say(response.text, context);
       lastText = response.text;
       request = following(request, response);
+      isWaiting = waitsForRaftMaster(request, response);
+      terminal.interruptNote = interruptNoteOf(request, isWaiting);
+      if (isWaiting) requireTimeToStart(lastText, context);
     }
     const leftMs = Math.max(0, context.endMs - clock.monotonicMs());
     if (redirect === "") await pause(clock, Math.min(followIntervalMs, leftMs));
   }
-  throw unfinishedError(request, lastText);
+  throw unfinishedError(request, lastText, isWaiting);
 }
 
-function unfinishedError(request: MoveRequest, lastText: string): FatalError {
+function waitsForRaftMaster(request: MoveRequest, { home }: MoveClusterResponse__Output): boolean {
+  return "to" in request && request.to === "raft" && home === "kubernetes";
+}
+
+/** Ends the wait before a call whose result would remain unknown. */
+function requireTimeToStart(
+  reason: string,
+  { clock, endMs }: CommandContext & { readonly endMs: number },
+): void {
+  if (endMs - clock.monotonicMs() >= followIntervalMs + moveCallMsMin) return;
+  const text = `the move was not started (${reason}). Start that master, and repeat this command`;
+  throw new FatalError(exitCode.temporary, text);
+}
+
+function interruptNoteOf(request: MoveRequest, isWaiting: boolean): string {
+  if (!("to" in request)) return "the move may not be cancelled yet; repeat this command";
+  return isWaiting
+    ? "the move had not started at the last check; to check again: quidditch-admin status"
+    : "the move continues; to cancel it: quidditch-admin cluster move --cancel";
+}
+
+function unfinishedError(request: MoveRequest, lastText: string, isWaiting: boolean): FatalError {
+  if (isWaiting) {
+    const text =
+      "the master no longer responds, and the move may have started. Repeat this command";
+    return new FatalError(exitCode.temporary, text);
+  }
   const state = lastText === "" ? "" : ` (${lastText})`;
   const what = "to" in request ? "the move" : "the cancellation";
   const text = `${what} has not finished${state}. It continues. Repeat this command to follow it`;
@@ -85,7 +114,7 @@ async function callMove(
   const budgetMs = Math.min(followCallMsMax, leftMs);
   try {
     // `read` sends any idempotent call, even one that changes the cluster.
-    return await client.read("MoveCluster", request, budgetMs);
+    return await client.read("MoveCluster", { ...request, wait_for_master: true }, budgetMs);
   } finally {
     client.close();
   }

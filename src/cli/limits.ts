@@ -37,6 +37,16 @@ export const followTimeoutDefaultMs: number = 600_000;
 export const timeoutMsMin: number = 100;
 export const timeoutMsMax: number = 86_400_000;
 
+/** Interval at which `member add` and `member replace` retry while the new master starts. */
+export const newMemberRetryMs: number = 1_000;
+/** Minimum time for such a retry. The leader waits 2 s for a response of the new master. */
+export const newMemberCallMs: number = 3_000;
+/** Maximum time that they wait for the previous process at that address to stop. */
+export const oldProcessMsMax: number = 60_000;
+
+/** Minimum time for a call that can start a move after a wait, so that its result is known. */
+export const moveCallMsMin: number = 1_000;
+
 /** Interval at which a command checks the progress of a change. */
 export const followIntervalMs: number = 500;
 /** Maximum time for one call that checks the progress of a change. */

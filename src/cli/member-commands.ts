@@ -9,6 +9,7 @@ import { timeoutMsMax, timeoutMsMin } from "./limits.js";
 
 const peerPortDefault = 9300;
 const waitingFlagTexts = { timeout: "maximum time for the command (10m; 10s with --no-wait)" };
+const startingMaster = "If the new master does not respond yet, the command waits up to --timeout.";
 const namedMember = "MEMBER is the name or the ID of a master in 'member list'.";
 
 export const memberCommands: readonly Command[] = [
@@ -44,6 +45,8 @@ export const memberCommands: readonly Command[] = [
       "ADDRESS is the Raft address of the new master, host:port (default port: 9300). The new",
       "member starts as a learner, without a vote. Unless you use --learner or --spare, it",
       "becomes a voter after it has caught up, even if you stop this command.",
+      "",
+      startingMaster,
     ],
     read: (line) => {
       const spare = line.has("spare");
@@ -102,6 +105,9 @@ export const memberCommands: readonly Command[] = [
       namedMember,
       "ADDRESS is the Raft address of the new master, host:port (default port: 9300). The old",
       "member keeps its vote until the new one has caught up. Then the vote moves in one step.",
+      "A master that has lost its disk, and has kept its name and address, needs no --join.",
+      "",
+      startingMaster,
     ],
     read: (line) => ({
       name: "replace" as const,

@@ -16,6 +16,7 @@ import {
 } from "./context.js";
 import { noVotesError } from "./kubernetes.js";
 import {
+  callTimeoutDefaultMs,
   followCallMsMax,
   followIntervalMs,
   followTimeoutDefaultMs,
@@ -23,6 +24,7 @@ import {
   ownViewsPercent,
 } from "./limits.js";
 import type { MasterClient } from "./master-client.js";
+import { type AwaitedMember, whenMemberRuns } from "./member-wait.js";
 import { idOf, isOnKubernetes, isVoter, nameOf, renderMembers } from "./members-view.js";
 import { span } from "./table.js";
 import { upgradeLines } from "./upgrade.js";
@@ -100,12 +102,27 @@ export async function changeMembers(command: MemberChange, given: CommandContext
   const request = requestOf(command, before);
   const question = questionOf(request, before);
   const context = question === undefined ? given : await confirmed(question, given);
-  const changed = await sendChange(request, before, context);
+  const shouldWait = "wait" in command && command.wait;
+  const defaultMs = shouldWait ? followTimeoutDefaultMs : callTimeoutDefaultMs;
+  const endMs = context.endMs ?? context.clock.monotonicMs() + defaultMs;
+  const send = (): Promise<Changed> => sendChange(request, before, context);
+  const newcomer = newcomerOf(request, before);
+  const changed = await (newcomer ? whenMemberRuns(send, { ...newcomer, endMs }, context) : send());
   context.terminal.interruptNote = "the change is complete or continues automatically";
   say(resultText(command, changed, before), context);
-  const shouldWait = "wait" in command && command.wait;
-  const members = shouldWait ? await waitUntilVoter(changed, command, context) : changed.members;
+  const members = shouldWait
+    ? await waitUntilVoter(changed, command, { ...context, endMs })
+    : changed.members;
   showMembers({ member_id: changed.memberId, members }, members, context);
+}
+
+function newcomerOf(
+  request: Request,
+  before: Members__Output,
+): Omit<AwaitedMember, "endMs"> | undefined {
+  if (request.method === "AddMember") return { address: request.peer_address, replaces: undefined };
+  if (request.method !== "ReplaceMember") return undefined;
+  return { address: request.peer_address, replaces: memberIn(before, request.member_id)?.node_id };
 }
 
 function showMembers(
@@ -277,11 +294,10 @@ function resultText(command: MemberChange, changed: Changed, before: Members__Ou
 async function waitUntilVoter(
   changed: Changed,
   command: MemberChange,
-  context: CommandContext,
+  context: CommandContext & { readonly endMs: number },
 ): Promise<Members__Output> {
-  const { clock } = context;
+  const { clock, endMs } = context;
   const startMs = clock.monotonicMs();
-  const endMs = context.endMs ?? startMs + followTimeoutDefaultMs;
   const replaced = memberIn(changed.members, changed.memberId)?.replaces ?? 0;
   const progress = new ProgressLines(context);
   for (let view = changed.members; ;) {

@@ -233,6 +233,8 @@ export interface MoveView {
 export interface MoveOptions extends AdministerOptions {
   /** ID of the move whose progress to return. With an ID, the call never starts a move. */
   readonly moveId?: number | undefined;
+  /** True = start a move to Raft only if a Raft master is ready to take over. */
+  readonly waitsForMaster?: boolean;
 }
 
 export interface MoveAdmin {

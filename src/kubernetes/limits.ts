@@ -154,6 +154,10 @@ export const joinRetryMs = 1000;
 export const moveProposeMs = 5000;
 /** A move to Raft is cancelled if no Raft master takes over the cluster within this time. */
 export const takeoverMs = 10_000;
+/** Interval at which a Raft master that is ready to take over renews its notice. */
+export const takeoverNoticeRenewMs = 1000;
+/** Age at which that notice expires. */
+export const takeoverNoticeMs = 5000;
 /** Time for which a Raft master tries to record on the API that its takeover is durable. */
 export const takeoverConfirmMs: number = 10 * 60_000;
 /** Time after which a cancellation without a deadline responds that it has not finished yet. */

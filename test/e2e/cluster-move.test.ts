@@ -280,16 +280,10 @@ it.skipIf(noApiServer !== undefined)(
     await documents.write(kubernetes, "films");
     expect(await documents.read(kubernetes, "books")).toEqual(["books-0", "books-1"]);
 
+    const returning = adminWith(onText, there, ["cluster", "move", "--to", "raft"]);
+    await eventually("it waits", () => copied.includes("waiting until") || undefined, patienceMs);
     const back = start(2, "r1", ["--from-kubernetes"]);
-    await eventually(
-      "it follows the log",
-      async () => {
-        const answer = await fetch(`http://127.0.0.1:${String(ports[7] ?? 0)}/ready`);
-        return (await answer.text()).includes("at position") ? true : undefined;
-      },
-      patienceMs,
-    );
-    await admin(there, "cluster", "move", "--to", "raft", "--timeout", "170s");
+    await returning;
     const raft = new MasterClient(back);
     closing.push(() => {
       raft.close();

@@ -462,19 +462,23 @@ function moveCluster(
 }
 
 async function moveOrCancel(
-  { to, cancel, move_id: moveId, accept_data_loss: acceptsDataLoss }: MoveClusterRequest__Output,
+  request: MoveClusterRequest__Output,
   { deadlineMs, signal, origin }: CallContext,
   { moveAdmin: admin, log }: ServerDeps,
 ): Promise<MoveView> {
   if (admin === undefined) {
     throw new MasterError("unimplemented", "this cluster cannot be moved");
   }
+  const { to, cancel, move_id: moveId, accept_data_loss: acceptsDataLoss } = request;
+  const waitsForMaster = request.wait_for_master === true;
   const options = { deadlineMs, signal, origin };
   if (cancel) {
     log.info({ event: "move-cancel-asked", origin }, "cancelling a move of the cluster");
     return admin.cancel({ ...options, acceptsDataLoss });
   }
-  if (to === "raft" || to === "kubernetes") return admin.move(to, { ...options, moveId });
+  if (to === "raft" || to === "kubernetes") {
+    return admin.move(to, { ...options, moveId, waitsForMaster });
+  }
   const text = `to is ${JSON.stringify(to.slice(0, 40))}; use raft or kubernetes`;
   throw new MasterError("invalid_argument", text, { field: "to" });
 }

@@ -39,6 +39,7 @@ import { LogRewriter } from "./log-rewrite.js";
 import { type ListedMaster, MasterList } from "./master-list.js";
 import { MasterReports } from "./master-reports.js";
 import { MoveToRaft } from "./move-to-raft.js";
+import { TakeoverNotice } from "./takeover-notice.js";
 import type { Clock } from "../../base/clock.js";
 import type { Logger } from "../../base/log.js";
 import type { Random } from "../../base/random.js";
@@ -73,11 +74,7 @@ export class KubernetesMember implements ClusterMember {
     this.#newUuid = deps.newClusterUuid();
     const self = { memberId: this.#memberId, nodeId, grpcAddress };
     const place = { namespace, cluster, requestTimeoutMs };
-    const times = {
-      durationMs: leaseDurationMs,
-      renewMs: leaseRenewMs,
-      retryMs: leaseRetryMs,
-    };
+    const times = { durationMs: leaseDurationMs, renewMs: leaseRenewMs, retryMs: leaseRetryMs };
     const plane = new KubernetesControlPlane(
       { ...place, self, ringSize, times },
       {
@@ -120,7 +117,8 @@ export class KubernetesMember implements ClusterMember {
       state: () => (this.#hasJoined ? machine.state : undefined),
     });
     this.log = this.#createRewriter(() => readLeaseRecords(kube, place));
-    this.#move = new MoveToRaft({ controlPlane: plane, machine, clock, logger });
+    const notice = new TakeoverNotice(kube, place, () => plane.serverTime.wallMs());
+    this.#move = new MoveToRaft({ controlPlane: plane, machine, notice, clock, logger });
   }
 
   #createRewriter(leaseRecords: () => Promise<LeaseRecords>): LogRewriter {

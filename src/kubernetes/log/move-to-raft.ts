@@ -23,10 +23,12 @@ import { moveCheckMs, moveProposeMs, takeoverMs } from "../limits.js";
 import type { KubernetesControlPlane } from "./kubernetes-control-plane.js";
 import { idFieldOf, type MoveProposer, proposeStep, requireNotCancelled } from "./move-requests.js";
 import { isLedInRaft } from "./rewrite-rules.js";
+import type { TakeoverNotice } from "./takeover-notice.js";
 
 export interface MoveToRaftDeps {
   readonly controlPlane: Pick<KubernetesControlPlane, "propose" | "catchUp" | "nowMs" | "follower">;
   readonly machine: { readonly state: MachineState };
+  readonly notice: Pick<TakeoverNotice, "isCurrent">;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -64,16 +66,22 @@ export class MoveToRaft implements MoveAdmin {
     return this.#deps.controlPlane.follower.damage?.text;
   }
 
-  async move(to: Home, { moveId, ...options }: MoveOptions): Promise<MoveView> {
+  async move(to: Home, { moveId, waitsForMaster, ...options }: MoveOptions): Promise<MoveView> {
     await this.#catchUp(options);
     if (to === "kubernetes") {
       if (this.#home === "kubernetes") return this.#view();
       throw new MasterError("wrong_state", movedAwayText);
     }
     if (moveId !== undefined) return this.#progressOf(moveId);
+    if (waitsForMaster === true && (await this.#lacksMaster())) return notStartedView;
     if (this.#home === "kubernetes") await this.#propose({ step: "request" }, options);
     // A cancellation may have followed the request at once.
     return this.#home === "raft" ? this.#view() : this.#progressOf(this.#move?.id ?? 0);
+  }
+
+  async #lacksMaster(): Promise<boolean> {
+    const isOpen = (): boolean => this.#home === "kubernetes";
+    return isOpen() && !(await this.#deps.notice.isCurrent()) && isOpen();
   }
 
   async cancel(options: AdministerOptions): Promise<MoveView> {
@@ -168,6 +176,11 @@ const arrivingView: MoveView = {
   home: "kubernetes",
   isDone: false,
   text: "waiting for a master in Kubernetes mode to lead the cluster",
+};
+const notStartedView: MoveView = {
+  home: "kubernetes",
+  isDone: false,
+  text: "waiting until a master with --from-kubernetes runs and has copied the cluster",
 };
 const waitingView: MoveView = {
   home: "raft",

@@ -26,6 +26,7 @@ import { OutageWatch } from "../log/outage-watch.js";
 import type { RaftMark } from "../log/raft-mark.js";
 import { ServerTime } from "../log/server-time.js";
 import { Snapshots } from "../log/snapshots.js";
+import { TakeoverNotice } from "../log/takeover-notice.js";
 import { WriteLimits } from "../log/write-limits.js";
 import { Budget } from "../../cluster/machine/budget.js";
 import { encodeEnvelope } from "../../cluster/machine/log-entry.js";
@@ -41,6 +42,7 @@ import type { ClusterState } from "../../state/model.js";
 import { featureVersionMax } from "../../state/versions.js";
 import { LogCopy } from "./log-copy.js";
 import { type ApiLogSummary, unreadOf } from "./move-steps.js";
+import { type NoticeRenewalDeps, renewNotice } from "./notice-renewal.js";
 
 export interface ApiLogPlace {
   readonly namespace: string;
@@ -76,6 +78,7 @@ export class ApiLog {
   readonly #deps: ApiLogDeps;
   readonly #masters: MasterList;
   readonly #store: LogStore;
+  readonly #renewal: NoticeRenewalDeps;
   readonly #keepMark: (mark: RaftMark, hasLog: () => Promise<boolean>) => Promise<boolean>;
 
   constructor(place: ApiLogPlace, self: Copier, deps: ApiLogDeps) {
@@ -109,6 +112,8 @@ export class ApiLog {
       { ...self, featureVersionMax },
       options,
     );
+    const notice = new TakeoverNotice(kube, place, reads.nowMs);
+    this.#renewal = { notice, self: { ...self, featureVersionMax }, clock, logger };
     this.#keepMark = (mark, hasLog) => keepMark(kube, options, mark, hasLog);
     this.#store = {
       ring: this.ring,
@@ -126,6 +131,11 @@ export class ApiLog {
    */
   keepMark(mark: RaftMark, { mayHaveLog = true }: { mayHaveLog?: boolean } = {}): Promise<boolean> {
     return this.#keepMark(mark, async () => mayHaveLog && (await this.#hasLog()));
+  }
+
+  /** Until the signal is aborted, reports that this master can take over while `isReady`. */
+  offerTakeover(isReady: () => boolean, signal: AbortSignal): void {
+    renewNotice(isReady, signal, this.#renewal).catch(this.#deps.onFatal);
   }
 
   async #hasLog(): Promise<boolean> {

@@ -142,6 +142,8 @@ class Takeover {
     this.#follower.start();
     this.#keepContact();
     this.#readToEnd();
+    const offer = new AbortController();
+    this.#deps.log.offerTakeover(() => this.#isReady, offer.signal);
     let sinceMs: number | undefined;
     try {
       // Each `await` ends its iteration, so that every step is chosen for the current state.
@@ -163,6 +165,7 @@ class Takeover {
       }
     } finally {
       signal.removeEventListener("abort", stop);
+      offer.abort();
       this.#timer?.cancel();
       this.#follower.stop();
     }
@@ -190,6 +193,11 @@ class Takeover {
 
   get #isCopyOpen(): boolean {
     return this.#opening !== undefined && this.#opened === this.#opening;
+  }
+
+  get #isReady(): boolean {
+    const { damage, trouble } = this.#follower;
+    return this.#isAtEnd && this.#isCopyOpen && (damage ?? trouble) === undefined;
   }
 
   #openCopy(): void {

@@ -235,12 +235,6 @@ export class RaftOperator {
     const machine = this.#site.machines[master.place];
     if (leader === undefined || machine === undefined) return;
     const { peerAddress } = machine;
-    if (message.includes("restart this member with --join") && !machine.options.join) {
-      machine.kill();
-      machine.reconfigure({ join: true });
-      machine.start();
-      return;
-    }
     const [, nodeId] = /member replace (\S+)/.exec(message) ?? [];
     const members = leader.member?.running?.replica.directory.members ?? [];
     const operation = operationFor(

@@ -117,15 +117,19 @@ export class Operator {
       site.note(`${command} (${home}) at ${master.name}, sent at ${sent}: ${outcome}: ${text}`);
       site.coverage.count(`${command} ${outcome}: ${master.side}`);
     };
+    const waitsForMaster = Math.floor(call.sentMs) % 3 === 0;
     site.call<MoveView>(master, budgetMs, {
       send: (_, options) =>
         command === "cancel"
           ? moveAdmin.cancel(options)
-          : moveAdmin.move(home, { ...options, moveId }),
+          : moveAdmin.move(home, { ...options, moveId, waitsForMaster }),
       onDone: (view) => {
         const isConfirmed = command === "cancel" ? view.isDone : !view.isDone && view.home !== home;
         call.moveId = view.moveId;
-        end(isConfirmed ? "confirmed" : "unknown", JSON.stringify(view));
+        const isWaiting =
+          home === "raft" && view.home !== home && command === "move" && waitsForMaster;
+        const outcome = isConfirmed ? "confirmed" : "unknown";
+        end(isWaiting ? "rejected" : outcome, JSON.stringify(view));
         if (!view.isDone) site.noteMessage(master, view.text);
         onEnd(!view.isDone, view.moveId);
       },

@@ -126,6 +126,25 @@ describe("cluster move", () => {
     expect(calls).toEqual([acceptsDataLoss, acceptsDataLoss, acceptsDataLoss]);
   });
 
+  it("waits for the Raft master, and says at the timeout that nothing was started", async () => {
+    const calls = new Set<unknown>();
+    const waiting: MoveAdmin = {
+      ...recording([]),
+      move: (_, { waitsForMaster }) => {
+        calls.add(waitsForMaster);
+        return Promise.resolve({ home: "kubernetes", isDone: false, text: "waiting" });
+      },
+    };
+    await expect(
+      run("cluster move --to raft --timeout 5s", undefined, waiting),
+    ).rejects.toMatchObject({
+      exit: 75,
+      message: expect.stringContaining("the move was not started (waiting)") as string,
+    });
+    expect([...calls]).toEqual([true]);
+    expect(terminal.stdout).toEqual(["waiting"]);
+  });
+
   it("names a misspelled target", async () => {
     await expect(run("cluster move --to kubernets")).rejects.toThrow(
       '--to must be raft or kubernetes, not "kubernets"',

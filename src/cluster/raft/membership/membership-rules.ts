@@ -473,7 +473,9 @@ function refuseNewcomer(
       `${nodeId} at ${address} already belongs to ${whose}: give it an empty data directory`,
     );
   }
-  if (!newcomer.joining) {
+  // A master with an empty disk waits for the place of its previous identity without --join.
+  const isReturning = old?.nodeId === nodeId && isSame(old.address, address);
+  if (!newcomer.joining && !isReturning) {
     return refuse(
       "wrong_state",
       `${nodeId} at ${address} is not waiting to join: start it with --join`,

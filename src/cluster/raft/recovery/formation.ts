@@ -315,7 +315,7 @@ function findPreviousIdentity(
   const memberToReplace = { memberId, reason: emptyDiskReason, clusterUuid, addresses };
   const why =
     `waiting to take the place of ${nodeId}, whose data is missing here. To skip the wait, ` +
-    `restart this member with --join, and run \`quidditch-admin member replace ${nodeId} ${address}\``;
+    `run \`quidditch-admin member replace ${nodeId} ${address}\``;
   return { kind: "wait", why, memberToReplace };
 }
 

@@ -198,6 +198,25 @@ describe("a master with an erased disk", () => {
     expect(after.automaticChanges?.join()).not.toContain("If the disk is only unmounted");
   });
 
+  it("is replaced at once by an operator, without --join", async () => {
+    const members = await formed();
+    await propose({ kind: "cluster.settings", changes: { [replaceLostAfter]: "1h" } });
+    const leader = await members.leader();
+    const [lost = 0] = members.others(leader);
+    const memberId = members.idOf(lost);
+    await members.stop(lost);
+    await reinstall(lost);
+    await members.pass(2500);
+    expect(members.knows(lost)?.joining).toBe(false);
+    await administer(leader, { kind: "replace", memberId, peerAddress: members.addressOf(lost) });
+    await members.settle(members.joined(lost));
+    await members.until(
+      "the old identity is removed",
+      () => members.admin(leader).known()?.removed.includes(memberId) === true,
+    );
+    expect(members.status(leader).votersCount).toBe(3);
+  });
+
   it("becomes a spare if a spare has taken its vote", async () => {
     const members = await formed();
     await addSpare(3);

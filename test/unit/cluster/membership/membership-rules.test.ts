@@ -174,6 +174,19 @@ describe("a newcomer", () => {
     expect(refusal(plan)).toContain("`quidditch-admin member remove m2`");
   });
 
+  it("needs no --join only with the name and the address of the member that it replaces", () => {
+    const returned = newcomer(4, { nodeId: "m3", joining: false });
+    const request = { ...replaceThird, peerAddress: "h3:1" };
+    expect(planReplace(three, returned, request).kind).toBe("change");
+    for (const plan of [
+      planReplace(three, returned, { ...request, peerAddress: "h4:1" }),
+      planReplace(three, { ...returned, nodeId: "m4" }, request),
+      planAdd(three, returned, { kind: "add", peerAddress: "h3:1", suffrage: "voter" }),
+    ]) {
+      expect(refusal(plan)).toContain("is not waiting to join");
+    }
+  });
+
   it("replaces nobody who is not there, or is being replaced already", () => {
     const nobody = planReplace(three, newcomer(5), { ...replaceThird, memberId: 9 });
     expect(refusal(nobody)).toBe("node_not_found: there is no member 9");

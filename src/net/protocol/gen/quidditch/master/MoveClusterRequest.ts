@@ -7,7 +7,9 @@ export interface MoveClusterRequest {
   'cancel'?: (boolean);
   'move_id'?: (number | string | Long);
   'accept_data_loss'?: (boolean);
+  'wait_for_master'?: (boolean);
   '_move_id'?: "move_id";
+  '_wait_for_master'?: "wait_for_master";
 }
 
 export interface MoveClusterRequest__Output {
@@ -15,5 +17,7 @@ export interface MoveClusterRequest__Output {
   'cancel': (boolean);
   'move_id'?: (number);
   'accept_data_loss': (boolean);
+  'wait_for_master'?: (boolean);
   '_move_id'?: "move_id";
+  '_wait_for_master'?: "wait_for_master";
 }
