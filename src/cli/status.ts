@@ -226,12 +226,15 @@ const retryMs = 200;
 async function readFindings(context: CommandContext): Promise<Report> {
   const { client, clock } = context;
   const endMs = clock.monotonicMs() + Math.min(callBudgetMs(context), leaderWaitMs);
+  let last: Report | undefined;
   for (;;) {
     const reports = await client.readFromEach("ListFindings", {}, callBudgetMs(context));
     const withLeader = reports.find((report) => !isLeaderless(report));
     // A master that waits to join has only a warning, which must not hide the others' problem.
     const report = withLeader ?? reports.find((one) => headingFor(one) === "act now") ?? reports[0];
-    if (report === undefined) return olderReleaseReport(context);
+    // The last call can have too little time for a response.
+    if (report === undefined) return last ?? olderReleaseReport(context);
+    last = report;
     if (withLeader !== undefined || clock.monotonicMs() >= endMs) return report;
     await pause(clock, retryMs);
   }

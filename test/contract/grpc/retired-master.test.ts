@@ -10,6 +10,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vit
 import { createHttpServer } from "../../../src/api/http/server.js";
 import { retirementCheckMs, retirementWarningMs } from "../../../src/api/limits.js";
 import { logRetirement } from "../../../src/api/retirement.js";
+import { MasterError } from "../../../src/base/errors.js";
 import { MasterClient } from "../../../src/cli/master-client.js";
 import { unknownLeader } from "../../../src/cluster/control-plane.js";
 import { movedError } from "../../../src/cluster/machine/machine.js";
@@ -18,6 +19,9 @@ import { unaryCall } from "../../../src/net/protocol/grpc-client.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { type Home, homeField } from "../../../src/state/model.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
+import { JumpingClock } from "../../support/cli/jumping-clock.js";
+import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
+import { runAdmin } from "../../support/cli/run-admin.js";
 import { eventually } from "../../support/processes.js";
 import { indexCreate } from "../../support/state/commands.js";
 
@@ -172,6 +176,20 @@ it("lets quidditch-admin follow the move, and send a change to another master", 
   expect((await client.read("MoveCluster", { to: "raft" }, 20_000)).text).toBe("done");
   await client.changeNow("CreateIndex", creation, { budgetMs: 20_000, checkCommand: "status" });
   expect(successor.controlPlane.state.indices.has("books")).toBe(true);
+});
+
+it("lets status name the move, even if its last call fails", async () => {
+  move("kubernetes", "finished");
+  const reports = [await old.deps.findings(false)];
+  Object.assign(old.deps, {
+    findings: () => {
+      const report = reports.pop();
+      return report ? Promise.resolve(report) : Promise.reject(new MasterError("deadline", "late"));
+    },
+  });
+  const args = ["status", "--endpoint", `127.0.0.1:${String(old.port)}`];
+  const context = { clock: new JumpingClock(), terminal: new RecordedTerminal() };
+  await expect(runAdmin(args, context)).rejects.toThrow("no longer serve the cluster");
 });
 
 it("responds to HTTP with 503, and closes the connections once it is retired", async () => {
