@@ -8,12 +8,15 @@ controlPlane:
   #   k8s   in objects of the Kubernetes API. Masters are a Deployment without disks.
   #   raft  in a log of their own. Masters are a StatefulSet with a volume each.
   #   auto  the same as k8s, which is what a master in a pod without data and peers chooses itself.
-  # The rendering depends on this value alone. An upgrade to the other mode is refused until the
-  # cluster was moved there, because new masters would begin an empty one.
+  # An upgrade to k8s or raft moves the cluster there. auto never starts a move.
   mode: auto
 
+  # The release of this chart, such as 0.6.0: a Job runs `upgrade finish` when all masters have it.
+  # No rollback undoes that. The number of an earlier release has no effect.
+  finishUpgrade: ""
+
   k8s:
-    # In raft mode, true prepares a move to k8s mode: the masters may write to the Kubernetes API, and
+    # In raft mode, true prepares a move by hand: the masters may write to the Kubernetes API, and
     # there is a Deployment without pods, to be scaled when they ask for it.
     enabled: false
     # 2 are enough, because there is no quorum among them.
@@ -32,12 +35,12 @@ controlPlane:
   operator: {}
 
   raft:
-    # In k8s mode, true prepares a move to raft mode: one Raft master waits to take the cluster over.
+    # In k8s mode, true prepares a move by hand: one Raft master waits to take the cluster over.
     enabled: false
-    # 3 survive the loss of one, 5 that of two.
+    # 3 survive the loss of one, 5 that of two. After a change, a Job adds or removes members.
     replicas: 3
-    # false: the masters found the cluster. Set it to true when they have: from then on, a new master
-    # waits for `quidditch-admin member add`. spare: it adds itself as a spare (tls.mode=required).
+    # false: the masters found the cluster, and the Job adds later ones. Once it exists, with true a
+    # new master waits for `member add`, and with spare it adds itself as a spare (tls.mode=required).
     join: false
     resources:
       requests:
@@ -143,7 +146,8 @@ volumes: []
 volumeMounts: []
 
 serviceAccount:
-  # false: use an account that exists, with the rights that templates/account.yaml gives.
+  # false: use an account that exists, with the rights that templates/account.yaml gives. No Job
+  # then changes the mode or the Raft members.
   create: true
   # Default: the release's name and -master.
   name: ""

@@ -96,9 +96,10 @@ readinessProbe:
     {{- if include "quidditch.tlsSecret" $root }}
     scheme: HTTPS
     {{- end }}
-  periodSeconds: 2
+  # After a move, clients wait until a master of the new mode is ready.
+  periodSeconds: 1
   timeoutSeconds: 2
-  failureThreshold: 2
+  failureThreshold: 4
 # Until the Service sends nobody here any more.
 lifecycle:
   preStop:

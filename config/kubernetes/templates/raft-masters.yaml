@@ -5,11 +5,6 @@
 {{- $port := 9300 }}
 {{- $takesOver := eq (include "quidditch.mode" .) "k8s" }}
 {{- $replicas := $takesOver | ternary 1 (int $raft.replicas) }}
-{{- /* A removed member is not ready, so the ready pods are members. */}}
-{{- $ready := dig "status" "readyReplicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) | int }}
-{{- if and (not $takesOver) (le (mul 2 $replicas) $ready) }}
-{{- fail (printf "\n\n%d Raft masters are ready, so %d of them are no majority, and the cluster would stop. First remove the others with `quidditch-admin member remove`: see docs/kubernetes.md." $ready $replicas) }}
-{{- end }}
 # Masters that keep the state in a Raft log of their own, each on its volume.
 apiVersion: apps/v1
 kind: StatefulSet
@@ -22,6 +17,8 @@ spec:
   serviceName: {{ $raftName }}
   # All at once: a cluster is founded when all its masters have answered.
   podManagementPolicy: Parallel
+  # A restarted master has time to connect to all others before the next one stops.
+  minReadySeconds: 5
   selector:
     matchLabels:
       {{- include "quidditch.selector" . | nindent 6 }}

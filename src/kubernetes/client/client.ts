@@ -67,7 +67,7 @@ export class KubeClient implements KubeApi {
   }
 
   async call(method: KubeMethod, path: string, options: KubeCallOptions): Promise<KubeResponse> {
-    const { body, timeoutMs, metadataOf, isUrgent } = options;
+    const { timeoutMs, metadataOf, isUrgent } = options;
     const agent = isUrgent === true ? this.#urgentAgent : this.#agent;
     const outgoing = this.#request(method, path, agent);
     if (metadataOf !== undefined) outgoing.setHeader("accept", metadataOnlyAccept[metadataOf]);
@@ -93,7 +93,7 @@ export class KubeClient implements KubeApi {
           }
         });
       });
-      sendBody(outgoing, method, body);
+      sendBody(outgoing, method, options);
     });
     if (response.status === 401) this.#credentials.forget();
     return response;
@@ -152,14 +152,15 @@ export class KubeClient implements KubeApi {
   }
 }
 
-function sendBody(outgoing: ClientRequest, method: KubeMethod, body: unknown): void {
+function sendBody(outgoing: ClientRequest, method: KubeMethod, options: KubeCallOptions): void {
+  const { body, isApply = false } = options;
   if (body === undefined) {
     outgoing.end();
     return;
   }
   const bytes = Buffer.from(JSON.stringify(body), "utf8");
-  const isPatch = method === "PATCH";
-  outgoing.setHeader("content-type", `application/${isPatch ? "merge-patch+" : ""}json`);
+  const patchType = isApply ? "apply-patch+yaml" : "merge-patch+json";
+  outgoing.setHeader("content-type", `application/${method === "PATCH" ? patchType : "json"}`);
   outgoing.setHeader("content-length", bytes.length);
   outgoing.end(bytes);
 }

@@ -42,6 +42,8 @@ export interface KubeResponse {
 export interface KubeCallOptions {
   readonly body?: unknown;
   readonly timeoutMs: number;
+  /** Makes a PATCH a server-side apply. */
+  readonly isApply?: true;
   /** Requests only the metadata of an object or a list. */
   readonly metadataOf?: "object" | "list";
   /** Uses one of the reserved connections, so that the request does not wait behind normal ones. */

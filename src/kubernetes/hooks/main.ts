@@ -7,11 +7,16 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { exitCode, FatalError, MasterError } from "../../base/errors.js";
 import { openCredentials } from "../../cli/connect.js";
 import { MasterClient } from "../../cli/master-client.js";
-import { adminVariables, kubernetesService } from "../../config/environment.js";
+import { adminVariables, kubernetesService, programVersion } from "../../config/environment.js";
+import { pause } from "../../host/pause.js";
 import { systemClock as clock } from "../../host/system-clock.js";
+import type { OutgoingSecurity } from "../../net/protocol/security.js";
 import { KubeClient } from "../client/client.js";
 import { podAccess, serviceAccountFolder as folder } from "../client/credentials.js";
 import { type CertificatePlan, issueCertificates } from "./certificates.js";
+import { MasterCalls } from "./master-calls.js";
+import { type ChangeDeps, changeMasters, finishUpgrade } from "./master-changes.js";
+import { MasterObjects, type Revision } from "./master-objects.js";
 import { Masters } from "./masters.js";
 import { Objects } from "./objects.js";
 import { drainSurplus, forgetSurplus, type Scale } from "./scaling.js";
@@ -23,6 +28,9 @@ interface ZoneOptions {
   /** The configuration file of the data node. */
   readonly file: string;
 }
+
+/** A pod that has not ended by then is on a lost Kubernetes node. */
+const earlierJobMsMax = 60_000;
 
 const tasks: Readonly<Record<string, (options: never) => Promise<void>>> = {
   certificates: (plan: CertificatePlan) =>
@@ -50,6 +58,19 @@ const tasks: Readonly<Record<string, (options: never) => Promise<void>>> = {
         say(`warning: ${textOf(thrown)}; see quidditch-admin status`);
       },
     ),
+  async "change-masters"(revision: Revision) {
+    const deps = await changeDepsOf(revision);
+    const endMs = clock.monotonicMs() + earlierJobMsMax;
+    while ((await deps.objects.runningJobsCount()) > 1 && clock.monotonicMs() < endMs) {
+      await pause(clock, 1_000);
+    }
+    await changeMasters(revision, deps);
+    say("the masters are ready for this revision");
+  },
+  async "finish-upgrade"(revision: Revision) {
+    await finishUpgrade(revision, programVersion(), await changeDepsOf(revision));
+    say("finished the upgrade");
+  },
 };
 
 function say(line: string): void {
@@ -68,14 +89,30 @@ function kubernetes(): { readonly objects: Objects; readonly namespace: string }
 
 /** Each use reads the certificate again, and connects to a master that is ready now. */
 async function withMasters<Result>(work: (masters: Masters) => Promise<Result>): Promise<Result> {
-  const { endpoint, ca, cert, key } = adminVariables();
-  const security = await openCredentials({ tls: ca === "" ? undefined : { ca, cert, key } }, clock);
-  const client = new MasterClient([endpoint], clock, security);
+  const client = new MasterClient([adminVariables().endpoint], clock, await credentials());
   try {
     return await work(new Masters(client));
   } finally {
     client.close();
   }
+}
+
+function credentials(): Promise<OutgoingSecurity | undefined> {
+  const { ca, cert, key } = adminVariables();
+  return openCredentials({ tls: ca === "" ? undefined : { ca, cert, key } }, clock);
+}
+
+/** The connections end with the process. */
+async function changeDepsOf(revision: Revision): Promise<ChangeDeps> {
+  const { objects, namespace } = kubernetes();
+  const security = await credentials();
+  const clients = new Map<string, MasterClient>();
+  const calls = new MasterCalls((address) => {
+    const client = clients.get(address) ?? new MasterClient([address], clock, security);
+    clients.set(address, client);
+    return client;
+  });
+  return { objects: new MasterObjects(objects, namespace, revision), calls, clock, say };
 }
 
 async function main([name = "", options = "{}"]: readonly string[]): Promise<void> {

@@ -29,6 +29,24 @@ export class Objects {
     const response = await this.#kube.call(method, path, { body, timeoutMs });
     if (response.status >= 300) throw rejection(method, path, response.body);
   }
+
+  /** A server-side apply, which takes its fields from other managers. */
+  async apply(path: string, body: object, manager: string): Promise<void> {
+    const target = `${path}?fieldManager=${manager}&force=true`;
+    const response = await this.#kube.call("PATCH", target, { body, timeoutMs, isApply: true });
+    if (response.status >= 300) throw rejection("PATCH", path, response.body);
+  }
+
+  async patch(path: string, body: object): Promise<void> {
+    const response = await this.#kube.call("PATCH", path, { body, timeoutMs });
+    if (response.status >= 300) throw rejection("PATCH", path, response.body);
+  }
+
+  /** A missing object counts as deleted. */
+  async delete(path: string): Promise<void> {
+    const { status, body } = await this.#kube.call("DELETE", path, { timeoutMs });
+    if (status >= 300 && status !== 404) throw rejection("DELETE", path, body);
+  }
 }
 
 function rejection(method: KubeMethod, path: string, { message }: KubeBody): FatalError {

@@ -8,6 +8,10 @@ import type { Command } from "../../state/commands.js";
 import type { BackendMove } from "../../state/backend-move-record.js";
 import { moveProposeMs } from "../limits.js";
 
+/** The Job of the chart starts the masters when it gets this progress. */
+export const stateCopiedText =
+  "the state is copied; waiting for masters in Kubernetes mode: start them now";
+
 export interface MoveProposer extends Pick<ControlPlane, "propose"> {
   readonly clock: Pick<Clock, "monotonicMs">;
 }

@@ -24,7 +24,7 @@ import {
   tailEntriesMax,
 } from "../limits.js";
 import { withClusterFields } from "../log/edited-state.js";
-import { proposeStep } from "../log/move-requests.js";
+import { proposeStep, stateCopiedText } from "../log/move-requests.js";
 import type { ApiLog, FoundLog } from "./api-log.js";
 import type { LogCopy } from "./log-copy.js";
 import { type MoveStep, nextMoveStep } from "./move-steps.js";
@@ -252,7 +252,7 @@ export class MoveRunner {
       if (hasReader) continue;
       // The damage may be in this copy, which only a read of the whole log shows.
       if (readers === "damaged" && clock.monotonicMs() >= rereadMs) return false;
-      this.#report("the state is copied; waiting for masters in Kubernetes mode: start them now");
+      this.#report(stateCopiedText);
       await pause(clock, copyIntervalMs);
       if (!(await copy.isIntact())) return false;
     }
