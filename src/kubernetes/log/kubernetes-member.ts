@@ -256,8 +256,10 @@ export class KubernetesMember implements ClusterMember {
 
   /** Releases the Lease, and waits at most `waitMs` until another master takes it and leads. */
   async handOver(waitMs: number): Promise<void> {
-    if (!this.#plane.leader().isSelf) return;
-    const isAlone = this.#masters.known.every((one) => one.memberId === this.#memberId);
+    const { isSelf: leads } = this.#plane.leader();
+    // A retired master can hold the Lease, for which the masters of the next move would then wait.
+    if (!leads && !this.#plane.lease.isMine) return;
+    const isAlone = !leads || this.#masters.known.every((one) => one.memberId === this.#memberId);
     const hasNewLeader = new Promise<void>((resolve) => {
       const done = (): void => {
         timer.cancel();

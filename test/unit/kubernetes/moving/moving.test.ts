@@ -4,6 +4,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { assertDefined } from "../../../../src/base/assert.js";
 import { MasterError } from "../../../../src/base/errors.js";
 import { hashText } from "../../../../src/cluster/machine/machine-codec.js";
+import { leasePath } from "../../../../src/kubernetes/client/paths.js";
 import { raftSideOf } from "../../../../src/kubernetes/moving/raft-side.js";
 import { hashState } from "../../../../src/state/hash.js";
 import type { ClusterState } from "../../../../src/state/model.js";
@@ -75,6 +76,22 @@ describe("a cluster in Raft masters", () => {
     expect(leader.epoch).toBeGreaterThan(left.leader.epoch);
     const read = homes.kubernetes.plane(at).read("linearizable", { budgetMs: 8000 });
     await expect(homes.raft.settle(read)).rejects.toMatchObject({ code: "wrong_state" });
+  });
+
+  it("leaves a free Lease when the masters that it has left stop", async () => {
+    const { kubernetes, raft, server } = homes;
+    await homes.moveOut();
+    await homes.startArriving(5, () => undefined);
+    await homes.pass(5000);
+    const { move } = kubernetes.member(await kubernetes.leader());
+    await raft.settle(move.move("raft", { deadlineMs: undefined }));
+    await raft.settle(raft.joined(5));
+    for (const at of kubernetes.places) {
+      await raft.settle(kubernetes.member(at).handOver(1000));
+      await kubernetes.stop(at);
+    }
+    const lease = server.answer("GET", `${leasePath("default")}/${kubernetes.name}`);
+    expect(lease.body.spec).toMatchObject({ holderIdentity: "" });
   });
 
   it("does not move where another cluster has something", async () => {
