@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { programVersion } from "../../src/config/environment.js";
 import { loadConfig } from "../../src/config/load.js";
 import { clusterObjectName } from "../../src/kubernetes/client/paths.js";
 import {
@@ -75,6 +76,37 @@ describe("controlPlane.mode", () => {
         .flatMap(({ resources }) => resources);
     expect(rights("k8s")).toContain("quidditchlogs");
     expect(rights("raft")).not.toContain("quidditchlogs");
+  });
+});
+
+describe("the Jobs for the masters", () => {
+  const commandsOf = (...values: string[]): (readonly string[])[] => {
+    const args = ["template", "q", chartFolder, "--kube-version", "1.33.0", "--is-upgrade"];
+    const text = execFileSync(helm, [...args, "--set", values.join()], { encoding: "utf8" });
+    const jobs = manifestsOf(text).filter(({ kind }) => kind === "Job");
+    return jobs.map((job) => job.spec?.template?.spec.containers[0].command ?? []);
+  };
+
+  it.each(["k8s", "raft"])("get the masters of mode %s as Helm applies them", (mode) => {
+    const values = [`controlPlane.mode=${mode}`, "env[0].name=A", "env[0].value=$$(B) $(C)"];
+    const [command] = commandsOf(...values);
+    const options = command?.at(-1)?.replaceAll("$$", "$") ?? "";
+    const { manifests } = JSON.parse(options) as { readonly manifests: readonly Manifest[] };
+    expect(render("q", ...values)).toEqual(expect.arrayContaining([...manifests]));
+    expect(manifests.map(({ kind }) => kind)).toEqual(
+      mode === "raft" ? ["StatefulSet", "ConfigMap", "Service"] : ["Role", "Deployment"],
+    );
+  });
+
+  it("with an image that lacks the hooks pass, but finish no upgrade", () => {
+    const statuses = commandsOf(`controlPlane.finishUpgrade=${programVersion()}`).map(
+      ([shell = "", ...words]) => spawnSync(shell, words.with(3, "/missing/hooks")).status,
+    );
+    expect(statuses).toEqual([0, 1]);
+  });
+
+  it("finish no upgrade because of a value from an earlier release", () => {
+    expect(commandsOf("controlPlane.finishUpgrade=0.5.0")).toHaveLength(1);
   });
 });
 
@@ -203,6 +235,8 @@ describe("values", () => {
     ["dataNodes.replicas=1,tls.existingSecret=masters", "dataNodes.existingSecret"],
     ["dataNodes.replicas=1,dataNodes.existingSecret=nodes", "tls.existingSecret"],
     ["backup.restore=newest", "controlPlane.mode=raft"],
+    ["controlPlane.finishUpgrade=true", "/controlPlane/finishUpgrade"],
+    ["controlPlane.finishUpgrade=99.0.0", "controlPlane.finishUpgrade"],
     ["controlPlane.mode=etcd", "/controlPlane/mode"],
     ["controlPlane.raft.replicas=0", "/controlPlane/raft/replicas"],
     ["clusterName=Books", "/clusterName"],

@@ -204,25 +204,42 @@ function suite(): void {
     );
   });
 
-  it("is asked by Helm whether masters of the other mode can go on", async (context) => {
+  it("is asked by Helm whether an upgrade needs a Job, or would stop the cluster", async (context) => {
     if (spawnSync(helm, ["version"]).error !== undefined) context.skip(noHelm);
-    const upgrade = (mode: string, ...values: readonly string[]): string => {
-      const sets = [`controlPlane.mode=${mode}`, ...values].flatMap((value) => ["--set", value]);
+    const upgrade = (values: string, ...flags: readonly string[]): string => {
       const args = ["upgrade", "--install", "moving", chartFolder, "--namespace", namespace];
       const env = { KUBECONFIG: server.kubeconfig, HOME: tmpdir() };
-      const { status, stderr } = spawnSync(helm, [...args, ...sets], { encoding: "utf8", env });
-      return status === 0 ? "done" : stderr;
+      const all = [...args, "--set", values, ...flags];
+      const { status, stdout, stderr } = spawnSync(helm, all, { encoding: "utf8", env });
+      if (status !== 0) return stderr;
+      return stdout.includes("pre-upgrade") ? "job" : "done";
     };
-    expect(upgrade("raft")).toBe("done");
-    expect(upgrade("k8s")).toContain("no master in Kubernetes mode is ready");
-    expect(upgrade("raft", "controlPlane.k8s.enabled=true")).toBe("done");
-    expect(upgrade("k8s")).toContain("no master in Kubernetes mode is ready");
-    // Nobody runs pods here: what the controller would write when the cluster has moved.
-    const path = `/apis/apps/v1/namespaces/${namespace}/deployments/moving-master/status`;
-    const body = { status: { replicas: 1, readyReplicas: 1 } };
-    expect(await admin.call("PATCH", path, { body, timeoutMs })).toMatchObject({ status: 200 });
-    expect(upgrade("k8s")).toBe("done");
-    expect(upgrade("raft")).toContain("no master in Raft mode is ready");
+    const trial = (values: string): string => upgrade(values, "--dry-run=server");
+    // No pods run here, so this writes what the controller would.
+    const setReady = async (kind: string, count: number): Promise<void> => {
+      const path = `/apis/apps/v1/namespaces/${namespace}/${kind}/moving-master/status`;
+      const body = { status: { replicas: count, readyReplicas: count } };
+      expect(await admin.call("PATCH", path, { body, timeoutMs })).toMatchObject({ status: 200 });
+    };
+    const [raft, k8s] = ["controlPlane.mode=raft", "controlPlane.mode=k8s"];
+    const withoutJobs = "serviceAccount.create=false";
+    expect(upgrade(raft)).toBe("done");
+    await setReady("statefulsets", 3);
+    expect(trial(`${raft},logLevel=warn`)).toBe("done");
+    expect(trial(k8s)).toBe("job");
+    expect(trial(`${raft},controlPlane.raft.replicas=1`)).toBe("job");
+    expect(trial(`${raft},controlPlane.raft.replicas=1,${withoutJobs}`)).toContain("no majority");
+    expect(trial(`${k8s},controlPlane.raft.enabled=true`)).toContain("raft.enabled=false");
+    expect(upgrade(`${raft},controlPlane.k8s.enabled=true`)).toBe("done");
+    for (const values of ["controlPlane.mode=auto", `${k8s},${withoutJobs}`]) {
+      expect(trial(values)).toContain("no master in Kubernetes mode is ready");
+    }
+    await setReady("deployments", 1);
+    expect(upgrade(k8s, "--no-hooks")).toBe("done");
+    await setReady("deployments", 1);
+    expect(trial(raft)).toBe("job");
+    expect(trial(`${raft},${withoutJobs}`)).toContain("no master in Raft mode is ready");
+    expect(trial(`${raft},controlPlane.k8s.enabled=true`)).toContain("k8s.enabled=false");
   });
 
   it("refuses nothing that a master does, and grants little else", async () => {

@@ -34,6 +34,7 @@ export interface Probe {
 /** The container of a master. */
 export interface Container {
   readonly image: string;
+  readonly command?: readonly string[];
   readonly env: readonly Variable[];
   readonly envFrom?: readonly { readonly configMapRef: { readonly name: string } }[];
   readonly ports: readonly { readonly name: string; readonly containerPort: number }[];

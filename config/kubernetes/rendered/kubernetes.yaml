@@ -1,6 +1,6 @@
 # Written by test/packaging/render.sh from the Helm chart. Change the chart, not this file.
 # kubectl apply -f config/kubernetes/crds -f config/kubernetes/rendered/kubernetes.yaml
-# sha256 of the chart: ac57997be3590e36d2290101d6043ec700e9b1c7fa3423b5bb3aafafc5ec3179
+# sha256 of the chart: 417dfeac7d18a0315c1521d529126dcc5406fdcf06cd6ec1d20780f8f8b0c801
 ---
 # Source: quidditch-master/templates/kubernetes-masters.yaml
 apiVersion: policy/v1
@@ -197,9 +197,10 @@ spec:
             httpGet:
               path: /ready
               port: http
-            periodSeconds: 2
+            # After a move, clients wait until a master of the new mode is ready.
+            periodSeconds: 1
             timeoutSeconds: 2
-            failureThreshold: 2
+            failureThreshold: 4
           # Until the Service sends nobody here any more.
           lifecycle:
             preStop:

@@ -19,10 +19,10 @@ export interface Founder {
 
 const waysBack = {
   raft:
-    "these masters have no data. If it ran in Kubernetes mode, uninstall the chart, and install it " +
+    "these masters have no data. If it ran in Kubernetes mode, run `helm upgrade` " +
     "with controlPlane.mode=k8s (control_plane_mode: kubernetes). Otherwise, give the masters their volumes",
   kubernetes:
-    "its log is not in the Kubernetes API. If it ran in Raft mode, uninstall the chart, and install it " +
+    "its log is not in the Kubernetes API. If it ran in Raft mode, run `helm upgrade` " +
     "with controlPlane.mode=raft (control_plane_mode: raft). If masters still have its state, run " +
     "`quidditch-admin cluster rewrite` there",
 } as const;
