@@ -11,11 +11,17 @@ export interface Observed {
   readonly places: ReadonlySet<string>;
   readonly writesCount: number;
   readonly longestWriteMs: number;
+  /** The longest wait of a client of the masters, if the scenario has one. */
+  readonly longestChangeMs?: number;
 }
 
 const writeMsMax = 60_000;
 const writesPerIndexCount = 200;
 let documentsCount = 0;
+
+export function forgetDocuments(): void {
+  documentsCount = 0;
+}
 
 async function shardsOf(client: RequestOptions): Promise<Record<string, string | null>[]> {
   const { status, body } = await send(client, "GET /_cat/shards/books?format=json");

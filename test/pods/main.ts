@@ -1,8 +1,13 @@
-/** `npm run pods [-- SCENARIO...]` runs the chart on a real Kubernetes with one node. Needs root. */
+/**
+ * `npm run pods [-- [--slow] SCENARIO...]` runs the chart on a real Kubernetes with one node. Needs
+ * root. With --slow, each new pod of a master needs a minute to start.
+ */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+
+import { builtCheckout } from "../upgrade/build.js";
 
 const root = join(import.meta.dirname, "../..");
 const skippedExit = 77;
@@ -22,8 +27,15 @@ function cluster(verb: string, ...command: readonly string[]): boolean {
 // Ctrl-C ends only the running step, so that the cluster is always stopped.
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => undefined);
 const scenarios = [...process.execArgv, join(root, "test/pods/scenarios.ts")];
+const given = process.argv.slice(2);
+const names = given.filter((word) => !word.startsWith("-"));
+const needsEarlier = names.length === 0 || names.some((name) => name.startsWith("from-0.5"));
+const earlier = needsEarlier ? builtCheckout("5c680e8", directory) : undefined;
+if (earlier !== undefined) given.push(`--earlier-chart=${earlier}/config/kubernetes`);
 const hasPassed =
-  cluster("start") && cluster("run", process.execPath, ...scenarios, ...process.argv.slice(2));
+  cluster("start") &&
+  (earlier === undefined || cluster("load", earlier)) &&
+  cluster("run", process.execPath, ...scenarios, ...given);
 cluster("stop");
 if (hasPassed) rmSync(directory, { recursive: true });
 else process.stdout.write(`the logs of Kubernetes and of the pods are in ${directory}/log\n`);

@@ -1,6 +1,7 @@
 /** Helm, kubectl and HTTP for the release `quidditch` in the namespace `search`. */
 import { execFile } from "node:child_process";
-import { request, type RequestOptions } from "node:https";
+import { request as plainRequest } from "node:http";
+import { request as securedRequest, type RequestOptions } from "node:https";
 import { text } from "node:stream/consumers";
 
 export interface Ended {
@@ -15,10 +16,10 @@ export interface Response {
 
 export const dataSelector = "quidditch.io/data-node-of=quidditch";
 
-/** Runs lines of a shell. */
-export function attempt(commands: string): Promise<Ended> {
+/** Runs lines of a shell. The signal ends it with SIGTERM. */
+export function attempt(commands: string, signal?: AbortSignal): Promise<Ended> {
   return new Promise((resolve) => {
-    execFile("bash", ["-ec", commands], (error, stdout, stderr) => {
+    execFile("bash", ["-ec", commands], { signal }, (error, stdout, stderr) => {
       resolve({ isOk: error === null, output: stdout + stderr });
     });
   });
@@ -36,7 +37,7 @@ export function kubectl(words: string): Promise<string> {
 }
 
 export function upgradeCommand(values: string): string {
-  const release = "quidditch config/kubernetes --namespace search";
+  const release = "quidditch config/kubernetes --namespace search --timeout 15m";
   return `helm upgrade ${release} --reset-then-reuse-values --set ${values}`;
 }
 
@@ -55,6 +56,7 @@ export function send(options: RequestOptions, line: string, body?: object): Prom
   const [method, path] = line.split(" ");
   const headers = { "content-type": "application/json" };
   const target = { host: "quidditch-data.search.svc.cluster.local", port: 9200, ...options };
+  const request = options.ca === undefined ? plainRequest : securedRequest;
   const signal = AbortSignal.timeout(40_000);
   return new Promise((resolve, reject) => {
     request({ ...target, method, path, headers, signal }, (response) => {
