@@ -105,6 +105,13 @@ describe("the Jobs for the masters", () => {
     expect(statuses).toEqual([0, 1]);
   });
 
+  it("finish no upgrade of an image with another release than the value", () => {
+    const options = commandsOf(`controlPlane.finishUpgrade=${programVersion()}`)[1]?.at(-1) ?? "";
+    const words = ["finish-upgrade", options.replace(programVersion(), "0.5.0")];
+    const output = execFileSync(projectPath("dist/quidditch-hooks"), words, { encoding: "utf8" });
+    expect(output).toContain("nothing to finish");
+  });
+
   it("finish no upgrade because of a value from an earlier release", () => {
     expect(commandsOf("controlPlane.finishUpgrade=0.5.0")).toHaveLength(1);
   });

@@ -230,6 +230,8 @@ function suite(): void {
     expect(trial(`${raft},controlPlane.raft.replicas=1`)).toBe("job");
     expect(trial(`${raft},controlPlane.raft.replicas=1,${withoutJobs}`)).toContain("no majority");
     expect(trial(`${k8s},controlPlane.raft.enabled=true`)).toContain("raft.enabled=false");
+    await setReady("statefulsets", 1);
+    expect(trial(`${k8s},controlPlane.raft.enabled=true`)).toBe("job");
     expect(upgrade(`${raft},controlPlane.k8s.enabled=true`)).toBe("done");
     for (const values of ["controlPlane.mode=auto", `${k8s},${withoutJobs}`]) {
       expect(trial(values)).toContain("no master in Kubernetes mode is ready");

@@ -15,12 +15,13 @@ const changeMsMax = 60_000;
 
 /** Repeats a call for as long as it fails with `UNAVAILABLE`, as gRPC recommends. */
 async function insist<Response>(call: (deadline: number) => Promise<Response>): Promise<Response> {
-  for (const endMs = Date.now() + changeMsMax; ; await sleep(50)) {
+  for (const endMs = Date.now() + changeMsMax; ;) {
     try {
       return await call(Date.now() + callMs);
     } catch (thrown) {
       if ((thrown as ServiceError).code !== status.UNAVAILABLE || Date.now() > endMs) throw thrown;
     }
+    await sleep(50);
   }
 }
 

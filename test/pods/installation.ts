@@ -13,7 +13,7 @@ export type Scenarios = Readonly<Record<string, Scenario>>;
 export const copiesCount = 12;
 export const patienceMs = 300_000;
 /** The only node has two processors, and no registry. */
-export const smallMasters = [
+export const smallMasters: string = [
   "image.repository=quidditch-master,controlPlane.raft.antiAffinity=preferred",
   "controlPlane.k8s.resources.requests.cpu=50m,controlPlane.raft.resources.requests.cpu=50m",
 ].join();

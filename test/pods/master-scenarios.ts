@@ -25,16 +25,16 @@ async function untilLogged(pod: string, text: string): Promise<void> {
   await eventually(`${pod} logs "${text}"`, isLogged, patienceMs);
 }
 
-/** Ends Helm and its Job after this line of the Job. Returns the revision from before. */
-async function interrupt(values: string, line: string): Promise<string> {
+/** Kills the Job after this line, and Helm if asked to. Returns the revision from before. */
+async function interrupt(values: string, line: string, killsHelm = true): Promise<string> {
   const history = await run("helm history quidditch --namespace search --max 1");
   await kubectl("delete job/quidditch-change-masters --ignore-not-found --cascade=foreground");
   const stop = new AbortController();
   const upgraded = attempt(`exec ${upgradeCommand(values)}`, stop.signal);
   await untilLogged("job/quidditch-change-masters", line);
-  stop.abort();
+  if (killsHelm) stop.abort();
+  await kubectl("delete pod -l app.kubernetes.io/component=change-masters");
   assert.equal((await upgraded).isOk, false);
-  await kubectl("delete job/quidditch-change-masters --cascade=foreground");
   return /^\d+/m.exec(history)?.[0] ?? "";
 }
 
@@ -63,7 +63,7 @@ export const masterScenarios: Scenarios = {
     withClients(client, async () => {
       await rollBack(await interrupt("controlPlane.mode=raft", "starting the first Raft master"));
       await untilMasters("k8s", 3);
-      await interrupt("controlPlane.mode=raft", "deleting the unused Deployment");
+      await interrupt("controlPlane.mode=raft", "deleting the unused Deployment", false);
       await run(upgradeCommand("controlPlane.mode=raft"));
       await untilMasters("raft", 3);
       await rollBack(await interrupt("controlPlane.raft.replicas=1", "removing the member"));

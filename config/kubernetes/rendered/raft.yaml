@@ -1,6 +1,6 @@
 # Written by test/packaging/render.sh from the Helm chart. Change the chart, not this file.
 # kubectl apply -f config/kubernetes/crds -f config/kubernetes/rendered/raft.yaml
-# sha256 of the chart: 417dfeac7d18a0315c1521d529126dcc5406fdcf06cd6ec1d20780f8f8b0c801
+# sha256 of the chart: 4870bec39cf778bd7a619b74b7214b351b3b4be7cd336f91e0ed26592f80cd39
 ---
 # Source: quidditch-master/templates/raft-masters.yaml
 apiVersion: policy/v1

@@ -27,7 +27,7 @@
 {{- $raftReady := dig "status" "readyReplicas" 0 $raft | int }}
 {{- $count := int .Values.controlPlane.raft.replicas }}
 {{- if and $raft (not (include "quidditch.hasRaft" .)) (not $k8sReady) -}}
-The masters of this release keep the cluster in Raft, and no master in Kubernetes mode is ready to go on with it. To keep it where it is, set controlPlane.mode=raft. To move it, set controlPlane.mode=k8s: see docs/kubernetes.md.
+The masters of this release keep the cluster in Raft, and no master in Kubernetes mode is ready to go on with it. To keep it where it is, set controlPlane.mode=raft. To move it, see docs/kubernetes.md.
 {{- else if and $k8s (not (include "quidditch.hasK8s" .)) (not $raftReady) -}}
 The masters of this release keep the cluster in the Kubernetes API, and no master in Raft mode is ready to go on with it. To keep it where it is, set controlPlane.mode=k8s. To move it, see docs/kubernetes.md.
 {{- else if and (eq (include "quidditch.mode" .) "raft") (le (mul 2 $count) $raftReady) -}}
@@ -39,7 +39,8 @@ The masters of this release keep the cluster in the Kubernetes API, and no maste
 {{- define "quidditch.guardMode" -}}
 {{- $risk := include "quidditch.risk" . }}
 {{- if and $risk (or (eq .Values.controlPlane.mode "auto") (not (include "quidditch.hasMasterJobs" .))) }}
-{{- fail (printf "\n\n%s" $risk) }}
+{{- $cause := include "quidditch.hasMasterJobs" . | empty | ternary "With serviceAccount.create=false, no Job changes the masters." "controlPlane.mode=auto starts no move, but k8s does." }}
+{{- fail (printf "\n\n%s\n%s" $risk $cause) }}
 {{- end }}
 {{- if and (include "quidditch.hasK8s" .) (include "quidditch.hasRaft" .) }}
 {{- $name := include "quidditch.name" . }}

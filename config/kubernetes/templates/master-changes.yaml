@@ -87,11 +87,13 @@ spec:
 {{- $rules = append $rules (merge (dict "verbs" (list "patch" "delete") "resourceNames" $names) $pods) }}
 
 {{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-{{- $other := eq $mode "raft" | ternary (lookup "apps/v1" "Deployment" .Release.Namespace $name) $set }}
+{{- $deployment := lookup "apps/v1" "Deployment" .Release.Namespace $name }}
+{{- $own := eq $mode "raft" | ternary $set $deployment }}
+{{- $other := eq $mode "raft" | ternary $deployment $set }}
 {{- $earlier := lookup "batch/v1" "Job" .Release.Namespace (printf "%s-change-masters" $release) }}
 {{- $isResized := and $set (eq $mode "raft") (ne (int $set.spec.replicas) $plan.raftCount) }}
 {{- $isUnfinished := or (dig "status" "active" 0 $earlier) (dig "metadata" "annotations" "quidditch.io/first-new-volume" "" $set) }}
-{{- $isDue := or (not $isConnected) (and $other (not $keepsBoth)) $isResized $isUnfinished }}
+{{- $isDue := or (not $isConnected) (and $other (or (not $keepsBoth) (not $own))) $isResized $isUnfinished }}
 {{- $events := empty $isDue | ternary "pre-rollback" "pre-upgrade,pre-rollback" }}
 # Moves the cluster, or changes its Raft members, before Helm removes pods.
 {{ include "quidditch.hookAccount" (list . (printf "%s-change-masters" $release) $rules $events) }}
@@ -105,7 +107,7 @@ spec:
 # Runs `upgrade finish` when all masters have the new release.
 {{ include "quidditch.hookAccount" (list $ (printf "%s-finish-upgrade" $release) $reads "post-upgrade") }}
 ---
-{{ include "quidditch.mastersJob" (list $ "finish-upgrade" $plan "post-upgrade") }}
+{{ include "quidditch.mastersJob" (list $ "finish-upgrade" (merge (dict "finishes" .) $plan) "post-upgrade") }}
 {{- else if semverCompare (printf ">%s" $.Chart.AppVersion) . }}
 {{- fail (printf "\n\ncontrolPlane.finishUpgrade is %s, but this chart installs release %s." . $.Chart.AppVersion) }}
 {{- end }}

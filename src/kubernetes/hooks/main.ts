@@ -67,8 +67,13 @@ const tasks: Readonly<Record<string, (options: never) => Promise<void>>> = {
     await changeMasters(revision, deps);
     say("the masters are ready for this revision");
   },
-  async "finish-upgrade"(revision: Revision) {
-    await finishUpgrade(revision, programVersion(), await changeDepsOf(revision));
+  async "finish-upgrade"({ finishes, ...revision }: Revision & { readonly finishes: string }) {
+    // The value can be left from an earlier upgrade.
+    if (finishes !== programVersion()) {
+      say(`nothing to finish: the image has release ${programVersion()}, not ${finishes}`);
+      return;
+    }
+    await finishUpgrade(revision, finishes, await changeDepsOf(revision));
     say("finished the upgrade");
   },
 };
