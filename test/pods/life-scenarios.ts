@@ -25,7 +25,7 @@ async function createIndexObject(name: string): Promise<void> {
   await kubectl(`wait --for=condition=Synced qidx/${name} --timeout=60s`);
 }
 
-/** A backup from Kubernetes mode has one member. */
+/** A backup from Kubernetes mode has one member. Earlier scenarios have left their volumes. */
 async function restore(mode: "raft" | "k8s"): Promise<Observed> {
   await install(`controlPlane.mode=${mode}`);
   await createIndexObject("protected");
@@ -40,15 +40,10 @@ async function restore(mode: "raft" | "k8s"): Promise<Observed> {
   await run(installCommand(restored, `controlPlane.mode=raft,controlPlane.raft.replicas=${count}`));
   await untilMasters("raft", count);
   await untilSettled(3);
-  const observed = await underLoad(await adminCredentials(), async () => {
+  return underLoad(await adminCredentials(), async () => {
     await run(upgradeCommand(`backup.restore=,controlPlane.mode=${mode}`));
     await untilMasters(mode, 3);
   });
-  await deleteNamespace();
-  await run(
-    `kubectl get pv --no-headers | awk '/Retain/ && /search\\// { print $1 }' | xargs kubectl delete pv`,
-  );
-  return observed;
 }
 
 async function upgradeFrom(chart: string, mode: "raft" | "k8s"): Promise<Observed> {
