@@ -4,7 +4,10 @@ import { noClusterYetPrefix } from "../../cluster/member.js";
 import type { Leader, Mode, Pod, Seen } from "./master-facts.js";
 import type { Client } from "./masters.js";
 
-export type ListedPod = Pick<Pod, "name" | "mode" | "address">;
+export interface ListedPod extends Pick<Pod, "name" | "mode" | "address"> {
+  /** True while the container is down after an exit with status 78. */
+  readonly hasRefusedToStart: boolean;
+}
 
 const readMs = 1_000;
 const changeMs = 10_000;
@@ -52,25 +55,33 @@ export class MasterCalls {
     await this.#clientOf(address).change("FinishUpgrade", {}, change);
   }
 
-  async #podOf(pod: ListedPod): Promise<Pod> {
-    const silent = { ...pod, clusterUuid: "", believesToLead: false, release: undefined };
+  async #podOf({ hasRefusedToStart, ...pod }: ListedPod): Promise<Pod> {
+    const silent = {
+      ...pod,
+      clusterUuid: "",
+      memberNames: [],
+      believesToLead: false,
+      release: undefined,
+    };
+    // A master in Kubernetes mode exits if the cluster has no log in the API (earlier-cluster.ts).
+    if (hasRefusedToStart && pod.mode === "k8s") return { ...silent, state: "empty" };
     if (pod.address === "") return { ...silent, state: "silent" };
     const client = this.#clientOf(pod.address);
     const response = await client.read("ListMembers", { local: true }, readMs).catch(errorOf);
     if (response instanceof FatalError) {
-      const isEmpty = response.details["said"] !== undefined && (await this.#hasNoData(pod));
+      const isEmpty =
+        response.details["said"] !== undefined && (await this.#hasNoData(pod.address));
       return { ...silent, state: isEmpty ? "empty" : "silent" };
     }
     const { cluster_uuid: clusterUuid = "", members = [] } = response.members ?? {};
     const believesToLead = members.some((one) => one.is_leader && one.node_id === pod.name);
     const state = response.moved === undefined ? "member" : "moved";
-    const { release } = response;
-    return { ...pod, clusterUuid, believesToLead, release, state: clusterUuid ? state : "empty" };
+    const known = { memberNames: members.map((one) => one.node_id), release: response.release };
+    return { ...pod, ...known, clusterUuid, believesToLead, state: clusterUuid ? state : "empty" };
   }
 
-  /** A Raft master also lists no members while it opens its data. */
-  async #hasNoData({ mode, address }: ListedPod): Promise<boolean> {
-    if (mode === "k8s") return true;
+  /** A master also lists no members while it opens its data, or reads the log on the API. */
+  async #hasNoData(address: string): Promise<boolean> {
     const response = await this.#clientOf(address).read("ListMembers", {}, readMs).catch(errorOf);
     return response instanceof FatalError && response.message.includes(noClusterYetPrefix);
   }

@@ -31,10 +31,12 @@ export interface Pod {
   readonly mode: Mode;
   /** host:port of the gRPC API. */
   readonly address: string;
-  /** A master is `empty` if it waits for a cluster, and `moved` if its cluster has left it. */
+  /** A master is `empty` if it has no cluster, and `moved` if its cluster has left it. */
   readonly state: "silent" | "empty" | "member" | "moved";
   /** Empty unless it is a `member` or `moved`. */
   readonly clusterUuid: string;
+  /** The members that this master knows. */
+  readonly memberNames: readonly string[];
   readonly believesToLead: boolean;
   readonly release: string | undefined;
 }

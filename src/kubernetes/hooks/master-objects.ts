@@ -2,6 +2,7 @@
  * The Kubernetes objects of the masters. A Job applies some objects of its revision before Helm
  * does, and in Helm's name, so that Helm later finds no conflict and treats them as its own.
  */
+import { exitCode } from "../../base/errors.js";
 import { hostPortText } from "../../base/host-port.js";
 import type { KubeMetadata } from "../client/types.js";
 import type { ListedPod } from "./master-calls.js";
@@ -24,9 +25,18 @@ export interface Revision extends MastersPlan {
   readonly manifests: readonly Manifest[];
 }
 
+interface ContainerState {
+  readonly running?: object;
+  readonly terminated?: { readonly exitCode: number };
+}
+
 interface PodObject {
   readonly metadata: KubeMetadata;
-  readonly status?: { readonly phase?: string; readonly podIP?: string };
+  readonly status?: {
+    readonly phase?: string;
+    readonly podIP?: string;
+    readonly containerStatuses?: readonly Partial<Record<"state" | "lastState", ContainerState>>[];
+  };
 }
 
 const collections = {
@@ -189,10 +199,14 @@ function hasEnded({ status }: PodObject): boolean {
 
 function podOf({ metadata, status }: PodObject): ListedPod {
   const host = status?.podIP;
+  const { state, lastState } = status?.containerStatuses?.[0] ?? {};
+  const exit =
+    state?.running === undefined ? (state?.terminated ?? lastState?.terminated) : undefined;
   return {
     name: metadata.name ?? "",
     mode: metadata.labels?.["quidditch.io/control-plane"] === "raft" ? "raft" : "k8s",
     address: host === undefined ? "" : hostPortText({ host, port: grpcPort }),
+    hasRefusedToStart: exit?.exitCode === exitCode.config,
   };
 }
 

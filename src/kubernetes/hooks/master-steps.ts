@@ -54,18 +54,16 @@ export function nextMasterStep(now: Situation): MasterStep {
 
 /** The step towards `upgrade finish`, which must wait until Kubernetes has replaced all masters. */
 export function nextUpgradeStep({ pods, leader }: Seen, release: string): MasterStep {
-  const old = pods.find((pod) => pod.release !== release);
+  // A master without a cluster reports no release, and does not hold up the upgrade.
+  const old = pods.find((pod) => pod.state !== "empty" && pod.release !== release);
   if (old !== undefined) return wait(`waiting until ${old.name} runs release ${release}`);
   return leader === undefined ? wait("waiting for a leader") : { kind: "finishUpgrade" };
 }
 
 function modeStep(now: Situation): MasterStep {
-  const { plan, leader, pods } = now;
-  const uuids = new Set(pods.flatMap((pod) => (pod.state === "member" ? pod.clusterUuid : [])));
-  if (uuids.size > 1) {
-    const remedy = "delete the Deployment or the StatefulSet of the cluster that you do not need";
-    return reject(`the masters have different clusters (${[...uuids].join(", ")}): ${remedy}`);
-  }
+  const { plan, leader } = now;
+  const conflict = conflictStep(now, "the Deployment or the StatefulSet");
+  if (conflict !== undefined) return conflict;
   if (leader === undefined) return leaderlessModeStep(now);
   const led = { ...now, leader };
   if (leader.mode === plan.mode) return deleteWorkload(led, otherOf(plan.mode));
@@ -80,6 +78,14 @@ function modeStep(now: Situation): MasterStep {
   }
   if (plan.mode === "raft") return toRaftStep(led);
   return { kind: "move", release: leader.members.map((member) => member.node_id) };
+}
+
+/** With two clusters, the observed leader can belong to either. */
+function conflictStep({ pods }: Seen, objects: string): MasterStep | undefined {
+  const uuids = new Set(pods.flatMap((pod) => (pod.state === "member" ? pod.clusterUuid : [])));
+  if (uuids.size < 2) return undefined;
+  const remedy = `delete ${objects} of the cluster that you do not need`;
+  return reject(`the masters have different clusters (${[...uuids].join(", ")}): ${remedy}`);
 }
 
 function leaderlessModeStep({ plan, workloads, pods }: Situation): MasterStep {
@@ -126,6 +132,8 @@ function countStep(now: Situation, set: Workload): MasterStep {
   const { plan, leader } = now;
   const isChanging = set.firstNewNumber !== undefined;
   if (!isChanging && set.count === plan.raftCount) return done;
+  const conflict = conflictStep(now, "the volumes and the pods");
+  if (conflict !== undefined) return conflict;
   if (leader?.mode !== "raft") return leaderlessCountStep(now, set);
   const led = { ...now, leader };
   const step = growthStep(led, set) ?? removalStep(led, set);
@@ -138,8 +146,11 @@ function leaderlessCountStep({ plan, pods, volumes }: Situation, set: Workload):
   const wasFounded = states.has("member") || states.has("moved") || !states.has("empty");
   if (!wasFounded && set.firstNewNumber === undefined) return done;
   // The missing majority can be on the volumes of pods that `kubectl scale` has removed.
-  const stopped = new Set(podsOf(plan).slice(set.count));
-  const canReturn = volumes.some(({ pod, releasedBy }) => stopped.has(pod) && !releasedBy);
+  const members = new Set(pods.flatMap(({ memberNames }) => memberNames));
+  const stopped = podsOf(plan)
+    .slice(set.count)
+    .filter((pod) => set.count === 0 || members.has(pod));
+  const canReturn = volumes.some(({ pod, releasedBy }) => stopped.includes(pod) && !releasedBy);
   return canReturn ? { kind: "start" } : leaderless;
 }
 

@@ -1,0 +1,189 @@
+/** Situations of the Job for the masters that `npm run sim -- --mode chart` rarely or never reaches. */
+import { describe, expect, it } from "vitest";
+
+import { exitCode, FatalError } from "../../../../src/base/errors.js";
+import { MasterCalls } from "../../../../src/kubernetes/hooks/master-calls.js";
+import type {
+  Leader,
+  MastersPlan,
+  Member,
+  Pod,
+  Volume,
+} from "../../../../src/kubernetes/hooks/master-facts.js";
+import { MasterObjects } from "../../../../src/kubernetes/hooks/master-objects.js";
+import {
+  type MasterStep,
+  nextMasterStep,
+  nextUpgradeStep,
+  type Situation,
+} from "../../../../src/kubernetes/hooks/master-steps.js";
+import { Objects } from "../../../../src/kubernetes/hooks/objects.js";
+
+const plan: MastersPlan = {
+  name: "m",
+  mode: "raft",
+  mayMove: true,
+  keepsBoth: false,
+  raftCount: 3,
+  addsMembers: true,
+};
+const leader: Leader = {
+  mode: "raft",
+  address: "",
+  clusterUuid: "own",
+  featureVersion: 11,
+  members: [],
+  isJoint: false,
+};
+const all = ["m-0", "m-1", "m-2"];
+const volumes: Volume[] = all.map((pod) => ({ pod, releasedBy: undefined, isDeleted: false }));
+const start = { kind: "start" } as const;
+const leaderless = {
+  kind: "wait",
+  why: expect.stringContaining("for a leader") as string,
+} as const;
+
+function pod(name: string, state: Pod["state"], rest: Partial<Pod> = {}): Pod {
+  const hasData = state === "member" || state === "moved";
+  return {
+    ...{
+      name,
+      state,
+      mode: all.includes(name) ? "raft" : "k8s",
+      address: "",
+      believesToLead: false,
+    },
+    ...{ clusterUuid: hasData ? "own" : "", memberNames: [], release: hasData ? "1" : undefined },
+    ...rest,
+  };
+}
+
+function situation(rest: Partial<Situation>): Situation {
+  const seen = { workloads: {}, takesOver: false, pods: [], volumes, leader: undefined };
+  return { ...seen, plan, startedWith: undefined, ...rest };
+}
+
+function rejection(text: string): MasterStep {
+  return { kind: "reject", why: expect.stringContaining(text) as string };
+}
+
+describe("nextMasterStep", () => {
+  const k8s = { count: 2 };
+  const started = { count: 3, firstNewNumber: 3 };
+  const members = all.map((node_id) => ({ node_id, suffrage: "SUFFRAGE_VOTER" }) as Member);
+  const led = { ...leader, members };
+  const retired = pod("k", "moved");
+
+  it.each<[string, Partial<Situation>, MasterStep]>([
+    [
+      "starts Raft on its old volumes if the log on the API has moved to Raft",
+      { workloads: { k8s }, pods: [retired] },
+      start,
+    ],
+    [
+      "then waits for these masters",
+      { workloads: { k8s, raft: started }, pods: [retired, pod("m-0", "silent")] },
+      leaderless,
+    ],
+    [
+      "then deletes the Deployment, and releases no volume",
+      { workloads: { k8s, raft: started }, pods: [retired, pod("m-0", "member")], leader: led },
+      { kind: "deleteWorkload", mode: "k8s", release: [] },
+    ],
+    [
+      "then ends the change, and releases no volume",
+      { workloads: { raft: started }, pods: all.map((name) => pod(name, "member")), leader: led },
+      { kind: "endChange", release: [] },
+    ],
+    [
+      "starts no Raft masters while a silent pod can have the cluster",
+      { workloads: { k8s }, pods: [retired, pod("l", "silent")] },
+      leaderless,
+    ],
+    [
+      "starts the Deployment if the Raft masters have never founded a cluster",
+      {
+        plan: { ...plan, mode: "k8s" },
+        workloads: { raft: { count: 1 } },
+        pods: [pod("m-0", "empty")],
+      },
+      start,
+    ],
+    [
+      "leaves the number of masters to Helm if they have never founded a cluster",
+      { workloads: { raft: { count: 5 } }, pods: [pod("m-0", "empty"), pod("m-1", "silent")] },
+      { kind: "done" },
+    ],
+    [
+      "restarts a majority that kubectl scale has removed",
+      { workloads: { raft: { count: 1 } }, pods: [pod("m-0", "member", { memberNames: all })] },
+      start,
+    ],
+    [
+      "restarts a StatefulSet that kubectl scale has emptied",
+      { workloads: { raft: { count: 0 } } },
+      start,
+    ],
+    [
+      "starts no pod on the volume of a non-member during an election",
+      { workloads: { raft: { count: 1 } }, pods: [pod("m-0", "member", { memberNames: ["m-0"] })] },
+      leaderless,
+    ],
+    [
+      "rejects a move below feature version 11",
+      { workloads: { k8s }, leader: { ...leader, mode: "k8s", featureVersion: 10 } },
+      rejection("finish the upgrade"),
+    ],
+    [
+      "changes no member while a pod runs another cluster",
+      {
+        workloads: { raft: { count: 2 } },
+        pods: [pod("m-0", "member"), pod("m-1", "member", { clusterUuid: "other" })],
+        leader,
+      },
+      rejection("different clusters (own, other)"),
+    ],
+  ])("%s", (_, given, step) => {
+    expect(nextMasterStep(situation(given))).toEqual(step);
+  });
+});
+
+describe("nextUpgradeStep", () => {
+  it.each([
+    ["empty", "finishUpgrade"],
+    ["silent", "wait"],
+  ] as const)("with a pod that is %s returns %s", (state, kind) => {
+    const pods = [pod("m-0", "member"), pod("m-1", state)];
+    expect(nextUpgradeStep(situation({ pods, leader }), "1").kind).toBe(kind);
+  });
+});
+
+describe("a master in Kubernetes mode that lists no members", () => {
+  const exit = (code: number): object => ({ terminated: { exitCode: code } });
+
+  it.each([
+    ["silent", "while it reads the log", { state: { running: {} }, lastState: exit(78) }],
+    ["silent", "after a crash", { state: { waiting: {} }, lastState: exit(137) }],
+    ["empty", "after it has refused to start", { state: exit(78) }],
+    ["empty", "until the kubelet starts it again", { state: { waiting: {} }, lastState: exit(78) }],
+  ])("is %s %s", async (state, _, container) => {
+    const items = [
+      { metadata: { name: "k" }, status: { podIP: "10.0.0.1", containerStatuses: [container] } },
+    ];
+    const api = new Objects({
+      call: (_method, path) => {
+        const status = path.includes("/pods?") ? 200 : 404;
+        return Promise.resolve({ status, body: { items }, retryAfterMs: 0, dateMs: undefined });
+      },
+    });
+    const objects = new MasterObjects(api, "default", { ...plan, release: "r", manifests: [] });
+    const said = "this member is not in a cluster";
+    const fail = (): Promise<never> =>
+      Promise.reject(
+        new FatalError(exitCode.temporary, said, "running" in container.state ? { said } : {}),
+      );
+    const calls = new MasterCalls(() => ({ read: fail, change: fail }));
+    const { pods } = await calls.read((await objects.read()).pods);
+    expect(pods).toMatchObject([{ name: "k", state }]);
+  });
+});
