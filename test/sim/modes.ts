@@ -1,4 +1,5 @@
 /** The modes of the simulator by name; see mode.ts. */
+import { chartMode } from "./chart/releases.js";
 import { drawConfig } from "./config.js";
 import { requiredOfLostMasters, requiredOfRaft } from "./coverage.js";
 import { drawKubernetesConfig } from "./kubernetes/config.js";
@@ -48,6 +49,7 @@ export const modes: Readonly<Record<ModeName, SimMode>> = {
   },
   move: modeOf("move", moveParts),
   disaster: disasterMode,
+  chart: chartMode,
   system: systemMode,
   documents: documentsMode,
 };

@@ -2,6 +2,9 @@
 import type { MemberView } from "../../../src/cluster/member.js";
 import { claimOf } from "../../../src/kubernetes/hooks/master-facts.js";
 import { type Home, homeOf } from "../../../src/state/model.js";
+import { featureVersions } from "../../../src/state/versions.js";
+import type { RaftMachine } from "../site/raft-machine.js";
+import type { SiteMaster } from "../site/site-master.js";
 import type { Site } from "../site/site.js";
 import { changeKey, type Values } from "./revisions.js";
 import { type Master, podNameOf, type Workloads } from "./workloads.js";
@@ -15,7 +18,7 @@ interface Leadership {
 }
 
 export class ChartChecker {
-  /** Pods that Helm has added with `join`, and that no Job has touched. Nothing adds them. */
+  /** Pods that Helm has started with `join`, and that are no members. The operator adds none. */
   readonly leftToOperator: Set<Master> = new Set<Master>();
   readonly #site: Site;
   readonly #workloads: Workloads;
@@ -29,71 +32,53 @@ export class ChartChecker {
   /** The newest state that a leader had while its side was open. */
   get newest(): Leadership | undefined {
     for (const master of this.#site.reachable()) {
-      const { controlPlane, admin } = master.member ?? {};
-      const { state, leader } = controlPlane?.local() ?? {};
-      if (state === undefined || leader?.isSelf !== true || homeOf(state) !== master.side) continue;
-      const { side } = master;
-      const { version } = state;
-      const logIndex = this.#site.machines[master.place]?.member?.status()?.appliedLogIndex ?? 0;
-      const old = this.#newest ?? { version: -1, logIndex };
-      if ((version - old.version || logIndex - old.logIndex) < 0) continue;
-      const members = side === "raft" ? (admin?.known()?.members ?? []) : [];
-      this.#newest = { side, version, logIndex, members };
+      const found = this.#leadershipAt(master);
+      if (found === undefined) continue;
+      const old = this.#newest ?? found;
+      if ((found.version - old.version || found.logIndex - old.logIndex) >= 0) this.#newest = found;
     }
     return this.#newest;
   }
 
   /** @param actor The program that has last changed an object. */
   check(actor: string): void {
-    const { findings, clusterUuid } = this.#site;
-    const { objects, claims, machines, pods } = this.#workloads;
-    const { side, members = [] } = this.newest ?? {};
-    if (side === undefined) return;
+    const { findings } = this.#site;
+    const { objects, machines } = this.#workloads;
+    const { newest } = this;
+    if (newest === undefined) return;
+    const { side, members } = newest;
     const count = objects.get(side === "raft" ? "StatefulSet" : "Deployment")?.spec?.replicas ?? 0;
     findings.expect(count > 0, "needed pods", () => `${actor} removes the serving side (${side})`);
     for (const machine of machines) {
       const pod = podNameOf(machine);
       const isMember = members.some(({ nodeId }) => nodeId === pod);
-      const { isDeleted = false, isForeign = false } = claims.get(machine) ?? {};
-      if (isMember || isDeleted) this.leftToOperator.delete(machine);
       findings.expect(!isMember || machine.place < count, "needed pods", () => {
         return `after ${actor}, the member ${pod} has no pod`;
       });
-      findings.expect(!isDeleted || !(isMember || isForeign), "needed volumes", () => {
-        return `the deleted volume of ${pod} belongs to ${isMember ? "a member" : "another cluster"}`;
-      });
+      this.#checkVolume(machine, isMember);
     }
-    for (const master of pods.keys()) {
-      const uuid = master.member?.controlPlane.local().state.clusterUuid ?? "";
-      findings.expect(
-        [clusterUuid, ""].includes(uuid) || this.#isForeign(master),
-        "one cluster",
-        () => {
-          return `${podNameOf(master)} has founded or joined the other cluster ${uuid}`;
-        },
-      );
-    }
+    this.#checkClusters();
   }
 
   /** True if the simulation knows the reason that the message of a failed Job names. */
-  isJustified(message: string, values: Values): boolean {
-    const { machines, pods } = this.#workloads;
-    const { newest, leftToOperator } = this;
-    const isUnknown = (one: Master): boolean => this.#isForeign(one) || leftToOperator.has(one);
-    const unknown = machines.filter(isUnknown).map(podNameOf);
+  isJustified(message: string, { mode, join }: Values): boolean {
+    const unknown = [...this.#workloads.claims]
+      .filter(([machine, { isForeign }]) => isForeign || this.leftToOperator.has(machine))
+      .map(([machine]) => claimOf(podNameOf(machine)));
     const [, claims] = /kubectl delete pvc (.*)/.exec(message) ?? [];
-    if (claims !== undefined)
-      return claims.split(" ").every((one) => unknown.map(claimOf).includes(one));
+    if (claims !== undefined) return claims.split(" ").every((one) => unknown.includes(one));
     const [, pod] = /: (\S+) is no member/.exec(message) ?? [];
-    if (pod !== undefined) return values.join && unknown.includes(pod);
-    if (message.includes("different clusters"))
-      return [...pods.keys()].some((one) => this.#isForeign(one));
-    if (message.includes("starts no move"))
-      return values.mode === "auto" && newest?.side === "raft";
-    const versions = this.#site.reachable().map(({ member }) => member?.upgrade.upgrade());
+    if (pod !== undefined) return join && unknown.includes(claimOf(pod));
+    if (message.includes("starts no move")) return mode === "auto" && this.newest?.side === "raft";
     return (
-      message.includes("finish the upgrade") && versions.some((one) => one?.featureVersion === 10)
+      message.includes("finish the upgrade") && this.featureVersion < featureVersions.moveRecord
     );
+  }
+
+  /** The highest feature version that a running master has applied, or 0. */
+  get featureVersion(): number {
+    const versions = this.#site.reachable().map(({ member }) => member?.upgrade.upgrade());
+    return Math.max(0, ...versions.map((one) => one?.featureVersion ?? 0));
   }
 
   /** Lists the differences between the installation and this revision. */
@@ -101,8 +86,7 @@ export class ChartChecker {
     const { objects, pods, machines } = this.#workloads;
     const isRaft = mode === "raft";
     const wanted = isRaft ? machines.slice(0, raftCount) : this.#site.pods;
-    const isExcused = (one: Master): boolean =>
-      this.leftToOperator.has(one) || this.#isForeign(one);
+    const isExcused = (one: Master): boolean => this.leftToOperator.has(one);
     const running = [...pods].filter(
       ([one, { owner }]) => one.isUp && owner.spec?.template === template,
     );
@@ -128,7 +112,34 @@ export class ChartChecker {
     });
   }
 
-  #isForeign(master: Master): boolean {
-    return [...this.#workloads.claims].some(([one, { isForeign }]) => one === master && isForeign);
+  /** A pod also knows of a leader that has crashed before any check. */
+  #leadershipAt({ member, side, place }: SiteMaster): Leadership | undefined {
+    if (member === undefined) return undefined;
+    const { state, leader } = member.controlPlane.local();
+    const { version } = state;
+    if (homeOf(state) !== side || leader.nodeId === "") return undefined;
+    if (side === "kubernetes") return { side, version, logIndex: 0, members: [] };
+    const logIndex = this.#site.machines[place]?.status()?.appliedLogIndex ?? 0;
+    const members = leader.isSelf ? member.admin.known()?.members : undefined;
+    return members && { side, version, logIndex, members };
+  }
+
+  #checkVolume(machine: RaftMachine, isMember: boolean): void {
+    const { isDeleted = false, isForeign = false } = this.#workloads.claims.get(machine) ?? {};
+    if (isMember || isDeleted) this.leftToOperator.delete(machine);
+    this.#site.findings.expect(!isDeleted || !(isMember || isForeign), "needed volumes", () => {
+      const owner = isMember ? "a member" : "another cluster";
+      return `the deleted volume of ${podNameOf(machine)} belongs to ${owner}`;
+    });
+  }
+
+  #checkClusters(): void {
+    const { findings, clusterUuid } = this.#site;
+    for (const master of this.#workloads.pods.keys()) {
+      const uuid = master.member?.controlPlane.local().state.clusterUuid ?? "";
+      findings.expect(uuid === "" || uuid === clusterUuid, "one cluster", () => {
+        return `${podNameOf(master)} runs the other cluster ${uuid}`;
+      });
+    }
   }
 }

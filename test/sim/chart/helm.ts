@@ -77,10 +77,9 @@ export class Helm {
       const release = String(featureVersionMax);
       const ending = await this.#runJob(command, (deps) => finishUpgrade(revision, release, deps));
       if (ending !== "succeeded") return ending;
-      const isFinished = site.reachable().some(({ member }) => {
-        return member?.upgrade.upgrade()?.featureVersion === featureVersionMax;
-      });
-      if (isFinished) site.coverage.count("upgrade finished");
+      // All masters can have crashed since their response.
+      const isFinished = [featureVersionMax, 0].includes(this.#deps.checker.featureVersion);
+      site.findings.expect(isFinished, "upgrade finish", () => "the feature version is still old");
     }
     this.deployed = values;
     return "succeeded";

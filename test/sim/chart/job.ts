@@ -54,7 +54,7 @@ const services = new WeakMap<object, DirectCall>();
 
 export class Job {
   /** The Job is killed when it has sent this many changes. */
-  changesLeftCount = Infinity;
+  changesLeftCount: number = Infinity;
   readonly #deps: JobDeps;
   readonly #revision: Revision;
   readonly #random: Random;

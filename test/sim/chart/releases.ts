@@ -1,6 +1,7 @@
 /** The mode `chart`: an operator upgrades a release of the chart and rolls it back, under faults. */
 import type { Random } from "../../../src/base/random.js";
 import { featureVersions } from "../../../src/state/versions.js";
+import { indexCreate } from "../../support/state/commands.js";
 import type { MemoryDisk } from "../../support/storage/memory-disk.js";
 import type { SimMode } from "../mode.js";
 import { between, chance, exponential, pick, streamOf, wholeBetween } from "../seeded.js";
@@ -37,7 +38,7 @@ const releases: Part = {
     "Job killed with a call in flight",
     "Job: new masters need empty volumes",
     "volume of another cluster",
-    "upgrade finished",
+    "Job: finishing the upgrade",
     "revision reached",
   ],
   draw,
@@ -73,7 +74,9 @@ function draw(random: Random, config: SiteConfig): Omit<Step, "no">[] {
     if (chance(random, 0.4)) add(kind, 15_000);
   }
   // A data node could join the other cluster.
-  if (config.dataNodesCount === 0 && chance(random, 0.3)) add("foreignVolume", 30_000, 0);
+  if (config.dataNodesCount === 0 && chance(random, 0.4)) {
+    steps.push(drawStep(random, "foreignVolume", 2999, 0));
+  }
   return steps;
 }
 
@@ -186,11 +189,8 @@ class Releases implements ActivePart {
         if (master !== undefined) workloads.terminate(master);
       }),
       foreignVolume: once(() => {
-        // No program can notice a volume that appears between its check and its start of a pod.
-        if (this.#foreign === undefined || this.#helm.history.length > 1) return;
-        if (this.#site.clusterUuid === "") return;
+        if (this.#foreign === undefined || this.#site.clusterUuid === "") return;
         workloads.leaveVolume(this.#foreign.machine, this.#foreign.disk);
-        this.#foreign = undefined;
       }),
     };
   }
@@ -223,7 +223,9 @@ class Releases implements ActivePart {
     }
     const values = drawValues(random, last);
     const template = Math.max(values.template, this.#startsOld ? 1 : 0);
-    return { kind: "upgrade", values: { ...values, template }, random, changesCountMax };
+    // With `join`, the operator is responsible for the volumes of new pods.
+    const join = values.join && ![...this.#workloads.claims.values()].some((one) => one.isForeign);
+    return { kind: "upgrade", values: { ...values, template, join }, random, changesCountMax };
   }
 
   /** The image of the older release has no Job. */
@@ -250,6 +252,11 @@ async function foreignDisk(
   nameAsPod(machine);
   machine.install({});
   await site.pass(3000);
+  // A master leaves an empty cluster of one if it has peers.
+  site.world.after(0, () => {
+    site.clients.propose(machine, indexCreate("foreign"));
+  });
+  await site.pass(1000);
   machine.kill();
   return machine.disk;
 }

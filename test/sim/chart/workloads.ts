@@ -141,9 +141,9 @@ export class Workloads {
       if (nowMs < pod.ending.goneMs) return;
       master.kill();
       this.pods.delete(master);
-    } else if (master.isUp) pod.startMs = undefined;
-    else {
-      pod.startMs ??= nowMs + 1000 + this.#drawDelay(10_000);
+    } else if (!master.isUp) {
+      const backOffMs = master.exit === undefined ? 1000 : 10_000;
+      pod.startMs ??= nowMs + backOffMs + this.#drawDelay(10_000);
       // The simulator frees the place of a removed member, but the kubelet restarts it.
       if (master instanceof RaftMachine && master.isUnused) master.replaceDisk(master.disk);
       master.start();
@@ -168,6 +168,7 @@ export class Workloads {
       master.reconfigure({ peers, join: data["QUIDDITCH_JOIN"] === "true" });
       master.fromKubernetes = data["QUIDDITCH_FROM_KUBERNETES"] === "true";
     }
+    pod.startMs = undefined;
     pod.featureVersion = this.#site.featureVersion;
     return true;
   }

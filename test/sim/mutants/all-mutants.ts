@@ -1,4 +1,5 @@
 /** Every known bug that has to be found. */
+import { chartMutants } from "./chart-mutants.js";
 import { coreMutants } from "./core-mutants.js";
 import { incarnationMutants } from "./incarnation-mutants.js";
 import { kubernetesMutants } from "./kubernetes-mutants.js";
@@ -19,6 +20,7 @@ export const allMutants: readonly Mutant[] = [
   ...kubernetesMutants,
   ...incarnationMutants,
   ...moveMutants,
+  ...chartMutants,
   ...systemMutants,
   ...replicationMutants,
 ];

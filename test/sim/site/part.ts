@@ -25,6 +25,8 @@ export type Effect = (step: Step, cause: SiteMaster | undefined) => Undo | undef
 export interface ActivePart {
   /** By kind of step. Each kind belongs to one part. */
   readonly effects: Readonly<Record<string, Effect>>;
+  /** Called before the run, if this part starts the first masters. */
+  readonly found?: () => Promise<void>;
   readonly remedies?: readonly Remedy[];
   /** True if the master may exit like this. Any exit that no part expects fails the run. */
   readonly expectsExit?: (master: SiteMaster, exit: Exit) => boolean;

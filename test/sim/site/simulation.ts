@@ -97,8 +97,12 @@ class SiteSimulation {
   async run(plan: SitePlan): Promise<Outcome> {
     const site = this.#site;
     const { world } = site;
+    const founder = this.#parts.find(({ found }) => found !== undefined);
+    await founder?.found?.();
     world.after(0, () => {
-      this.#found();
+      site.nodes.start();
+      if (site.nodes.count > 0) this.#checkNodes();
+      if (founder === undefined) this.#found();
     });
     for (const step of plan.faults) {
       world.after(step.atMs, () => {
@@ -123,9 +127,7 @@ class SiteSimulation {
   }
 
   #found(): void {
-    const { config, machines, pods, nodes } = this.#site;
-    nodes.start();
-    if (nodes.count > 0) this.#checkNodes();
+    const { config, machines, pods } = this.#site;
     if (config.startsOn === "kubernetes") {
       for (const pod of pods) pod.deploy();
       return;

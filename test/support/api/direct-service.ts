@@ -1,5 +1,5 @@
 /**
- * MasterService and AllocationAdmin of one member without gRPC: the real handlers, with all that
+ * The three gRPC services of one member without gRPC: the real handlers, with all that
  * surrounds them, called as functions in virtual time. Simulated clients and data nodes speak the
  * API's own semantics through it. Watches are not served: they are streams.
  */
@@ -13,6 +13,7 @@ import { CallError } from "../../../src/node-library/call-error.js";
 import type { ServerDeps } from "../../../src/api/deps.js";
 import { Fragments } from "../../../src/api/grpc/encoded-records.js";
 import { forwardedMarker } from "../../../src/api/request-origin.js";
+import { adminService } from "../../../src/api/grpc/admin-service.js";
 import { allocationService } from "../../../src/api/grpc/allocation-service.js";
 import type { DrainProgress__Output as DrainProgress } from "../../../src/net/protocol/gen/quidditch/master/DrainProgress.js";
 import { Cache } from "../../../src/base/cache.js";
@@ -37,6 +38,7 @@ import { inlineWhatIf } from "./inline-what-if.js";
 export interface DirectServiceDeps extends Omit<ServerDeps, "whatIf" | "self"> {
   /** The host that others reach this member by. */
   readonly advertiseHost: string;
+  readonly release?: string;
   /** Passes a call on to the leader at `address`, with `forwarded` set. It may never settle. */
   readonly passOn: (call: PassedCall, address: string) => Promise<object>;
 }
@@ -68,7 +70,7 @@ type Handler = (call: object, done: (error: ServiceError | null, value?: object)
 
 /** Makes the service of one process; it keeps nothing open. */
 export function createDirectService(given: DirectServiceDeps): DirectCall {
-  const self = { nodeId: "", version: "", grpcAddress: "", httpAddress: "" };
+  const self = { nodeId: "", version: given.release ?? "", grpcAddress: "", httpAddress: "" };
   const deps = { ...given, whatIf: inlineWhatIf, self: { ...self, dataDirectory: undefined } };
   const gate = { stopping: false, largeAnswers: { waitToSend: () => undefined } };
   const fragments = new Fragments();
@@ -107,8 +109,13 @@ export function createDirectService(given: DirectServiceDeps): DirectCall {
   const handlers = {
     ...masterService(answering, gate),
     ...allocationService(asking, gate).implementation,
+    ...(given.memberAdmin !== undefined && adminService(shared, gate)),
   };
-  const service = { ...wire.MasterService.service, ...wire.AllocationAdmin.service };
+  const service = {
+    ...wire.MasterService.service,
+    ...wire.AllocationAdmin.service,
+    ...wire.AdminService.service,
+  };
   return (method, request, caller) => {
     const received = receivedRequest(service, method, request);
     const handler = handlers[method] as Handler;

@@ -40,6 +40,17 @@ describe("the simulator", () => {
     60_000,
   );
 
+  it("moves the cluster and changes its members in a few seeds of the mode chart", async () => {
+    const seen = new Set<string>();
+    for (const seed of [1, 2, 3, 4]) {
+      const { violation, counts } = await modes.chart.simulate(seed, new Set());
+      expect(violation).toBeUndefined();
+      for (const event of counts.keys()) seen.add(event);
+    }
+    for (const side of ["raft", "kubernetes"]) expect(seen).toContain(`cluster moved to ${side}`);
+    for (const verb of ["adding", "removing"]) expect(seen).toContain(`Job: ${verb} the member`);
+  }, 60_000);
+
   it("finds nothing in seed 410126569, where a failed replica is created late", async () => {
     expect((await modes.raft.simulate(410126569, new Set())).violation).toBeUndefined();
   }, 60_000);
