@@ -159,7 +159,7 @@ function growthStep(now: Led, set: Workload): MasterStep | undefined {
   const { plan, leader, pods } = now;
   const missing = missingPods(now);
   const adds = plan.addsMembers || set.firstNewNumber !== undefined;
-  const cleanup = volumeStep(now, missing);
+  const cleanup = renewalStep(now, set) ?? volumeStep(now, missing);
   if (cleanup !== undefined && (adds || cleanup.kind !== "reject")) return cleanup;
   if (!adds) return undefined;
   const lacksPods = missing.length > 0 || set.count < plan.raftCount;
@@ -174,6 +174,21 @@ function growthStep(now: Led, set: Workload): MasterStep | undefined {
   if (missing.length > 0) return wait(`waiting for the start of ${missing.join(", ")}`);
   if (learner !== undefined) return wait(`waiting until ${learner.node_id} is a voter`);
   return leader.isJoint ? wait("waiting for the end of a change of the voters") : undefined;
+}
+
+/**
+ * Extends the mark to the volumes of removed members that this change replaces with new ones. The
+ * mark must not reach a volume with unknown data.
+ */
+function renewalStep(now: Led, { firstNewNumber = 0 }: Workload): MasterStep | undefined {
+  const { plan, leader, volumes } = now;
+  const below = volumes.filter(({ pod }) => numberOf(pod, plan) < firstNewNumber);
+  const unused = below.filter(({ pod }) => leader.members.every((one) => one.node_id !== pod));
+  const unknown = unused.filter(({ releasedBy }) => releasedBy !== leader.clusterUuid);
+  const lastUnknown = Math.max(-1, ...unknown.map(({ pod }) => numberOf(pod, plan)));
+  const numbers = unused.map(({ pod }) => numberOf(pod, plan));
+  const first = Math.min(...numbers.filter((number) => number > lastUnknown));
+  return first < plan.raftCount ? { kind: "markChange", firstNewNumber: first } : undefined;
 }
 
 /** Returns undefined if no member must be removed. */

@@ -130,6 +130,15 @@ describe("nextMasterStep", () => {
       leaderless,
     ],
     [
+      "marks a volume as new before it replaces that of a removed member",
+      {
+        workloads: { raft: started },
+        volumes: volumes.map((one) => ({ ...one, releasedBy: "own" })),
+        leader: { ...led, members: members.slice(0, 1) },
+      },
+      { kind: "markChange", firstNewNumber: 1 },
+    ],
+    [
       "rejects a move below feature version 11",
       { workloads: { k8s }, leader: { ...leader, mode: "k8s", featureVersion: 10 } },
       rejection("finish the upgrade"),
