@@ -37,7 +37,8 @@ describe("the command line", () => {
     { args: ["--drop", "1;2"], problem: "--drop takes numbers and ranges, such as 3,7-9" },
     {
       args: ["--mode", "paxos"],
-      problem: "--mode is one of raft, lost-masters, kubernetes, move, disaster, system, documents",
+      problem:
+        "--mode is one of raft, lost-masters, kubernetes, move, disaster, chart, system, documents",
     },
     { args: ["--often"], problem: "unknown option --often" },
   ])("refuses $args", ({ args, problem }) => {
