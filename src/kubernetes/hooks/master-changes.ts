@@ -104,12 +104,7 @@ class MastersJob {
     const leader = (): Leader => assertDefined(seen.leader, "this step needs a leader");
     // The observed leader can be outdated, and the other mode can be about to take over.
     if (step.kind === "deleteWorkload") await calls.cancelMove(leader().address);
-    for (const { pod, releasedBy } of "release" in step ? seen.volumes : []) {
-      const isDue = "release" in step && step.release.includes(pod);
-      if (isDue && releasedBy !== leader().clusterUuid) {
-        await objects.releaseVolume(pod, leader().clusterUuid);
-      }
-    }
+    if ("release" in step) await this.#release(step.release, seen.volumes, leader());
     if (step.kind === "move") return this.#move(leader());
     this.#report(textOf(step));
     switch (step.kind) {
@@ -136,6 +131,13 @@ class MastersJob {
         return calls.removeMember(leader().address, step.member.member_id);
       case "finishUpgrade":
         return calls.finishUpgrade(leader().address);
+    }
+  }
+
+  async #release(pods: readonly string[], volumes: Seen["volumes"], leader: Leader): Promise<void> {
+    for (const { pod, releasedBy } of volumes) {
+      if (!pods.includes(pod) || releasedBy === leader.clusterUuid) continue;
+      await this.#deps.objects.releaseVolume(pod, leader.clusterUuid);
     }
   }
 
