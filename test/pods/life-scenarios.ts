@@ -73,16 +73,16 @@ async function ownCertificates(): Promise<Observed> {
   const tls = `${process.cwd()}/dist/quidditch-admin tls`;
   const service = (name: string): string => `--host ${name}.search.svc.cluster.local`;
   const files = pods.flatMap((pod) =>
-    ["crt", "key"].map((end) => `--from-file=${pod}.${end}=tls/${pod}/tls.${end}`),
+    ["crt", "key"].map((end) => `--from-file=${pod}.${end}=quidditch-tls/${pod}/tls.${end}`),
   );
-  await run(`cd ${scratch}; ${tls} init --cluster-name quidditch; ${tls} issue client admin
+  await run(`cd ${scratch}; ${tls} init --name quidditch; ${tls} issue client admin
     ${tls} issue master quidditch-master ${service("quidditch-master")}
     for pod in ${pods.join(" ")}; do ${tls} issue node $pod ${service("quidditch-data")}; done
     kubectl create namespace search
     secret() { kubectl -n search create secret generic "$@"; }
-    secret quidditch-master-tls --from-file=tls/quidditch-master
-    secret quidditch-admin-tls --from-file=tls/admin
-    secret nodes --from-file=tls/ca.crt ${files.join(" ")}`);
+    secret quidditch-master-tls --from-file=quidditch-tls/quidditch-master
+    secret quidditch-admin-tls --from-file=quidditch-tls/admin
+    secret nodes --from-file=quidditch-tls/ca.crt ${files.join(" ")}`);
   await run(installCommand("tls.issue=false,dataNodes.replicas=0,controlPlane.k8s.replicas=2"));
   await follow("tls.existingSecret=");
   await run(

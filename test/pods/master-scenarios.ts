@@ -112,6 +112,12 @@ export const masterScenarios: Scenarios = {
     await untilLogged("deployment/quidditch-master", "controlPlane.mode=raft");
     await run(upgradeCommand("controlPlane.mode=raft,controlPlane.raft.replicas=1"));
     await untilMasters("raft", 1);
+    // As if the cluster had always been in Raft mode.
+    await kubectl("delete quidditchlogs,quidditchsnapshots,lease --all");
+    await reinstall("controlPlane.mode=auto");
+    await untilLogged("deployment/quidditch-master", "already exists");
+    await run(upgradeCommand("controlPlane.mode=raft,controlPlane.raft.replicas=1"));
+    await untilMasters("raft", 1);
     await run(upgradeCommand("controlPlane.mode=k8s,controlPlane.raft.replicas=3"));
     await untilMasters("k8s", 3);
     await untilSettled(3);

@@ -38,14 +38,15 @@ type Led = Situation & { readonly leader: Leader };
 const silentMs = 5_000;
 const done: MasterStep = { kind: "done" };
 const leaderless = wait(
-  "waiting for a leader. To change the masters without one, run Helm with --no-hooks",
+  "waiting for a leader. If the masters have one, this upgrade may change TLS: do that separately",
 );
 
 export function nextMasterStep(now: Situation): MasterStep {
   const { plan, workloads } = now;
   const hasOther = workloads[otherOf(plan.mode)] !== undefined;
   if (hasOther && !plan.keepsBoth) return modeStep(now);
-  if (hasOther && workloads[plan.mode] === undefined) {
+  const isElsewhere = workloads[plan.mode] === undefined || now.leader?.mode === otherOf(plan.mode);
+  if (hasOther && isElsewhere) {
     return reject(`set controlPlane.${otherOf(plan.mode)}.enabled=false to move the cluster`);
   }
   const set = workloads.raft;
@@ -74,7 +75,9 @@ function modeStep(now: Situation): MasterStep {
     );
   }
   if (!isEnabled(leader, "moveRecord")) {
-    return reject("finish the upgrade before you change the mode: set controlPlane.finishUpgrade");
+    return reject(
+      "finish the upgrade first: set controlPlane.finishUpgrade in a separate `helm upgrade` that keeps the mode",
+    );
   }
   if (plan.mode === "raft") return toRaftStep(led);
   return { kind: "move", release: leader.members.map((member) => member.node_id) };
@@ -150,7 +153,7 @@ function leaderlessCountStep({ plan, pods, volumes }: Situation, set: Workload):
   const stopped = podsOf(plan)
     .slice(set.count)
     .filter((pod) => set.count === 0 || members.has(pod));
-  const canReturn = volumes.some(({ pod, releasedBy }) => stopped.includes(pod) && !releasedBy);
+  const canReturn = volumes.some(({ pod }) => stopped.includes(pod));
   return canReturn ? { kind: "start" } : leaderless;
 }
 

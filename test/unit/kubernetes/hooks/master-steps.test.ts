@@ -46,14 +46,14 @@ const leaderless = {
 function pod(name: string, state: Pod["state"], rest: Partial<Pod> = {}): Pod {
   const hasData = state === "member" || state === "moved";
   return {
-    ...{
-      name,
-      state,
-      mode: all.includes(name) ? "raft" : "k8s",
-      address: "",
-      believesToLead: false,
-    },
-    ...{ clusterUuid: hasData ? "own" : "", memberNames: [], release: hasData ? "1" : undefined },
+    name,
+    state,
+    mode: all.includes(name) ? "raft" : "k8s",
+    address: "",
+    believesToLead: false,
+    clusterUuid: hasData ? "own" : "",
+    memberNames: [],
+    release: hasData ? "1" : undefined,
     ...rest,
   };
 }
@@ -118,6 +118,24 @@ describe("nextMasterStep", () => {
       "restarts a majority that kubectl scale has removed",
       { workloads: { raft: { count: 1 } }, pods: [pod("m-0", "member", { memberNames: all })] },
       start,
+    ],
+    [
+      "does so also if a cancelled move has released their volumes",
+      {
+        workloads: { raft: { count: 1 } },
+        pods: [pod("m-0", "member", { memberNames: all })],
+        volumes: volumes.map((one) => ({ ...one, releasedBy: "own" })),
+      },
+      start,
+    ],
+    [
+      "rejects a rollback to the preparation of a move that has finished",
+      {
+        plan: { ...plan, keepsBoth: true },
+        workloads: { k8s, raft: { count: 3 } },
+        leader: { ...leader, mode: "k8s" },
+      },
+      rejection("controlPlane.k8s.enabled=false"),
     ],
     [
       "restarts a StatefulSet that kubectl scale has emptied",
