@@ -28,7 +28,7 @@ export const dataScenarios: Scenarios = {
       assert.equal(await admin("node intents"), "no intents");
       // Without an announcement, the masters would now rebuild the copies within the wait below.
       await send(client, "PUT /books/_settings", { "unassigned.node_left.delayed_timeout": "1s" });
-      const drained = attempt(`${drainCommand} --timeout=180s`);
+      const drained = attempt(`${drainCommand} --timeout=600s`);
       await sleep(15_000);
       assert.equal((await readyPods()).length, 2, "the drain evicts exactly one pod");
       await run("kubectl uncordon node1");

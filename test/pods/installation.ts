@@ -28,7 +28,7 @@ export function admin(words: string): Promise<string> {
 }
 
 export async function untilSettled(podsCount: number): Promise<void> {
-  await kubectl("rollout status statefulset/quidditch-data --timeout=300s");
+  await kubectl("rollout status statefulset/quidditch-data --timeout=600s");
   const probe = async (): Promise<true> => {
     assert.equal((await readyPods()).length, podsCount);
     assert.equal(await admin("node intents"), "no intents");

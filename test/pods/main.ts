@@ -1,6 +1,6 @@
 /**
  * `npm run pods [-- [--slow] SCENARIO...]` runs the chart on a real Kubernetes with one node. Needs
- * root. With --slow, each new pod of a master needs a minute to start.
+ * root. With --slow, each new master or data node needs a minute to start.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";

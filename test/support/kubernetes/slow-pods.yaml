@@ -1,4 +1,4 @@
-# While these objects exist, the container of each new master pod starts after 60 s, as during an
+# While these objects exist, each new master or data node starts after 60 s, as during an
 # image pull. The API server needs about a second to notice that they were applied or deleted.
 apiVersion: admissionregistration.k8s.io/v1beta1
 kind: MutatingAdmissionPolicy
@@ -9,8 +9,8 @@ spec:
   reinvocationPolicy: Never
   matchConstraints:
     objectSelector:
-      matchLabels:
-        app.kubernetes.io/name: quidditch-master
+      matchExpressions:
+        - { key: app.kubernetes.io/name, operator: In, values: [quidditch-master, quidditch-node] }
     resourceRules:
       - apiGroups: [""]
         apiVersions: [v1]
