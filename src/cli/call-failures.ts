@@ -2,10 +2,12 @@
 import { status, type ChannelOptions, type ServiceError } from "@grpc/grpc-js";
 
 import { exitCode, FatalError, refusedExit } from "../base/errors.js";
+import { freshAddressOptions } from "../net/protocol/grpc-client.js";
 import { reconnectMsMax, reconnectMsMin } from "./limits.js";
 import { span } from "./table.js";
 
 export const channelOptions: ChannelOptions = {
+  ...freshAddressOptions,
   "grpc.enable_http_proxy": 0,
   "grpc.use_local_subchannel_pool": 1,
   "grpc.initial_reconnect_backoff_ms": reconnectMsMin,

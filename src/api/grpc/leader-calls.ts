@@ -14,7 +14,12 @@ import { pause } from "../../host/pause.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
 import { clusterMovedRejection } from "../../state/outcome.js";
 import type { NodeHeartbeatRequest__Output } from "../../net/protocol/gen/quidditch/master/NodeHeartbeatRequest.js";
-import { FreshConnection, SilentPeerError, unaryCall } from "../../net/protocol/grpc-client.js";
+import {
+  freshAddressOptions,
+  FreshConnection,
+  SilentPeerError,
+  unaryCall,
+} from "../../net/protocol/grpc-client.js";
 import { wire } from "../../net/protocol/load.js";
 import { methodFacts, type MethodWith } from "../../net/protocol/methods.js";
 import { credentialsOf, type OutgoingSecurity } from "../../net/protocol/security.js";
@@ -316,6 +321,7 @@ export class LeaderConnection {
 
 function clientOf(address: string, security: OutgoingSecurity | undefined): LeaderClient {
   return new wire.MasterService(address, credentialsOf(security), {
+    ...freshAddressOptions,
     "grpc.use_local_subchannel_pool": 1,
     "grpc.enable_channelz": 0,
     "grpc.enable_retries": 0,

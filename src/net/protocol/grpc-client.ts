@@ -8,6 +8,12 @@ import { type Client, Metadata, type ServiceError, status } from "@grpc/grpc-js"
 
 import type { CancelSignal } from "../../base/cancel-signal.js";
 
+/**
+ * For each channel to a host name. By default, grpc-js keeps the address of a name for 30 s, but a
+ * restarted pod has a new one.
+ */
+export const freshAddressOptions = { "grpc.dns_min_time_between_resolutions_ms": 1000 } as const;
+
 interface ClientMethod<Request, Response> {
   readonly path: string;
   readonly requestSerialize: (request: Request) => Buffer;

@@ -11,7 +11,7 @@ import type { Logger } from "../../base/log.js";
 import type { ClusterStateEvent__Output } from "../../net/protocol/gen/quidditch/master/ClusterStateEvent.js";
 import type { MasterServiceClient } from "../../net/protocol/gen/quidditch/master/MasterService.js";
 import type { WatchClusterStateRequest } from "../../net/protocol/gen/quidditch/master/WatchClusterStateRequest.js";
-import { FreshConnection, unaryCall } from "../../net/protocol/grpc-client.js";
+import { freshAddressOptions, FreshConnection, unaryCall } from "../../net/protocol/grpc-client.js";
 import { wire } from "../../net/protocol/load.js";
 import { credentialsOf, type OutgoingSecurity } from "../../net/protocol/security.js";
 import { nodeClock } from "../async.js";
@@ -247,6 +247,7 @@ export abstract class PeerConnections<Peer extends Client> {
  * The pauses between connection attempts are short, because a master restarts in about a second.
  */
 export const clientOptions: ChannelOptions = {
+  ...freshAddressOptions,
   "grpc.initial_reconnect_backoff_ms": reconnectBackoffMinMs,
   "grpc.min_reconnect_backoff_ms": reconnectBackoffMinMs,
   "grpc.max_reconnect_backoff_ms": reconnectBackoffMaxMs,
