@@ -115,6 +115,8 @@ interface KubectlDeps extends Pick<ServerDeps, "controlPlane" | "capacities"> {
 
 export interface Kubectl {
   /** Must follow the attempt to transfer the leadership. */
+  readonly stop: () => Promise<void>;
+  /** Must follow the end of the member. */
   readonly close: () => Promise<void>;
 }
 
@@ -125,7 +127,8 @@ export interface Kubectl {
 export function openKubectl(config: MasterConfig, deps: KubectlDeps): Kubectl {
   const { controlPlane, controller, audit, soon, onBug, monitor } = deps;
   const { access, namespace, cluster } = placeOf(config, ownPod());
-  if (access.server === "") return { close: () => Promise.resolve() };
+  if (access.server === "")
+    return { stop: () => Promise.resolve(), close: () => Promise.resolve() };
   const kube = new KubeClient(access, systemClock);
   const memory = new MemoryGuard(deps);
   const names = { namespace, clusterName: cluster, nodeId: config.nodeId };
@@ -144,10 +147,13 @@ export function openKubectl(config: MasterConfig, deps: KubectlDeps): Kubectl {
     isAwaited: (nodeId) => (controller.leader().view()?.load(nodeId).awaited ?? 0) > 0,
   });
   return {
-    close: async () => {
+    stop: async () => {
       resources.close();
       missingLeader.close();
       await Promise.all([missingLeader.noteStop(), finalizers.close()]);
+    },
+    close: async () => {
+      await missingLeader.noteStop();
       kube.close();
     },
   };

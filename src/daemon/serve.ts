@@ -439,13 +439,14 @@ async function stopDaemon(daemon: Daemon): Promise<void> {
   http.setStopping();
   grpc.setServing(false);
   await member.handOver(handOverWaitMs);
-  const reported = kubectl.close();
+  const reported = kubectl.stop();
   controller.close();
   setTimeout(() => {
     member.endCalls();
   }, endCallsMs);
   await Promise.all([grpc.stop(drainMs), http.stop(drainMs), reported]);
   await member.close();
+  await kubectl.close();
 }
 
 function stopWithin(daemon: Daemon, notifier: Notifier, log: ProcessLogger): void {

@@ -24,7 +24,7 @@ export function installCommand(...values: readonly string[]): string {
 }
 
 export function admin(words: string): Promise<string> {
-  return kubectl(`exec service/quidditch-master -- quidditch-admin ${words}`);
+  return kubectl(`exec service/quidditch-master --container=master -- quidditch-admin ${words}`);
 }
 
 export async function untilSettled(podsCount: number): Promise<void> {

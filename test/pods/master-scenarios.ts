@@ -21,7 +21,7 @@ async function withClients(client: RequestOptions, work: () => Promise<void>): P
 
 async function untilLogged(pod: string, text: string): Promise<void> {
   const isLogged = async (): Promise<true | undefined> =>
-    (await kubectl(`logs ${pod}`)).includes(text) || undefined;
+    (await kubectl(`logs ${pod} --all-containers`)).includes(text) || undefined;
   await eventually(`${pod} logs "${text}"`, isLogged, patienceMs);
 }
 

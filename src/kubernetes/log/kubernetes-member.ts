@@ -257,8 +257,8 @@ export class KubernetesMember implements ClusterMember {
   /** Releases the Lease, and waits at most `waitMs` until another master takes it and leads. */
   async handOver(waitMs: number): Promise<void> {
     const { isSelf: leads } = this.#plane.leader();
-    // A retired master can hold the Lease, for which the masters of the next move would then wait.
-    if (!leads && !this.#plane.lease.isMine) return;
+    // Other masters wait for a Lease that this one keeps, or takes while it stops. It can also hold
+    // one after a move, without leading.
     const isAlone = !leads || this.#masters.known.every((one) => one.memberId === this.#memberId);
     const hasNewLeader = new Promise<void>((resolve) => {
       const done = (): void => {

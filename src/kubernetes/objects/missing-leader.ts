@@ -8,7 +8,7 @@ import { type Condition, fieldManager, timeText } from "./kube-object.js";
 import { limits } from "./limits.js";
 
 interface MissingLeaderDeps {
-  readonly controlPlane: Pick<ControlPlane, "leader">;
+  readonly controlPlane: Pick<ControlPlane, "leader" | "onLeaderChange">;
   readonly kube: Pick<KubeApi, "call">;
   readonly clock: Clock;
   readonly namespace: string;
@@ -19,7 +19,7 @@ interface MissingLeaderDeps {
 
 interface Status {
   readonly reportedAt?: string;
-  readonly leader?: string;
+  readonly epoch?: number;
   readonly conditions?: readonly Condition[];
 }
 
@@ -28,27 +28,30 @@ export class MissingLeader {
   #timer: TimerHandle;
   /** An older CustomResourceDefinition has no time of the report. Then this limits the writes. */
   #isMarked = false;
+  /** The epoch of this master, until it learns of a later leader. 0 if there is none. */
+  #ledEpoch = 0;
 
   constructor(deps: MissingLeaderDeps) {
     this.#deps = deps;
     this.#timer = this.#checkLater();
+    // Continues after `close`, because a master can still become the leader while it stops.
+    deps.controlPlane.onLeaderChange(({ isSelf, nodeId, epoch }) => {
+      if (nodeId !== "") this.#ledEpoch = isSelf ? epoch : 0;
+    });
   }
 
   close(): void {
     this.#timer.cancel();
   }
 
-  /** For a master that stops, after it has tried to transfer its leadership. */
+  /** For a master that stops. It can be repeated, and acts once for each of its epochs. */
   async noteStop(): Promise<void> {
-    const { controlPlane, nodeId } = this.#deps;
-    const leader = controlPlane.leader();
-    if (!leader.isSelf && leader.nodeId !== "") return;
-    const message = `the leader ${nodeId} has stopped, and no other master has taken over`;
-    await this.#mark(
-      message,
-      (status) => leader.isSelf || status.leader === nodeId,
-      limits.stopCallMs,
-    );
+    const ledEpoch = this.#ledEpoch;
+    this.#ledEpoch = 0;
+    if (ledEpoch === 0) return;
+    const message = `the leader ${this.#deps.nodeId} has stopped, and no other master has taken over`;
+    // If several masters stop together, the last leader may not have reported yet.
+    await this.#mark(message, ({ epoch = 0 }) => epoch <= ledEpoch, limits.stopCallMs);
   }
 
   #checkLater(): TimerHandle {

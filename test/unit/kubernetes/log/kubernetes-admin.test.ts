@@ -112,6 +112,15 @@ describe("operations on masters", () => {
     expect(await masters.settle(codeOf(alone))).toBe("wrong_state");
   });
 
+  it("a master that stops together with the leader does not take the Lease", async () => {
+    const masters = await start(2);
+    const leader = await masters.leader();
+    const [other = 0] = masters.others(leader);
+    await masters.settle(masters.member(other).handOver(1500));
+    await masters.settle(masters.member(leader).handOver(1500));
+    expect(masters.plane(other).leader().isSelf).toBe(false);
+  });
+
   it("a leader that stops lets the next one lead at once", async () => {
     const masters = await start();
     const leader = await masters.leader();

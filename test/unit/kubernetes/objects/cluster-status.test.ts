@@ -23,9 +23,18 @@ function ready(value: string): object {
   return { conditions: [{ type: "Ready", status: value }, {}] };
 }
 
-function masterWith(nodeId: string, leaderId: string): MissingLeader {
+/** The master learns of these leaders, one after the other. An empty name is no leader. */
+function masterWith(nodeId: string, leaderIds: readonly string[], epoch = 1): MissingLeader {
+  const viewOf = (id = ""): LeaderView =>
+    ({ nodeId: id, isSelf: id === nodeId, epoch }) as LeaderView;
   return new MissingLeader({
-    controlPlane: { leader: () => ({ nodeId: leaderId, isSelf: false }) as LeaderView },
+    controlPlane: {
+      leader: () => viewOf(leaderIds.at(-1)),
+      onLeaderChange: (listener) => {
+        for (const id of leaderIds) listener(viewOf(id));
+        return { close: () => undefined };
+      },
+    },
     kube: kubectl.client,
     clock: kubectl.leader.clock,
     namespace: "search",
@@ -41,7 +50,7 @@ async function resultOf<Result>(work: Promise<Result>): Promise<Result> {
 }
 
 it("is Unknown while no leader reports, but not because one master is cut off", async () => {
-  masterWith("m2", "");
+  masterWith("m2", []);
   kubectl.writes.length = 0;
   await kubectl.pass(60_000);
   expect(kubectl.writes).toHaveLength(6);
@@ -55,13 +64,18 @@ it("is Unknown while no leader reports, but not because one master is cut off", 
 });
 
 it.each([
-  ["the leader without a successor", true, "", "Unknown"],
-  ["the leader with a successor", true, "m2", "True"],
-  ["another master", false, "", "True"],
-])("after the stop of %s", async (_who, wasLeader, leaderId, expected) => {
-  const { nodeId } = kubectl.leader.plane.leader();
+  ["the leader without a successor", ["me", ""], 0, "Unknown"],
+  ["a leader that could not resign", ["me"], 0, "Unknown"],
+  ["a successor that has not reported yet", ["m1", "me", ""], 1, "Unknown"],
+  ["the leader with a successor", ["me", "", "m2"], 0, "True"],
+  ["an earlier leader that is cut off", ["me", ""], -1, "True"],
+  ["another master", ["m1", ""], 0, "True"],
+])("after the stop of %s", async (_who, leaderIds, laterEpochsCount, expected) => {
+  await kubectl.changeLeader();
+  await kubectl.pass(3_000);
+  const { epoch } = kubectl.leader.plane.leader();
   kubectl.leader.plane.lead(false);
-  await resultOf(masterWith(wasLeader ? nodeId : "m3", leaderId).noteStop());
+  await resultOf(masterWith("me", leaderIds, epoch + laterEpochsCount).noteStop());
   expect(status()).toMatchObject(ready(expected));
 });
 
