@@ -75,6 +75,15 @@ export async function readLeaseRecords(kube: KubeApi, place: LeasePlace): Promis
   return recordsOf(answer);
 }
 
+/** Returns "" if the Lease is free. @throws MasterError `no_leader`. */
+export async function readLeaseHolder(kube: KubeApi, place: LeasePlace): Promise<string> {
+  const path = `${leasePath(place.namespace)}/${place.cluster}`;
+  const response = await kube.call("GET", path, { timeoutMs: place.requestTimeoutMs });
+  if (response.status === 404) return "";
+  if (response.status !== 200) throw failure(response);
+  return (response.body.spec as { readonly holderIdentity?: string }).holderIdentity ?? "";
+}
+
 /**
  * Adds the mark to the Lease, and keeps its holder and position. Creates a Lease only if `hasLog`
  * finds a log, so that an operator can delete all objects. Returns false if there is no Lease.

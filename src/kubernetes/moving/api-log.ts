@@ -8,7 +8,13 @@ import { pause } from "../../host/pause.js";
 import { FatalError, MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
 import type { KubeApi } from "../client/types.js";
-import { keepMark, type LeaseRecords, readLeaseRecords } from "../log/lease-records.js";
+import { identityOf } from "../log/kubernetes-control-plane.js";
+import {
+  keepMark,
+  type LeaseRecords,
+  readLeaseHolder,
+  readLeaseRecords,
+} from "../log/lease-records.js";
 import { planNewLog } from "../log/log-fences.js";
 import { encodeBatch, LogRing } from "../log/log-ring.js";
 import { type LogStore, surveyLog, writeFences } from "../log/log-survey.js";
@@ -78,6 +84,7 @@ export class ApiLog {
   readonly #deps: ApiLogDeps;
   readonly #masters: MasterList;
   readonly #store: LogStore;
+  readonly #leaseHolder: () => Promise<string>;
   readonly #renewal: NoticeRenewalDeps;
   readonly #keepMark: (mark: RaftMark, hasLog: () => Promise<boolean>) => Promise<boolean>;
 
@@ -115,6 +122,7 @@ export class ApiLog {
     const notice = new TakeoverNotice(kube, place, reads.nowMs);
     this.#renewal = { notice, self: { ...self, featureVersionMax }, clock, logger };
     this.#keepMark = (mark, hasLog) => keepMark(kube, options, mark, hasLog);
+    this.#leaseHolder = () => readLeaseHolder(kube, options);
     this.#store = {
       ring: this.ring,
       snapshots: this.snapshots,
@@ -299,10 +307,17 @@ export class ApiLog {
     return new LogCopy(this.ring, clock, { ...place, position, cluster });
   }
 
-  /** `following` if a master in Kubernetes mode follows the log, at least up to `position`. */
+  /**
+   * `following` if a master in Kubernetes mode follows the log, at least up to `position`, and can
+   * lead at once. It cannot while the Lease of a master that was killed has not expired.
+   */
   async readersOf(position: number): Promise<"following" | "damaged" | "none"> {
     const all = await this.#masters.refresh();
-    if (all.some((one) => !one.isDamaged && one.position >= position)) return "following";
+    const readers = all.filter((one) => !one.isDamaged && one.position >= position);
+    if (readers.length > 0) {
+      const holder = await this.#leaseHolder();
+      return holder === "" || readers.map(identityOf).includes(holder) ? "following" : "none";
+    }
     return all.some(({ isDamaged }) => isDamaged) ? "damaged" : "none";
   }
 

@@ -94,6 +94,18 @@ describe("a cluster in Raft masters", () => {
     expect(lease.body.spec).toMatchObject({ holderIdentity: "" });
   });
 
+  it("stays open while the Lease belongs to a master that was killed", async () => {
+    const { kubernetes, raft } = homes;
+    const killed = await kubernetes.leader();
+    await kubernetes.stop(killed);
+    let closedMs = Number.NaN;
+    raft.plane(0).onLeaderChange(({ movedTo }) => {
+      if (movedTo !== undefined) closedMs = homes.clock.monotonicMs();
+    });
+    await homes.moveOut();
+    expect(homes.clock.monotonicMs() - closedMs).toBeLessThan(3000);
+  });
+
   it("does not move where another cluster has something", async () => {
     await homes.change(await kubernetesPlane(), nodeRegister("n1"));
     await expect(homes.moveOut()).rejects.toMatchObject({ code: "wrong_state" });
