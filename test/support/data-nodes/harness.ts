@@ -22,13 +22,13 @@ import { featureVersionMax, isEnabled } from "../../../src/state/versions.js";
 import { indexCreate, nodeRegister } from "../state/commands.js";
 import { silentLogger } from "../cluster/silent-logger.js";
 import { mustMakeLine } from "../log-lines.js";
-import { FakeClock } from "./fake-clock.js";
+import { VirtualClock } from "../virtual-clock.js";
 import { FakeControlPlane } from "./fake-control-plane.js";
 import { FakeDataNode } from "./fake-data-node.js";
 
 /** See the file comment. */
 export class Harness {
-  readonly clock: FakeClock = new FakeClock();
+  readonly clock: VirtualClock = new VirtualClock();
   readonly plane: FakeControlPlane = new FakeControlPlane();
   readonly controller: Controller;
   readonly #nodes = new Map<string, FakeDataNode>();

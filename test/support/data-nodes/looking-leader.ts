@@ -19,12 +19,12 @@ import type { Session } from "../../../src/data-nodes/session.js";
 import { ShardEvents } from "../../../src/data-nodes/shard-events.js";
 import { hasCapability } from "../../../src/state/model.js";
 import { silentLogger } from "../cluster/silent-logger.js";
-import type { FakeClock } from "./fake-clock.js";
+import type { VirtualClock } from "../virtual-clock.js";
 import type { FakeControlPlane } from "./fake-control-plane.js";
 
 /** What the leader works with. */
 export interface LookingLeaderDeps {
-  readonly clock: FakeClock;
+  readonly clock: VirtualClock;
   readonly plane: FakeControlPlane;
   readonly random: Random;
   readonly dialDataNode: (address: string) => DataNodeClient;

@@ -5,13 +5,13 @@ import type { Finding } from "../../../src/base/finding.js";
 import type { LeaderQueries } from "../../../src/data-nodes/controller.js";
 import { inlineWhatIf } from "../api/inline-what-if.js";
 import { silentLogger } from "../cluster/silent-logger.js";
-import { FakeClock } from "../data-nodes/fake-clock.js";
+import { VirtualClock } from "../virtual-clock.js";
 import { FakeControlPlane } from "../data-nodes/fake-control-plane.js";
 
 export const hourMs = 3_600_000;
 
 export class LossWatch {
-  readonly clock: FakeClock = new FakeClock();
+  readonly clock: VirtualClock = new VirtualClock();
   readonly plane: FakeControlPlane = new FakeControlPlane();
   readonly checks: LossChecks;
   readonly errors: unknown[] = [];

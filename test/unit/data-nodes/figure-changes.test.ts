@@ -11,7 +11,7 @@ import { limits } from "../../../src/data-nodes/limits.js";
 import { NodeChecks } from "../../../src/data-nodes/node-checks.js";
 import { Proposer } from "../../../src/data-nodes/leadership.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
-import { FakeClock } from "../../support/data-nodes/fake-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { FakeControlPlane } from "../../support/data-nodes/fake-control-plane.js";
 import { FakeDataNode } from "../../support/data-nodes/fake-data-node.js";
 import { indexCreate, nodeRegister } from "../../support/state/commands.js";
@@ -31,7 +31,7 @@ const stats: ReportedStats = {
 
 /** One node that a leader takes care of, with an index of one shard on it. */
 class CaredFor {
-  readonly clock: FakeClock = new FakeClock();
+  readonly clock: VirtualClock = new VirtualClock();
   readonly plane: FakeControlPlane = new FakeControlPlane();
   readonly view: ClusterView;
   readonly figures: ChangedStats = new ChangedStats();

@@ -5,7 +5,7 @@ import { NewShardStartGate } from "../../../src/data-nodes/shard-events.js";
 import { limits } from "../../../src/data-nodes/limits.js";
 import type { Command } from "../../../src/state/commands.js";
 import type { ShardStartedItem } from "../../../src/state/commands/shard-reports.js";
-import { FakeClock } from "../../support/data-nodes/fake-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { indexCreate, nodeRegister } from "../../support/state/commands.js";
 import { TestCluster } from "../../support/state/test-cluster.js";
 
@@ -14,7 +14,7 @@ const capabilities = ["empty_replicas", "fencing", "peer_recovery"] as const;
 
 let cluster: TestCluster;
 let view: ClusterView;
-let clock: FakeClock;
+let clock: VirtualClock;
 let starts: NewShardStartGate;
 /** Allocation ids of each group that was passed on. */
 let ready: string[][];
@@ -42,7 +42,7 @@ beforeEach(() => {
   });
   cluster.ok(indexCreate("logs", { numberOfReplicas: 2 }, { places }));
   view = new ClusterView(cluster.state, 0);
-  clock = new FakeClock();
+  clock = new VirtualClock();
   ready = [];
   lateCount = 0;
   starts = new NewShardStartGate({

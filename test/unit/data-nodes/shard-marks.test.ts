@@ -8,7 +8,7 @@ import type { DataNodeClient } from "../../../src/data-nodes/data-node-calls.js"
 import { limits as leaderLimits } from "../../../src/data-nodes/limits.js";
 import type { Assignment } from "../../../src/state/commands/shard-assign.js";
 import { type Capability, formerPrimaries, type NodeStatus } from "../../../src/state/model.js";
-import { FakeClock } from "../../support/data-nodes/fake-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { FakeControlPlane } from "../../support/data-nodes/fake-control-plane.js";
 import { FakeDataNode } from "../../support/data-nodes/fake-data-node.js";
 import { LookingLeader } from "../../support/data-nodes/looking-leader.js";
@@ -19,7 +19,7 @@ const names = ["a", "b", "c", "d"];
 /** One cluster to which anything may happen. */
 class History {
   readonly #random: Random;
-  readonly #clock = new FakeClock();
+  readonly #clock = new VirtualClock();
   readonly #plane = new FakeControlPlane();
   readonly #nodes: FakeDataNode[] = [];
   leader: LookingLeader;
@@ -262,7 +262,7 @@ it.each([
   cluster.ok(cluster.decide("a", { action: "relocate", slot: 0, nodeId: "n2", allocationId: "x" }));
   cluster.start("a", 1);
   const leader = new LookingLeader({
-    clock: new FakeClock(),
+    clock: new VirtualClock(),
     plane,
     random: createRandom(1),
     dialDataNode: () => new FakeDataNode("n1", 9_400, true).client(),

@@ -12,7 +12,7 @@ import {
 } from "../../../src/node-library/network/membership.js";
 import { validateCommand } from "../../../src/state/commands.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
-import { FakeClock } from "../../support/data-nodes/fake-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { nodeRegister } from "../../support/state/commands.js";
 
 /** Like releases 0.1 to 0.5, it validates `grpc_port` and ignores the fields of engines. */
@@ -29,7 +29,7 @@ function olderMaster(): MasterLink {
 }
 
 it("a node with an engine is rejected by an older master, and tries the next one", async () => {
-  const clock = new FakeClock();
+  const clock = new VirtualClock();
   const links = [olderMaster(), olderMaster()];
   const masters = new Masters(links, clock);
   const options = { nodeId: "n1", bindAddr: "h", tier: "", maxShards: 0, labels: {}, version: "" };

@@ -1,5 +1,5 @@
 /** A clock that stands still until it is moved, and the queue of what is to run soon. */
-import type { Clock, TimerHandle } from "../../../src/base/clock.js";
+import type { Clock, TimerHandle } from "../../src/base/clock.js";
 
 interface Timer {
   readonly atMs: number;
@@ -8,7 +8,7 @@ interface Timer {
 }
 
 /** See the file comment. */
-export class FakeClock implements Clock {
+export class VirtualClock implements Clock {
   nowMs = 1_000_000;
   /** Changed by a test when the time of day jumps; the monotonic clock knows nothing of it. */
   wallAheadMs = 0;
