@@ -157,7 +157,7 @@ export default defineConfig({
       files: [
         "src/tooling/demo/**/*.ts",
         "test/bench/**/*.ts",
-        "test/{chaos,conformance,damage,linearizability,opensearch,upgrade,ways}/main.ts",
+        "test/{chaos,conformance,damage,linearizability,opensearch,upgrade}/main.ts",
         "test/fixtures/make.ts",
         "test/gates/counts.ts",
       ],

@@ -66,7 +66,6 @@ const verbs = {
   chaos: testProgram("chaos", { build: true }),
   compare: testProgram("opensearch", { build: true }),
   pods: testProgram("pods", { build: true }),
-  ways: testProgram("ways", { build: true }),
   upgrade: testProgram("upgrade", { build: true }),
 };
 
