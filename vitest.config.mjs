@@ -22,92 +22,96 @@ import { BaseSequencer } from "vitest/node";
 const part = process.env.TEST_PART;
 const isFastPart = part === "fast";
 
-const alone = ["test/work-budgets.test.ts", "test/e2e/kubernetes.test.ts"];
+const alone = ["test/work-budgets.alone.test.ts", "test/e2e/kubernetes.alone.test.ts"];
 /** Each needs a new process: a write that an earlier test left pending slows down long responses. */
 const sliced = [
-  "test/security/classes-of-selection.test.ts",
-  "test/unit/api/{cat-sort,explain-shard,http,slicer,slices}.test.ts",
+  "test/security/classes-of-selection.isolated.test.ts",
+  "test/unit/api/cat-sort.isolated.test.ts",
+  "test/unit/api/explain-shard.isolated.test.ts",
+  "test/unit/api/http.isolated.test.ts",
+  "test/unit/api/slicer.isolated.test.ts",
+  "test/unit/api/slices.isolated.test.ts",
 ];
 const clusterFolders = ["e2e", "dashboard", "kubernetes", "packaging"];
 const clusters = clusterFolders.map((folder) => `test/${folder}/**/*.test.ts`);
 /** Whole clusters that `npm test` also starts: one file for each important claim. */
 const fastClusters = [
-  "test/e2e/durability.test.ts",
-  "test/e2e/exact-numbers.test.ts",
-  "test/e2e/process.test.ts",
-  "test/e2e/python-data-node.test.ts",
-  "test/kubernetes/failures.test.ts",
-  "test/kubernetes/model.test.ts",
+  "test/e2e/durability.fast.test.ts",
+  "test/e2e/exact-numbers.fast.test.ts",
+  "test/e2e/process.fast.test.ts",
+  "test/e2e/python-data-node.fast.test.ts",
+  "test/kubernetes/failures.fast.test.ts",
+  "test/kubernetes/model.fast.test.ts",
 ];
 /** Long tests without clusters that `npm test` leaves out; shorter ones cover the same code. */
 const slow = [
-  "test/damage/damage.test.ts",
-  "test/fixtures/released.test.ts",
-  "test/known-complaints.test.ts",
-  "test/security/decoders-of-texts.test.ts",
-  "test/unit/api/old-garbage.test.ts",
-  "test/unit/bootstrap.test.ts",
-  "test/unit/cluster/backup/stale-backups.test.ts",
-  "test/unit/cluster/membership/lost-masters.test.ts",
-  "test/unit/cluster/persistence/member-snapshots.test.ts",
-  "test/unit/cluster/recovery/existing-cluster.test.ts",
-  "test/unit/cluster/recovery/member-healing.test.ts",
-  "test/unit/cluster/recovery/revival.test.ts",
-  "test/unit/cluster/recovery/stale-leader.test.ts",
-  "test/unit/cluster/replica/member-attacks.test.ts",
-  "test/unit/cluster/replica/member-disk-room.test.ts",
-  "test/unit/cluster/replica/members-chaos.test.ts",
-  "test/unit/cluster/replica/members.test.ts",
-  "test/unit/data-nodes/node-verdicts.test.ts",
-  "test/unit/data-nodes/workloads-at-scale.test.ts",
-  "test/unit/devnode/replication.test.ts",
-  "test/unit/devnode/simulated-chaos.test.ts",
-  "test/unit/devnode/simulated-loss-warning.test.ts",
-  "test/unit/devnode/simulated-mass-loss.test.ts",
-  "test/unit/kubernetes/moving/failures.test.ts",
-  "test/unit/kubernetes/moving/moving.test.ts",
-  "test/unit/kubernetes/moving/one-takeover.test.ts",
-  "test/unit/kubernetes/moving/one-writer.test.ts",
-  "test/unit/linearizability/checker.test.ts",
-  "test/unit/net/peers/grpc-transport.test.ts",
-  "test/unit/net/peers/plain/connections.test.ts",
-  "test/unit/placement/explain/advice.test.ts",
-  "test/unit/placement/explain/loss-forecast.test.ts",
-  "test/unit/placement/explain/safe-to-restart.test.ts",
-  "test/unit/placement/histories.test.ts",
-  "test/unit/placement/placing/unassigned.test.ts",
-  "test/unit/placement/threads/what-if-threads.test.ts",
-  "test/unit/placement/threads/worker-planner.test.ts",
-  "test/unit/sim/mutants.test.ts",
-  "test/unit/sim/scenarios.test.ts",
-  "test/unit/state/random-commands.test.ts",
-  "test/unit/storage/recovery-rows.test.ts",
+  "test/damage/damage.slow.test.ts",
+  "test/fixtures/released.slow.test.ts",
+  "test/known-complaints.slow.test.ts",
+  "test/security/decoders-of-texts.slow.test.ts",
+  "test/unit/api/old-garbage.slow.test.ts",
+  "test/unit/bootstrap.slow.test.ts",
+  "test/unit/cluster/backup/stale-backups.slow.test.ts",
+  "test/unit/cluster/membership/lost-masters.slow.test.ts",
+  "test/unit/cluster/persistence/member-snapshots.slow.test.ts",
+  "test/unit/cluster/recovery/existing-cluster.slow.test.ts",
+  "test/unit/cluster/recovery/member-healing.slow.test.ts",
+  "test/unit/cluster/recovery/revival.slow.test.ts",
+  "test/unit/cluster/recovery/stale-leader.slow.test.ts",
+  "test/unit/cluster/replica/member-attacks.slow.test.ts",
+  "test/unit/cluster/replica/member-disk-room.slow.test.ts",
+  "test/unit/cluster/replica/members-chaos.slow.test.ts",
+  "test/unit/cluster/replica/members.slow.test.ts",
+  "test/unit/data-nodes/node-verdicts.slow.test.ts",
+  "test/unit/data-nodes/workloads-at-scale.slow.test.ts",
+  "test/unit/devnode/replication.slow.test.ts",
+  "test/unit/devnode/simulated-chaos.slow.test.ts",
+  "test/unit/devnode/simulated-loss-warning.slow.test.ts",
+  "test/unit/devnode/simulated-mass-loss.slow.test.ts",
+  "test/unit/kubernetes/moving/failures.slow.test.ts",
+  "test/unit/kubernetes/moving/moving.slow.test.ts",
+  "test/unit/kubernetes/moving/one-takeover.slow.test.ts",
+  "test/unit/kubernetes/moving/one-writer.slow.test.ts",
+  "test/unit/linearizability/checker.slow.test.ts",
+  "test/unit/net/peers/grpc-transport.slow.test.ts",
+  "test/unit/net/peers/plain/connections.slow.test.ts",
+  "test/unit/placement/explain/advice.slow.test.ts",
+  "test/unit/placement/explain/loss-forecast.slow.test.ts",
+  "test/unit/placement/explain/safe-to-restart.slow.test.ts",
+  "test/unit/placement/histories.slow.test.ts",
+  "test/unit/placement/placing/unassigned.slow.test.ts",
+  "test/unit/placement/threads/what-if-threads.slow.test.ts",
+  "test/unit/placement/threads/worker-planner.slow.test.ts",
+  "test/unit/sim/mutants.slow.test.ts",
+  "test/unit/sim/scenarios.slow.test.ts",
+  "test/unit/state/random-commands.slow.test.ts",
+  "test/unit/storage/recovery-rows.slow.test.ts",
 ];
 /** Tests of behaviour that faster tests in CI check, too. The comments name those tests. */
 const long = [
   // unit/kubernetes/moving
-  "test/e2e/cluster-move.test.ts",
+  "test/e2e/cluster-move.long.test.ts",
   // unit/cluster/membership/moves, unit/cluster/recovery/giving-way
-  "test/e2e/moves.test.ts",
+  "test/e2e/moves.long.test.ts",
   // packaging/machines.sh, unit/cluster/membership/lost-masters, the simulator
-  "test/e2e/spares.test.ts",
+  "test/e2e/spares.long.test.ts",
   // e2e/tls, security/permission-table, unit/devnode/plain-text-rule, contract/certified-callers
-  "test/e2e/tls-data-nodes.test.ts",
-  "test/e2e/tls-go-nodes.test.ts",
+  "test/e2e/tls-data-nodes.long.test.ts",
+  "test/e2e/tls-go-nodes.long.test.ts",
   // packaging/machines.sh, npm run upgrade
-  "test/e2e/upgrade.test.ts",
+  "test/e2e/upgrade.long.test.ts",
   // kubernetes/failures, contract/kubernetes-control-plane, e2e/kubernetes
-  "test/kubernetes/real-failures.test.ts",
+  "test/kubernetes/real-failures.long.test.ts",
   // unit/cli/rollout, e2e/rollout
-  "test/unit/cli/rollout-100-nodes.test.ts",
+  "test/unit/cli/rollout-100-nodes.long.test.ts",
 ];
 const omitted = isFastPart || part === "all" ? long : [];
 /** Small files that take long. Before its first run, vitest starts the largest files first. */
 const longest = [
-  "test/unit/cli/rollout-100-nodes.test.ts",
-  "test/unit/data-nodes/workloads-at-scale.test.ts",
-  "test/unit/placement/explain/loss-forecast.test.ts",
-  "test/unit/sim/scenarios.test.ts",
+  "test/unit/cli/rollout-100-nodes.long.test.ts",
+  "test/unit/data-nodes/workloads-at-scale.slow.test.ts",
+  "test/unit/placement/explain/loss-forecast.slow.test.ts",
+  "test/unit/sim/scenarios.slow.test.ts",
   "test/unit/sim/seeds.test.ts",
 ];
 

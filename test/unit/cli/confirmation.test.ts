@@ -108,7 +108,7 @@ describe("a command that cannot be undone", () => {
   it("is in the table above, or offers no --yes", () => {
     const tested = finalCommands.map(([line]) => line.split(" ").slice(0, 2).join(" "));
     const asking = commands.filter(({ flags }) => flags.includes("yes"));
-    // revival.test.ts has the data directories that this command needs.
+    // revival.slow.test.ts has the data directories that this command needs.
     const others = asking.filter(({ name }) => name !== "revive");
     expect(others.map(({ group, name }) => `${group} ${name}`).sort()).toEqual(tested.sort());
   });
