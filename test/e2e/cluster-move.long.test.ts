@@ -1,6 +1,8 @@
 /**
  * A cluster of real masters moves to a real Kubernetes API server and back, while clients create
  * indices all the time and reference data nodes hold their shards.
+ *
+ * CI checks the same behaviour faster: unit/kubernetes/moving.
  */
 import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";

@@ -1,4 +1,9 @@
-/** Masters that were moved or started with the wrong list of peers, as an operator meets them. */
+/**
+ * Masters that were moved or started with the wrong list of peers, as an operator meets them.
+ *
+ * CI checks the same behaviour faster: unit/cluster/membership/moves,
+ * unit/cluster/recovery/giving-way.
+ */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,9 @@
-/** Lost masters are replaced automatically, with real processes. */
+/**
+ * Lost masters are replaced automatically, with real processes.
+ *
+ * CI checks the same behaviour faster: packaging/machines.sh, unit/cluster/membership/lost-masters,
+ * the simulator.
+ */
 import { afterEach, expect, it } from "vitest";
 
 import { LostMasters } from "../chaos/lost-masters.js";

@@ -1,6 +1,9 @@
 /**
  * Data nodes switch to TLS and back, one at a time, as docs/security.md describes. Meanwhile,
  * clients write documents, and create and delete indices.
+ *
+ * CI checks the same behaviour faster: e2e/tls, security/permission-table,
+ * unit/devnode/plain-text-rule, contract/certified-callers.
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

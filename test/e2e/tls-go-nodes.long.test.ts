@@ -3,6 +3,9 @@
  * new certificates and are switched back, with `tls.grpc.mode: optional`. The reference node's Go
  * mode stands for them; GO_NODES names the folder of the real ones, `go-data` and
  * `go-coordination`, and then documents are written through two of these meanwhile.
+ *
+ * CI checks the same behaviour faster: e2e/tls, security/permission-table,
+ * unit/devnode/plain-text-rule, contract/certified-callers.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,6 +1,8 @@
 /**
  * The commands of docs/upgrade.md, word for word, against three real masters under load. What
  * installs a new release there restarts the master here.
+ *
+ * CI checks the same behaviour faster: packaging/machines.sh, `npm run upgrade`.
  */
 import { afterAll, beforeAll, expect, it } from "vitest";
 

@@ -1,7 +1,7 @@
 /**
  * What can happen to masters in Kubernetes mode, in virtual time on the model of the API server.
- * Each test has clients that write at every master meanwhile; real-failures.long.test.ts does the same
- * with real processes.
+ * Each test has clients that write at every master meanwhile; real-failures.long.test.ts does the
+ * same with real processes.
  */
 import { afterEach, describe, expect, it } from "vitest";
 import { MasterError } from "../../src/base/errors.js";

@@ -1,6 +1,9 @@
 /**
  * What can happen to masters in Kubernetes mode, with a real API server and a real etcd. Clients
  * write at every master meanwhile. failures.fast.test.ts has more of it, in virtual time.
+ *
+ * CI checks the same behaviour faster: kubernetes/failures, contract/kubernetes-control-plane,
+ * e2e/kubernetes.
  */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { systemClock } from "../../src/host/system-clock.js";

@@ -1,4 +1,8 @@
-/** A rollout over 100 reference nodes in virtual time. */
+/**
+ * A rollout over 100 reference nodes in virtual time.
+ *
+ * CI checks the same behaviour faster: unit/cli/rollout, e2e/rollout.
+ */
 import { expect, it } from "vitest";
 
 import { clusterHealth } from "../../../src/state/health.js";

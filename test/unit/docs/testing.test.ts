@@ -62,21 +62,14 @@ it("runs scripts that there are, with flags that they take", () => {
 
 it("names tests for each claim, and says which are in the fast part", () => {
   const [, ...rows] = blockOf("| claim").map((row) => row.split("|").map((cell) => cell.trim()));
-  const config = readFileSync(join(root, "vitest.config.mjs"), "utf8");
-  const listed = (name: string): string[] => {
-    const [, list = ""] = new RegExp(`const ${name} = \\[([^\\]]*)\\]`).exec(config) ?? [];
-    return [...list.matchAll(/"([^"]+)"/g)].map(([, file = ""]) => file);
-  };
-  const fastClusters = listed("fastClusters");
-  const long = listed("long");
-  const left = [...listed("slow"), ...listed("alone"), ...long];
+  const isLong = (file: string): boolean => file.endsWith(".long.test.ts");
   const isFast = (file: string): boolean =>
     /^test\/(e2e|dashboard|kubernetes|packaging)\//.test(file)
-      ? fastClusters.includes(file)
-      : !left.includes(file);
-  expect(fastClusters.length).toBeGreaterThan(3);
-  expect(left.filter((file) => !testFiles.includes(file))).toEqual([]);
-  expect(fastClusters.filter((file) => !testFiles.includes(file))).toEqual([]);
+      ? file.endsWith(".fast.test.ts")
+      : !/\.(slow|long|alone)\.test\.ts$/.test(file);
+  expect(testFiles.filter((file) => file.endsWith(".fast.test.ts")).length).toBeGreaterThan(3);
+  const knownName = /\/[^./]+(\.(slow|long|fast|alone|isolated))?\.test\.ts$/;
+  expect(testFiles.filter((file) => !knownName.test(file))).toEqual([]);
   const claims = rows.slice(1).map(([, claim = "", fast = "", further = "", longer = ""]) => ({
     claim,
     fast: filesNamed(fast),
@@ -89,7 +82,7 @@ it("names tests for each claim, and says which are in the fast part", () => {
     for (const files of fast) expect(files.some(isFast), claim).toBe(true);
     for (const files of further)
       expect(
-        files.some((file) => !isFast(file) && !long.includes(file)),
+        files.some((file) => !isFast(file) && !isLong(file)),
         claim,
       ).toBe(true);
   }
