@@ -36,9 +36,9 @@ import type { ClusterStateResponse__Output } from "../src/net/protocol/gen/quidd
 import { codeOf } from "./contract/control-plane.suite.js";
 import { PlannedCluster } from "./support/placement/planned-cluster.js";
 import { settle } from "./support/placement/random-clusters.js";
-import { Harness } from "./support/data-nodes/harness.js";
+import { LeaderFixture } from "./support/data-nodes/leader-fixture.js";
 import { InlinePlanner } from "./support/data-nodes/inline-planner.js";
-import { MemberCluster } from "./support/cluster/member-cluster.js";
+import { SimCluster } from "./support/cluster/sim-cluster.js";
 import { createDirectService } from "./support/api/direct-service.js";
 import { FakeControlPlane } from "./support/api/fake-control-plane.js";
 import { testDeps } from "./support/api/grpc-harness.js";
@@ -67,7 +67,7 @@ describe("placement", patient, () => {
   });
 
   it("balance counts shards, not their size or heat (os#1316, os#15520, es#7155)", async () => {
-    const harness = await Harness.leading({ capable: 2 });
+    const harness = await LeaderFixture.start({ capable: 2 });
     const isLarge = ({ shard }: { readonly shard: number }): boolean => shard < 4;
     const bytesOf = (shard: ReportedShard): number => (isLarge(shard) ? 50 * gibibyte : 1_000);
     for (const id of ["n1", "n2"]) harness.node(id).bytesOf = bytesOf;
@@ -166,7 +166,7 @@ describe("maintenance", patient, () => {
   });
 
   it("what explain says is no help, or not what happens (es#83983, es#56010, es#127060)", async () => {
-    const harness = await Harness.leading({ capable: 3 });
+    const harness = await LeaderFixture.start({ capable: 3 });
     const changes = { "cluster.routing.allocation.exclude._name": "n3" };
     await harness.propose({ kind: "cluster.settings", changes });
     await harness.createIndex("docs", { numberOfReplicas: 2 });
@@ -193,7 +193,7 @@ describe("maintenance", patient, () => {
 
 describe("recoveries", patient, () => {
   it("one that gets nowhere goes on for ever (es#9344, es#9226, es#57708, es#22043)", async () => {
-    const harness = await Harness.leading({ capable: 3 });
+    const harness = await LeaderFixture.start({ capable: 3 });
     harness.recoveryMs = Infinity;
     await harness.createIndex("docs", { numberOfReplicas: 1 });
     await harness.clock.advance(minuteMs);
@@ -279,7 +279,7 @@ describe("planning", patient, () => {
   it("a new index and lost primaries wait for the planner (os#14848, os#15872, es#53559)", async () => {
     // It has all of its work before it and never gets a turn.
     const startPlanner = (): InlinePlanner => new InlinePlanner(() => undefined);
-    const harness = await Harness.leading({ capable: 4, startPlanner });
+    const harness = await LeaderFixture.start({ capable: 4, startPlanner });
     await harness.createIndex("docs", { numberOfShards: 20, numberOfReplicas: 1 });
     await harness.clock.advance(20_000);
     expect(harness.states("docs")).toBe("STARTED 40");
@@ -292,7 +292,7 @@ describe("planning", patient, () => {
   });
 
   it("jitter of load moves shards to and fro (pingcap/tidb#18012, pd#7248)", async () => {
-    const harness = await Harness.leading({ capable: 4 });
+    const harness = await LeaderFixture.start({ capable: 4 });
     await createMany(harness, 20);
     const random = createRandom(1);
     const { version } = harness.plane.cluster.state;
@@ -310,7 +310,7 @@ describe("planning", patient, () => {
 });
 
 describe("the masters", patient, () => {
-  let members: MemberCluster | undefined;
+  let members: SimCluster | undefined;
 
   afterEach(async () => {
     const last = members;
@@ -319,7 +319,7 @@ describe("the masters", patient, () => {
   });
 
   it("waiting tasks fill the memory (es#21568, es#9018, es#21439, es#26610)", async () => {
-    members = await MemberCluster.formed({ size: 3 });
+    members = await SimCluster.formed({ size: 3 });
     const at = members.others(await members.leader())[0] ?? 0;
     const plane = members.plane(at);
     members.isolate(at);
@@ -338,7 +338,7 @@ describe("the masters", patient, () => {
   });
 
   it("exclusions of absent voters are refused or left behind (es#47990, es#53455)", async () => {
-    members = await MemberCluster.formed({ size: 3 });
+    members = await SimCluster.formed({ size: 3 });
     for (let round = 0; round < 11; round += 1) {
       const leader = await members.leader();
       const [old = 0] = members.others(leader);
@@ -358,7 +358,7 @@ describe("the masters", patient, () => {
   });
 
   it("a new leader works through the whole state before it leads (os#7002)", async () => {
-    members = await MemberCluster.formed({ size: 3 });
+    members = await SimCluster.formed({ size: 3 });
     const call = { origin: "test", budgetMs: 8_000 };
     for (let n = 0; n < 20; n += 1) {
       const created = indexCreate(`i${String(n)}`, { numberOfShards: 1_000 });
@@ -385,7 +385,7 @@ describe("the masters", patient, () => {
   });
 
   it("a wrong number of masters splits the cluster (es#10935, es#18573, es#108920)", async () => {
-    members = await MemberCluster.formed({ size: 3 });
+    members = await SimCluster.formed({ size: 3 });
     const call = { origin: "test", budgetMs: 5_000 };
     await members.settle(members.plane(0).propose(indexCreate("before"), call));
     for (const at of members.members) await members.stop(at);
@@ -494,8 +494,8 @@ function costOfChange(state: ClusterState): {
 }
 
 /** A leader whose nodes hold an index `docs` with a replica of each shard. */
-async function withDocs(nodes: number, numberOfShards: number): Promise<Harness> {
-  const harness = await Harness.leading({ capable: nodes });
+async function withDocs(nodes: number, numberOfShards: number): Promise<LeaderFixture> {
+  const harness = await LeaderFixture.start({ capable: nodes });
   await harness.createIndex("docs", { numberOfShards, numberOfReplicas: 1 });
   await harness.clock.advance(minuteMs);
   expect(harness.states("docs")).toBe(`STARTED ${String(2 * numberOfShards)}`);
@@ -503,19 +503,19 @@ async function withDocs(nodes: number, numberOfShards: number): Promise<Harness>
 }
 
 /** Small indices of one shard. */
-async function createMany(harness: Harness, count: number): Promise<void> {
+async function createMany(harness: LeaderFixture, count: number): Promise<void> {
   for (let n = 0; n < count; n += 1) await harness.createIndex(`i${String(n)}`, {});
   await harness.clock.advance(minuteMs);
 }
 
 /** The node's process starts again, with its disk. */
-async function comeBack(harness: Harness, nodeId: string): Promise<void> {
+async function comeBack(harness: LeaderFixture, nodeId: string): Promise<void> {
   harness.node(nodeId).restart();
   await harness.join(harness.node(nodeId));
 }
 
 /** The nodes of each shard of `docs`, whatever the roles. */
-function placesOf(harness: Harness): string[] {
+function placesOf(harness: LeaderFixture): string[] {
   const { shards } = harness.plane.cluster.index("docs");
   return shards.map(({ copies }) =>
     copies
@@ -526,13 +526,13 @@ function placesOf(harness: Harness): string[] {
 }
 
 /** Kinds of all decisions about copies so far. */
-function actionsOf(harness: Harness): string[] {
+function actionsOf(harness: LeaderFixture): string[] {
   return harness.plane.proposed.flatMap((command) =>
     command.kind === "shard.assign" ? command.assignments.map(({ action }) => action) : [],
   );
 }
 
-function leaderQueriesOf(harness: Harness): {
+function leaderQueriesOf(harness: LeaderFixture): {
   readonly view: ClusterView;
   readonly leaderStats: LeaderStats;
 } {
@@ -542,21 +542,21 @@ function leaderQueriesOf(harness: Harness): {
 }
 
 /** Of the drain of n1. */
-function progressOf(harness: Harness): DrainProgress {
+function progressOf(harness: LeaderFixture): DrainProgress {
   const { view, leaderStats } = leaderQueriesOf(harness);
   const intent = assertDefined(view.state.intents.get(intentKey("drain", "n1")), "a drain");
   return drainProgress(view, leaderStats, intent);
 }
 
 /** What is said of a copy of `docs`. */
-function explained(harness: Harness, slot: number): CopyExplanation {
+function explained(harness: LeaderFixture, slot: number): CopyExplanation {
   const { view, leaderStats } = leaderQueriesOf(harness);
   const explanation = explainShard(view, leaderStats, { indexName: "docs", shard: 0, slot });
   return assertDefined(explanation?.copies[0], "the copy is explained");
 }
 
 async function administer(
-  members: MemberCluster,
+  members: SimCluster,
   at: number,
   operation: MemberOperation,
 ): Promise<void> {
@@ -564,7 +564,7 @@ async function administer(
   await members.settle(members.admin(at).administer(operation, call));
 }
 
-function votersOf(members: MemberCluster, at: number): readonly number[] {
+function votersOf(members: SimCluster, at: number): readonly number[] {
   const known = members.transport(at).handlers.describe().members;
   return known.filter(({ suffrage }) => suffrage === "voter").map(({ memberId }) => memberId);
 }

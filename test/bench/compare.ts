@@ -12,7 +12,7 @@ import { contenderOf, contest, manyClientsCount } from "./contest.js";
 import type { Cluster, Contender, Outcome, Plan, Round, Target } from "./contest.js";
 import { EtcdCluster, etcdVersion } from "./etcd.js";
 import type { Lifetime } from "./lifetime.js";
-import { Masters, readIndexMetadata, readRouting } from "./masters.js";
+import { BenchMasters, readIndexMetadata, readRouting } from "./bench-masters.js";
 import { formatMs, formatTable, type Figure, type Part } from "./report.js";
 import { median, medianOverRounds, ratioByRound } from "./statistics.js";
 
@@ -139,10 +139,12 @@ async function firstClient<Client>(cluster: Cluster<Client>): Promise<Client> {
   return assertDefined(cluster.clients(await cluster.leader())[0], "there are clients");
 }
 
-async function startBoth(run: Run): Promise<{ masters: Masters; etcd: EtcdCluster | undefined }> {
+async function startBoth(
+  run: Run,
+): Promise<{ masters: BenchMasters; etcd: EtcdCluster | undefined }> {
   run.say("starting the clusters");
   const [masters, etcd] = await Promise.all([
-    Masters.start(run),
+    BenchMasters.start(run),
     etcdVersion() === undefined || run.giveTurn !== undefined
       ? undefined
       : EtcdCluster.start(run.lifetime),

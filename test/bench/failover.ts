@@ -6,7 +6,7 @@
 import { MasterClient } from "../support/master-client.js";
 import { eventually } from "../support/processes.js";
 import type { Run } from "./compare.js";
-import { Masters } from "./masters.js";
+import { BenchMasters } from "./bench-masters.js";
 import { formatMs, formatTable, type Part } from "./report.js";
 import { median, percentile } from "./statistics.js";
 
@@ -18,7 +18,7 @@ const caughtUpWithinMs = 60_000;
 /** Kills the leader once for every round. */
 export async function benchFailover(run: Run): Promise<Part> {
   run.say("starting the cluster");
-  const masters = await Masters.start(run);
+  const masters = await BenchMasters.start(run);
   const tookMs: number[] = [];
   for (let round = 1; round <= run.rounds; round += 1) {
     run.say(`kill ${String(round)} of ${String(run.rounds)}`);
@@ -49,7 +49,7 @@ export async function benchFailover(run: Run): Promise<Part> {
   };
 }
 
-async function killOnce(masters: Masters, round: number): Promise<number> {
+async function killOnce(masters: BenchMasters, round: number): Promise<number> {
   const { cluster } = masters;
   const leader = await masters.leader();
   const survivor = (leader + 1) % cluster.masters.length;
@@ -85,7 +85,7 @@ async function firstWriteMs(client: MasterClient, name: string): Promise<number>
 }
 
 /** Waits until the restarted member has applied what the survivor has. */
-async function caughtUp(masters: Masters, survivor: number, restarted: number): Promise<void> {
+async function caughtUp(masters: BenchMasters, survivor: number, restarted: number): Promise<void> {
   const [from, to] = [survivor, restarted].map(
     (member) => new MasterClient(masters.cluster.grpcAddress(member)),
   );

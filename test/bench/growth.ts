@@ -5,7 +5,7 @@ import { eventually } from "../support/processes.js";
 import type { Verdict } from "./bars.js";
 import { limitedProgram } from "./cgroups.js";
 import type { Run } from "./compare.js";
-import { Masters } from "./masters.js";
+import { BenchMasters } from "./bench-masters.js";
 import type { Part } from "./report.js";
 
 const limitMib = 512;
@@ -37,7 +37,7 @@ export async function benchGrowth(run: Run): Promise<Part> {
   const verdicts: Verdict[] = [];
   for (const [name, fill] of cases.filter(([one]) => one.includes(run.only ?? ""))) {
     run.say(name);
-    const filled = new Filled(await Masters.start(run, { program }));
+    const filled = new Filled(await BenchMasters.start(run, { program }));
     const found = [...(await fill(filled)), await filled.restart()];
     verdicts.push(...found.map((one) => ({ ...one, bar: `${name}: ${one.bar}` })));
     await filled.kill();
@@ -92,12 +92,12 @@ async function replace(filled: Filled): Promise<Verdict[]> {
 }
 
 class Filled {
-  readonly #masters: Masters;
+  readonly #masters: BenchMasters;
   #member = 0;
   /** Number of indices that were requested. */
   count = 0;
 
-  constructor(masters: Masters) {
+  constructor(masters: BenchMasters) {
     this.#masters = masters;
   }
 

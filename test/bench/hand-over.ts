@@ -13,7 +13,7 @@ import { wire } from "../../src/net/protocol/load.js";
 import { longestGap } from "../chaos/recorder.js";
 import { unary, type MasterClient } from "../support/master-client.js";
 import type { Run } from "./compare.js";
-import { Masters } from "./masters.js";
+import { BenchMasters } from "./bench-masters.js";
 import { formatMs, formatTable, type Part } from "./report.js";
 import { median } from "./statistics.js";
 
@@ -25,8 +25,8 @@ const nsPerMs = 1_000_000;
 /** Hands leadership over once for every round. */
 export async function benchHandOver(run: Run): Promise<Part> {
   run.say("starting the cluster");
-  const masters = await Masters.start(run);
-  const writer = new Writer(assertDefined(masters.clients(0)[0], "there are clients"));
+  const masters = await BenchMasters.start(run);
+  const writer = new HandOverWriter(assertDefined(masters.clients(0)[0], "there are clients"));
   const writing = writer.run();
   const admin = new wire.AdminService(masters.cluster.grpcAddress(0), credentials.createInsecure());
   const usualMs: number[] = [];
@@ -75,7 +75,7 @@ export async function benchHandOver(run: Run): Promise<Part> {
 }
 
 /** One client that creates indices all the time. */
-class Writer {
+class HandOverWriter {
   readonly acknowledgedNs: number[] = [];
   readonly #client: MasterClient;
   #isStopped = false;

@@ -11,7 +11,7 @@ import { noApiServer, RealServer } from "../support/kubernetes/real-server.js";
 import { tableOf, type Run } from "./compare.js";
 import { contenderOf, contest, type Contender } from "./contest.js";
 import type { Lifetime } from "./lifetime.js";
-import { Masters, readIndexMetadata } from "./masters.js";
+import { BenchMasters, readIndexMetadata } from "./bench-masters.js";
 import { residentOf } from "./memory.js";
 import { formatTable, type Part } from "./report.js";
 
@@ -24,7 +24,7 @@ const knownIndex = "bench-known";
 /** One of the two clusters. */
 interface Side {
   readonly name: string;
-  readonly masters: Masters;
+  readonly masters: BenchMasters;
 }
 
 /** See the file comment. */
@@ -33,9 +33,9 @@ export async function benchKubernetes(run: Run): Promise<Part> {
   run.say("starting the API server and two clusters");
   const server = await RealServer.start();
   run.lifetime.add({ close: () => server.close() });
-  const raft = await Masters.start(run);
+  const raft = await BenchMasters.start(run);
   const membership = kubernetesFlags(server, run.lifetime);
-  const kubernetes = await Masters.start(run, { membership });
+  const kubernetes = await BenchMasters.start(run, { membership });
   const sides: readonly Side[] = [
     { name: "Raft", masters: raft },
     { name: "Kubernetes", masters: kubernetes },
@@ -84,7 +84,7 @@ function contendersOf({ name, masters }: Side): readonly Contender[] {
 }
 
 /** Bytes that reach the file system for a write of one client. */
-async function bytesOfWrite(masters: Masters, etcdPid: number): Promise<number> {
+async function bytesOfWrite(masters: BenchMasters, etcdPid: number): Promise<number> {
   const [client] = masters.clients(await masters.leader());
   const before = bytesWritten(etcdPid);
   for (let n = 0; n < countedWrites; n += 1) await client?.createIndex(`counted-${String(n)}`);

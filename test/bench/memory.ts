@@ -5,7 +5,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 
 import type { Run } from "./compare.js";
-import { Masters } from "./masters.js";
+import { BenchMasters } from "./bench-masters.js";
 import { formatTable, type Part } from "./report.js";
 
 const barMib = 256;
@@ -21,7 +21,7 @@ interface Resident {
 /** Needs Linux: reads /proc. */
 export async function benchMemory(run: Run): Promise<Part> {
   run.say("starting the cluster");
-  const masters = await Masters.start(run);
+  const masters = await BenchMasters.start(run);
   await settle();
   const empty = residents(masters);
   const names = Array.from({ length: indicesCount }, (_, i) => `memory-${String(i)}`);
@@ -56,7 +56,7 @@ export async function benchMemory(run: Run): Promise<Part> {
   };
 }
 
-function residents(masters: Masters): readonly Resident[] {
+function residents(masters: BenchMasters): readonly Resident[] {
   return masters.cluster.masters.map((master) => residentOf(master.pid));
 }
 

@@ -5,7 +5,7 @@
  */
 import { assertDefined } from "../../src/base/assert.js";
 import type { Run } from "./compare.js";
-import { Masters } from "./masters.js";
+import { BenchMasters } from "./bench-masters.js";
 import { mainThreadMs, processorMs } from "./processor-time.js";
 import { formatMs, formatTable, type Part } from "./report.js";
 import { percentile } from "./statistics.js";
@@ -29,7 +29,7 @@ interface Sample {
 /** See the file comment. */
 export async function benchOrders(run: Run): Promise<Part> {
   run.say("creating indices of ten shards");
-  const masters = await Masters.start(run);
+  const masters = await BenchMasters.start(run);
   const leader = await masters.leader();
   const client = assertDefined(masters.clients(leader)[0], "there are clients");
   const orders = new Orders();

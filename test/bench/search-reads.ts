@@ -9,7 +9,7 @@ import { eventually } from "../support/processes.js";
 import { ratio, type Verdict } from "./bars.js";
 import type { Run } from "./compare.js";
 import { GoMaster } from "./go-master.js";
-import { createIndices, Masters } from "./masters.js";
+import { createIndices, BenchMasters } from "./bench-masters.js";
 import { rawClientName, runRawLoad, type RawResult } from "./raw-load.js";
 import { formatMs, formatTable, type Figure, type Part } from "./report.js";
 import { median, ratioByRound } from "./statistics.js";
@@ -35,7 +35,7 @@ interface Contender {
 /** See the file comment. */
 export async function benchSearchReads(run: Run): Promise<Part> {
   run.say("starting the masters");
-  const masters = await Masters.start(run);
+  const masters = await BenchMasters.start(run);
   const go = await GoMaster.start(run.lifetime);
   const clients = [new MasterClient(masters.cluster.grpcAddress(await masters.leader()))];
   if (go !== undefined) clients.push(new MasterClient(go.address));
@@ -85,7 +85,7 @@ function figuresOf(name: string, results: readonly RawResult[]): readonly Figure
   ];
 }
 
-function contendersOf(masters: Masters, go: GoMaster | undefined): readonly Contender[] {
+function contendersOf(masters: BenchMasters, go: GoMaster | undefined): readonly Contender[] {
   const { cluster } = masters;
   const { pids } = masters;
   const member = async (offset: number): ReturnType<Contender["target"]> => {

@@ -14,7 +14,7 @@ import { wire } from "../../src/net/protocol/load.js";
 import { ratio, type Verdict } from "./bars.js";
 import type { Run } from "./compare.js";
 import type { Lifetime } from "./lifetime.js";
-import { Masters, type MastersOptions } from "./masters.js";
+import { BenchMasters, type MastersOptions } from "./bench-masters.js";
 import { runRawLoad, type RawCalls, type RawResult } from "./raw-load.js";
 import { formatMs, formatTable, type Part } from "./report.js";
 import { median, ratioByRound } from "./statistics.js";
@@ -53,7 +53,7 @@ const loads: readonly (Pick<RawCalls, "method" | "request"> & { readonly name: s
 ];
 
 interface Side {
-  readonly masters: Masters;
+  readonly masters: BenchMasters;
   /** Of the client; absent = plain text. */
   readonly certificate?: string;
 }
@@ -62,8 +62,8 @@ interface Side {
 export async function benchTls(run: Run): Promise<Part> {
   run.say("starting two clusters");
   const { certificate, ...secured } = await certify(run.lifetime);
-  const plain: Side = { masters: await Masters.start(run) };
-  const tls: Side = { masters: await Masters.start(run, secured), certificate };
+  const plain: Side = { masters: await BenchMasters.start(run) };
+  const tls: Side = { masters: await BenchMasters.start(run, secured), certificate };
   const names = Array.from({ length: indicesCount }, (_, n) => `index-${String(n)}`);
   for (const { masters } of [plain, tls]) await masters.createIndices(names, 1);
   const rows: (readonly string[])[] = [];

@@ -10,7 +10,8 @@ import { setTimeout as wait } from "node:timers/promises";
 import { median, percentile } from "../bench/statistics.js";
 import { MasterClient } from "../support/master-client.js";
 import { memberStatus } from "../support/member-status.js";
-import { eventually, TestCluster } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually } from "../support/processes.js";
 import type { Surroundings } from "./fault-run.js";
 import { longestGap } from "./recorder.js";
 
@@ -30,12 +31,12 @@ export async function runFailovers(
   killsCount: number,
   { print, onExit }: Surroundings,
 ): Promise<boolean> {
-  const cluster = await TestCluster.create(3);
+  const cluster = await ProcessCluster.create(3);
   onExit(() => {
     for (const master of cluster.masters) master.signal("SIGKILL");
     rmSync(cluster.directory, { recursive: true, force: true });
   });
-  const writer = new Writer(cluster);
+  const writer = new FailoverWriter(cluster);
   try {
     cluster.startAll();
     await writer.leader();
@@ -60,7 +61,11 @@ export async function runFailovers(
 }
 
 /** Kills the leader, waits until writes flow again, and starts it anew; the longest gap. */
-async function killOnce(cluster: TestCluster, writer: Writer, route: Route): Promise<number> {
+async function killOnce(
+  cluster: ProcessCluster,
+  writer: FailoverWriter,
+  route: Route,
+): Promise<number> {
   const leader = await writer.leader();
   writer.connectTo(route === "the leader" ? leader : (leader + 1) % cluster.masters.length);
   const fromNs = now();
@@ -82,15 +87,15 @@ async function killOnce(cluster: TestCluster, writer: Writer, route: Route): Pro
 }
 
 /** One client that writes all the time. */
-class Writer {
+class FailoverWriter {
   readonly acknowledgedNs: number[] = [];
   readonly #clients: readonly MasterClient[];
-  readonly #cluster: TestCluster;
+  readonly #cluster: ProcessCluster;
   #asked = 0;
   #stopped = false;
   #writesCount = 0;
 
-  constructor(cluster: TestCluster) {
+  constructor(cluster: ProcessCluster) {
     this.#cluster = cluster;
     this.#clients = cluster.places.map((_, i) => new MasterClient(cluster.grpcAddress(i)));
   }

@@ -13,7 +13,7 @@ import { eventually } from "../support/processes.js";
 import { createOnce, readMany } from "./calls.js";
 import { ChaosCluster, grpcAddress } from "./cluster.js";
 import { ChaosDataNodes } from "./data-nodes.js";
-import { Documents } from "./documents.js";
+import { DevNodeDocuments } from "./dev-node-documents.js";
 import { HttpDocuments } from "./http-documents.js";
 import {
   allKindsMinutesMin,
@@ -158,10 +158,11 @@ async function runAndJudge(run: Run): Promise<readonly string[]> {
   return problems;
 }
 
-async function documentsOf(run: Run): Promise<Documents | HttpDocuments> {
+async function documentsOf(run: Run): Promise<DevNodeDocuments | HttpDocuments> {
   const { options, cluster, nodes, recorder } = run;
   const { seed, devnode } = options;
-  if (devnode) return new Documents({ nodes, recorder, seed, addresses: () => addressesOf(run) });
+  if (devnode)
+    return new DevNodeDocuments({ nodes, recorder, seed, addresses: () => addressesOf(run) });
   const documents = new HttpDocuments({ cluster, nodes, recorder, seed });
   await documents.prepare();
   return documents;
@@ -170,7 +171,7 @@ async function documentsOf(run: Run): Promise<Documents | HttpDocuments> {
 /** Clients and faults at once, and then all healed; how often each fault happened, and when. */
 async function runUnderFaults(
   run: Run,
-  documents: Documents | HttpDocuments,
+  documents: DevNodeDocuments | HttpDocuments,
 ): Promise<{
   readonly counts: ReadonlyMap<FaultKind, number>;
   readonly startNs: number;

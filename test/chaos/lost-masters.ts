@@ -11,12 +11,8 @@ import { status, type ServiceError } from "@grpc/grpc-js";
 import { askAdmin } from "../support/cli/ask-admin.js";
 import type { AdminRun } from "../support/admin-program.js";
 import { MasterClient } from "../support/master-client.js";
-import {
-  eventually,
-  type ManagedProcess,
-  type MasterPlace,
-  TestCluster,
-} from "../support/processes.js";
+import { type MasterPlace, ProcessCluster } from "../support/process-cluster.js";
+import { eventually, type ManagedProcess } from "../support/processes.js";
 import type { Surroundings } from "./fault-run.js";
 import { longestGap } from "./recorder.js";
 
@@ -91,21 +87,21 @@ export async function runLostMasters(
 
 /** The cluster and its clients. */
 export class LostMasters {
-  readonly cluster: TestCluster;
+  readonly cluster: ProcessCluster;
   readonly #masters: Master[];
   /** By node ID, without those of lost masters. */
-  readonly #writers = new Map<string, Writer>();
+  readonly #writers = new Map<string, MasterWriter>();
   readonly #acknowledged: string[] = [];
   readonly #lost: Master[] = [];
 
-  private constructor(cluster: TestCluster) {
+  private constructor(cluster: ProcessCluster) {
     this.cluster = cluster;
     this.#masters = cluster.places.map((place, i) => ({ place, process: cluster.master(i) }));
   }
 
   /** Prepares the cluster without starting it. */
   static async create(): Promise<LostMasters> {
-    return new LostMasters(await TestCluster.create(votersCount));
+    return new LostMasters(await ProcessCluster.create(votersCount));
   }
 
   /** Starts the voters, adds the spares, and starts a client for each master. */
@@ -130,7 +126,7 @@ export class LostMasters {
       await this.#succeed("member", "add", `127.0.0.1:${String(place.raftPort)}`, "--spare");
     }
     for (const { place } of this.#masters) {
-      this.#writers.set(place.nodeId, new Writer(place, this.#acknowledged));
+      this.#writers.set(place.nodeId, new MasterWriter(place, this.#acknowledged));
     }
     await eventually("each client writes", () =>
       [...this.#writers.values()].every((writer) => writer.acknowledgedNs.length > 0)
@@ -234,7 +230,7 @@ export class LostMasters {
 }
 
 /** Creates indices through one master, one after the other. */
-class Writer {
+class MasterWriter {
   readonly acknowledgedNs: number[] = [];
   readonly #done: Promise<void>;
   #isStopped = false;

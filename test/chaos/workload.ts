@@ -47,7 +47,7 @@ export async function runClients(workload: Workload): Promise<void> {
   const names = new Names();
   const { loopsCount = clientsCount } = workload;
   const loops = Array.from({ length: loopsCount }, (_, client) =>
-    new Client(workload, client + 1, names).run(),
+    new IndexClient(workload, client + 1, names).run(),
   );
   await Promise.all([...loops, keepLoop(workload), readManyLoop(workload, names)]);
 }
@@ -91,7 +91,7 @@ class Names {
 }
 
 /** One closed loop. */
-class Client {
+class IndexClient {
   readonly #workload: Workload;
   readonly #number: number;
   readonly #names: Names;

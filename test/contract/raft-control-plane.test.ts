@@ -1,9 +1,9 @@
 /** The control plane on our Raft keeps the port's contract, alone and as one of three. */
-import { MemberCluster } from "../support/cluster/member-cluster.js";
+import { SimCluster } from "../support/cluster/sim-cluster.js";
 import { controlPlaneContract } from "./control-plane.suite.js";
 
 controlPlaneContract("raft", async (size) => {
-  const cluster = await MemberCluster.start({ size });
+  const cluster = await SimCluster.start({ size });
   const planes = cluster.members.map((at) => cluster.plane(at));
   return {
     planes,

@@ -1,9 +1,9 @@
 /** The members of our Raft are administered as the capability promises. */
-import { MemberCluster } from "../support/cluster/member-cluster.js";
+import { SimCluster } from "../support/cluster/sim-cluster.js";
 import { memberAdminContract } from "./member-admin.suite.js";
 
 memberAdminContract("raft", async () => {
-  const cluster = await MemberCluster.formed({ size: 3 });
+  const cluster = await SimCluster.formed({ size: 3 });
   return {
     admins: cluster.members.map((at) => cluster.admin(at)),
     newcomer: async () => {

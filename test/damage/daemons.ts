@@ -9,7 +9,8 @@ import { exitCode } from "../../src/base/errors.js";
 import type { LogFields } from "../../src/base/log.js";
 import { createRandom } from "../../src/base/random.js";
 import { MasterClient, unary } from "../support/master-client.js";
-import { TestCluster, eventually, type Exit } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually, type Exit } from "../support/processes.js";
 import type { CreateIndexResponse__Output } from "../../src/net/protocol/gen/quidditch/master/CreateIndexResponse.js";
 import { applyFlip, chooseFlip, flipText, type Flip } from "./flip.js";
 import { judgeUnnoticed } from "./unnoticed.js";
@@ -33,13 +34,13 @@ const settings = [
 
 /** A cluster of daemons that is stopped, with a copy of what it left. */
 export class DaemonTrials {
-  readonly #cluster: TestCluster;
+  readonly #cluster: ProcessCluster;
   readonly #clients: readonly MasterClient[];
   readonly #kept: string;
   readonly #config: string;
   #indices = "";
 
-  private constructor(cluster: TestCluster) {
+  private constructor(cluster: ProcessCluster) {
     this.#cluster = cluster;
     this.#kept = join(cluster.directory, "kept");
     this.#config = join(cluster.directory, "damage.yaml");
@@ -49,7 +50,7 @@ export class DaemonTrials {
 
   /** Starts daemons, writes, and stops them in good order. */
   static async prepare(): Promise<DaemonTrials> {
-    const trials = new DaemonTrials(await TestCluster.create(memberCount));
+    const trials = new DaemonTrials(await ProcessCluster.create(memberCount));
     try {
       await trials.#fill();
       return trials;

@@ -9,7 +9,7 @@ import { FatalError, exitCode } from "../../src/base/errors.js";
 import { createRandom, type Random } from "../../src/base/random.js";
 import { itemsOf } from "../../src/state/items.js";
 import type { ClusterState } from "../../src/state/model.js";
-import { MemberCluster } from "../support/cluster/member-cluster.js";
+import { SimCluster } from "../support/cluster/sim-cluster.js";
 import { indexCreate } from "../support/state/commands.js";
 import { applyFlip, chooseFlip, flipText, type Flip } from "./flip.js";
 import { judgeUnnoticed } from "./unnoticed.js";
@@ -31,7 +31,7 @@ export interface Base {
 
 /** Writes for a while and stops in good order. */
 export async function prepareBase(seed: number): Promise<Base> {
-  const cluster = await MemberCluster.formed({ size: 3, seed, snapshot: policy });
+  const cluster = await SimCluster.formed({ size: 3, seed, snapshot: policy });
   const folder = join(mkdtempSync(join(tmpdir(), "quidditch-damage-")), "base");
   try {
     for (let n = 0; n < indicesCount; n += 1) {
@@ -63,7 +63,7 @@ export async function judgeFlip(
   seed: number,
 ): Promise<{ readonly flip: Flip; readonly verdict: Verdict; readonly text: string }> {
   const random = createRandom(seed);
-  const cluster = MemberCluster.prepared({ size: 3, seed, snapshot: policy, from: base.folder });
+  const cluster = SimCluster.prepared({ size: 3, seed, snapshot: policy, from: base.folder });
   const victim = random.below(3);
   const dataDir = cluster.paths(victim).directory;
   const flip = chooseFlip(dataDir, random);
@@ -88,13 +88,13 @@ interface TrialOf {
 }
 
 class Trial {
-  readonly #cluster: MemberCluster;
+  readonly #cluster: SimCluster;
   readonly #of: TrialOf;
   /** Why the damaged member does not run. */
   #ended: { readonly thrown: unknown } | undefined;
   #hasJoined = false;
 
-  constructor(cluster: MemberCluster, of: TrialOf) {
+  constructor(cluster: SimCluster, of: TrialOf) {
     this.#cluster = cluster;
     this.#of = of;
   }

@@ -7,18 +7,18 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 
 import { parseAdminArguments } from "../../src/cli/arguments.js";
 import { noBrowser, openDashboard, startBrowser, type WatchedPage } from "./browser.js";
-import { Scene } from "./scene.js";
+import { DashboardScene } from "./dashboard-scene.js";
 
 /** Time for what a busy machine does slowly. */
 const patienceMs = 60_000;
 
-let scene: Scene;
+let scene: DashboardScene;
 let browser: Browser;
 let pages: readonly WatchedPage[];
 
 beforeAll(async () => {
   if (noBrowser !== undefined) return;
-  [scene, browser] = await Promise.all([Scene.start(), startBrowser()]);
+  [scene, browser] = await Promise.all([DashboardScene.start(), startBrowser()]);
   const slow = ["--recovery-ms", "1000", "--copy-bytes", "1mb"];
   await scene.addNodes({ n1: slow, n2: slow, n3: slow });
   await scene.addIndices([{ name: "orders", shards: 3 }]);

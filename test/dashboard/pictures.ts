@@ -10,12 +10,12 @@ import { join } from "node:path";
 import type { Browser } from "playwright-core";
 
 import { openDashboard, startBrowser } from "./browser.js";
-import { Scene } from "./scene.js";
+import { DashboardScene } from "./dashboard-scene.js";
 
 const [folder] = process.argv.slice(2);
 if (folder === undefined) throw new Error("usage: pictures.ts FOLDER");
 await mkdir(folder, { recursive: true });
-const scene = await Scene.start();
+const scene = await DashboardScene.start();
 const browser = await startBrowser();
 try {
   await prepare();

@@ -17,7 +17,8 @@ import { AllocationClient } from "../support/allocation-client.js";
 import { runsSlowScenarios } from "../support/cases.js";
 import { DocumentClient } from "../support/document-client.js";
 import { MasterClient } from "../support/master-client.js";
-import { eventually, freePorts, TestCluster, type ManagedProcess } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually, freePorts, type ManagedProcess } from "../support/processes.js";
 
 const closing: (() => Promise<void>)[] = [];
 
@@ -31,7 +32,7 @@ afterEach(async () => {
 });
 
 interface Started {
-  readonly cluster: TestCluster;
+  readonly cluster: ProcessCluster;
   readonly asked: MasterClient;
   readonly admin: AllocationClient;
   readonly nodes: ReadonlyMap<string, ManagedProcess>;
@@ -40,7 +41,7 @@ interface Started {
 
 /** One master and a data node n1, n2, ... for each list of arguments, all registered. */
 async function start(argsOfNodes: readonly (readonly string[])[]): Promise<Started> {
-  const cluster = await TestCluster.create(1);
+  const cluster = await ProcessCluster.create(1);
   cluster.startAll();
   const asked = new MasterClient(cluster.grpcAddress(0));
   const admin = new AllocationClient(cluster.grpcAddress(0));

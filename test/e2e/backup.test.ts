@@ -17,14 +17,15 @@ import { runAdmin } from "../support/admin-program.js";
 import { askAdmin } from "../support/cli/ask-admin.js";
 import { DocumentClient } from "../support/document-client.js";
 import { runBlock, type BlockOutput, type BlockRun } from "../support/page-commands.js";
-import { eventually, freePorts, TestCluster } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually, freePorts } from "../support/processes.js";
 
 const page = "docs/backup.md";
 const shards = [0, 1];
 
-let cluster: TestCluster;
+let cluster: ProcessCluster;
 let clients: readonly DocumentClient[] = [];
-let load: Load | undefined;
+let load: MixedLoad | undefined;
 let backups = "";
 let name = "";
 
@@ -35,7 +36,7 @@ runuser() { [ "$1 $2 $3" = "-u quidditch --" ]; shift 3; "$@"; }
 `;
 
 /** Writes documents and changes the state without a pause. */
-class Load {
+class MixedLoad {
   /** Acknowledged documents, by shard. */
   readonly written: readonly (readonly string[])[] = shards.map(() => []);
   readonly #over: Promise<unknown>;
@@ -136,7 +137,7 @@ async function hashOf(file: string): Promise<string> {
 }
 
 beforeAll(async () => {
-  cluster = await TestCluster.create();
+  cluster = await ProcessCluster.create();
   cluster.startAll();
   const ports = await freePorts(2);
   for (const [at, port] of ports.entries()) cluster.addNode(`n${String(at + 1)}`, port);
@@ -152,7 +153,7 @@ beforeAll(async () => {
     60_000,
   );
   await untilGreen();
-  load = new Load(`http://localhost:${String(cluster.place(0).httpPort)}`);
+  load = new MixedLoad(`http://localhost:${String(cluster.place(0).httpPort)}`);
   backups = join(cluster.directory, "backups");
   mkdirSync(backups);
 }, 150_000);

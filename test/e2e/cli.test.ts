@@ -26,7 +26,8 @@ import { startAdmin } from "../support/admin-program.js";
 import { liveCommands, unknownNames } from "../support/cli/live-commands.js";
 import { RecordedTerminal } from "../support/cli/recorded-terminal.js";
 import { runBlock } from "../support/page-commands.js";
-import { adminProgram, eventually, freePorts, TestCluster } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { adminProgram, eventually, freePorts } from "../support/processes.js";
 import { FakeLog, GrpcHarness } from "../support/api/grpc-harness.js";
 import { Certificates } from "../support/security/tls/certificates.js";
 
@@ -35,7 +36,7 @@ const patienceMs = 60_000;
 /** What shells show for a program that Ctrl-C ended. */
 const interruptedExit = 130;
 
-let cluster: TestCluster;
+let cluster: ProcessCluster;
 let scratch: string;
 const values: Record<string, string> = {};
 /** Commands that were run, and not just refused for their words. */
@@ -92,7 +93,7 @@ async function expectJson(line: string, exit: number): Promise<void> {
 
 beforeAll(async () => {
   scratch = mkdtempSync(join(tmpdir(), "cli-"));
-  cluster = await TestCluster.create(3);
+  cluster = await ProcessCluster.create(3);
   cluster.startAll();
   const [nobody = 0, ...ports] = await freePorts(4);
   for (const [at, port] of ports.entries()) cluster.addNode(`n${String(at + 1)}`, port);

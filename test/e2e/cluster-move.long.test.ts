@@ -14,13 +14,13 @@ import type { ClusterStateResponse__Output } from "../../src/net/protocol/gen/qu
 import { noApiServer, RealServer } from "../support/kubernetes/real-server.js";
 import { DocumentClient } from "../support/document-client.js";
 import { MasterClient } from "../support/master-client.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 import {
   adminProgram,
   eventually,
   freePorts,
   ManagedProcess,
   masterProgram,
-  TestCluster,
 } from "../support/processes.js";
 
 /** For a machine that is busy: one step takes a few seconds otherwise. */
@@ -54,7 +54,7 @@ function adminWith(
 }
 
 /** Creates one index after the other wherever a master takes it. */
-class Load {
+class MoveLoad {
   readonly created: string[] = [];
   /** When a write was acknowledged, by the clock that masters write into their logs. */
   readonly #writtenMs: number[] = [];
@@ -116,7 +116,10 @@ function partsOf(masters: readonly ManagedProcess[], event: string): Part[] {
 }
 
 /** How long writes waited in a move, and the parts of it that masters logged. */
-async function gapOf(load: Load, part: Part | undefined): Promise<{ ms: number; text: string }> {
+async function gapOf(
+  load: MoveLoad,
+  part: Part | undefined,
+): Promise<{ ms: number; text: string }> {
   const known = assertDefined(part, "a master logged its part");
   const moment = Date.parse(known.time);
   const ms = await eventually("writes go on", () => load.gapAround(moment), patienceMs);
@@ -126,7 +129,7 @@ async function gapOf(load: Load, part: Part | undefined): Promise<{ ms: number; 
 }
 
 /** Data nodes that a test moves from one master to the next, and what they hold. */
-class Documents {
+class MovedDataNodes {
   readonly #ports: ReadonlyMap<string, number>;
 
   constructor(ports: ReadonlyMap<string, number>) {
@@ -191,7 +194,7 @@ it.skipIf(noApiServer !== undefined)(
   async () => {
     const api = await RealServer.start();
     closing.push(() => api.close());
-    const cluster = await TestCluster.create();
+    const cluster = await ProcessCluster.create();
     closing.push(() => cluster.close());
     const { server, caFile, tokenFile } = api.access;
     const config = join(cluster.directory, "master.yml");
@@ -242,11 +245,11 @@ it.skipIf(noApiServer !== undefined)(
       async () => ((await client.state()).nodes.length === 2 ? true : undefined),
       patienceMs,
     );
-    const documents = new Documents(
+    const documents = new MovedDataNodes(
       new Map(nodePorts.map((port, n) => [`n${String(n)}`, port] as const)),
     );
     await documents.write(client, "books");
-    const load = new Load([old, ...addresses]);
+    const load = new MoveLoad([old, ...addresses]);
     closing.push(() => load.stop());
 
     let copied = "";

@@ -11,7 +11,8 @@ import { createDisk } from "../../src/storage/disk.js";
 import { dataPaths, writeIdentity, type DataPaths } from "../../src/storage/data-directory.js";
 import { copyDirectory, logEnd } from "../support/cluster/damage.js";
 import { MasterClient } from "../support/master-client.js";
-import { eventually, TestCluster } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually } from "../support/processes.js";
 
 const settings = "raft:\n  snapshot_threshold: 100\n";
 
@@ -28,7 +29,7 @@ function replace(path: string, by: "file" | "folder"): void {
 }
 
 describe("a data directory", () => {
-  let cluster: TestCluster;
+  let cluster: ProcessCluster;
   let client: MasterClient;
   let paths: DataPaths;
   let putBack: () => void;
@@ -37,7 +38,7 @@ describe("a data directory", () => {
   };
 
   beforeAll(async () => {
-    cluster = await TestCluster.create(1);
+    cluster = await ProcessCluster.create(1);
     client = new MasterClient(cluster.grpcAddress(0));
     paths = dataPaths(cluster.place(0).dataDir);
     writeFileSync(join(cluster.directory, "master.yml"), settings);

@@ -14,7 +14,8 @@ import { createSqliteEngine } from "../../src/sqlite-node/sqlite/engine.js";
 import { silentLogger } from "../support/cluster/silent-logger.js";
 import { client, closeMasters, leaderOf, prepare } from "../support/masters.js";
 import { createManualProject } from "../support/node-library/manual.js";
-import { eventually, type TestCluster } from "../support/processes.js";
+import type { ProcessCluster } from "../support/process-cluster.js";
+import { eventually } from "../support/processes.js";
 
 const run = promisify(execFile);
 const root = join(import.meta.dirname, "../..");
@@ -28,7 +29,7 @@ afterEach(async () => {
   await closeMasters();
 });
 
-async function startMasters(count: number): Promise<TestCluster> {
+async function startMasters(count: number): Promise<ProcessCluster> {
   const cluster = await prepare(count);
   cluster.startAll();
   await leaderOf(cluster);
@@ -38,7 +39,7 @@ async function startMasters(count: number): Promise<TestCluster> {
   return cluster;
 }
 
-async function ask(cluster: TestCluster, request: string, body?: object): Promise<void> {
+async function ask(cluster: ProcessCluster, request: string, body?: object): Promise<void> {
   const [method = "", path = ""] = request.split(" ");
   const response = await fetch(`http://127.0.0.1:${cluster.place(0).httpPort}${path}`, {
     method,
@@ -47,7 +48,7 @@ async function ask(cluster: TestCluster, request: string, body?: object): Promis
   expect(response.status, await response.text()).toBe(200);
 }
 
-async function startNode(cluster: TestCluster, nodeId: string): Promise<DataNode> {
+async function startNode(cluster: ProcessCluster, nodeId: string): Promise<DataNode> {
   const masters = cluster.places.map((_, at) => cluster.grpcAddress(at));
   const dataDir = join(cluster.directory, nodeId);
   const options = { nodeId, dataDir, masters, grpcPort: 0, engine, logger: silentLogger };

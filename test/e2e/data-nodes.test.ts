@@ -11,15 +11,10 @@ import type { ShardRouting__Output } from "../../src/net/protocol/gen/quidditch/
 import { runAdmin } from "../support/admin-program.js";
 import { DocumentClient } from "../support/document-client.js";
 import { MasterClient } from "../support/master-client.js";
-import {
-  eventually,
-  freePorts,
-  type ManagedProcess,
-  type MasterPlace,
-  TestCluster,
-} from "../support/processes.js";
+import { type MasterPlace, ProcessCluster } from "../support/process-cluster.js";
+import { eventually, freePorts, type ManagedProcess } from "../support/processes.js";
 
-let cluster: TestCluster | undefined;
+let cluster: ProcessCluster | undefined;
 let client: MasterClient | undefined;
 
 afterEach(async () => {
@@ -30,7 +25,7 @@ afterEach(async () => {
 });
 
 interface Nodes {
-  readonly made: TestCluster;
+  readonly made: ProcessCluster;
   readonly asked: MasterClient;
   readonly nodes: readonly ManagedProcess[];
   readonly ports: readonly number[];
@@ -38,7 +33,7 @@ interface Nodes {
 
 /** Starts `count` data nodes. Nodes in Go mode know only one master, the others get three. */
 async function start(count: number, extraArgs: readonly string[] = []): Promise<Nodes> {
-  const made = await TestCluster.create(extraArgs.includes("go") ? 1 : 3);
+  const made = await ProcessCluster.create(extraArgs.includes("go") ? 1 : 3);
   cluster = made;
   made.startAll();
   const asked = new MasterClient(made.grpcAddress(0));

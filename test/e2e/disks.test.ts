@@ -22,10 +22,11 @@ import { runsSlowScenarios } from "../support/cases.js";
 import { askAdmin } from "../support/cli/ask-admin.js";
 import { damageTail, flip, logEnd, tearTail } from "../support/cluster/damage.js";
 import { MasterClient, unary } from "../support/master-client.js";
-import { eventually, ManagedProcess, masterProgram, TestCluster } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually, ManagedProcess, masterProgram } from "../support/processes.js";
 import { skipOptional } from "../support/optional-skips.js";
 
-let cluster: TestCluster | undefined;
+let cluster: ProcessCluster | undefined;
 let client: MasterClient | undefined;
 
 afterEach(async () => {
@@ -35,8 +36,8 @@ afterEach(async () => {
 });
 
 /** A running single master that acknowledged `count` indices. */
-async function withIndices(count: number): Promise<{ made: TestCluster; asked: MasterClient }> {
-  const made = await TestCluster.create(1);
+async function withIndices(count: number): Promise<{ made: ProcessCluster; asked: MasterClient }> {
+  const made = await ProcessCluster.create(1);
   cluster = made;
   made.startAll();
   const asked = new MasterClient(made.grpcAddress(0));
@@ -83,7 +84,7 @@ describe("a full disk", () => {
   it("refuses writes by name until there is room, and loses nothing", async (context) => {
     const disk = smallDisk(160);
     if (disk === undefined) return skipOptional(context, "needs a user who may mount a tmpfs");
-    const made = await TestCluster.create(1, disk);
+    const made = await ProcessCluster.create(1, disk);
     cluster = made;
     const config = join(made.directory, "master.yml");
     writeFileSync(config, smallMarks);
@@ -139,7 +140,7 @@ describe("a full disk", () => {
   it("of one member leaves its clients a way to the leader", async (context) => {
     const disk = smallDisk(400);
     if (disk === undefined) return skipOptional(context, "needs a user who may mount a tmpfs");
-    const made = await TestCluster.create(3, disk);
+    const made = await ProcessCluster.create(3, disk);
     cluster = made;
     for (const [at, mark] of ["32MiB", "32MiB", "400MiB"].entries()) {
       const config = join(made.directory, `m${String(at)}.yml`);
@@ -178,7 +179,7 @@ describe("a full disk", () => {
 
 describe("a member whose log ends in bytes that no power cut leaves", () => {
   it("sets its data aside, comes back as another one, and votes", async () => {
-    const made = await TestCluster.create(3);
+    const made = await ProcessCluster.create(3);
     cluster = made;
     made.startAll();
     const asked = new MasterClient(made.grpcAddress(0));
@@ -225,7 +226,7 @@ describe("a member whose log ends in bytes that no power cut leaves", () => {
 // Faster: unit/cluster/recovery/revival, e2e/cli
 describe.runIf(runsSlowScenarios)("a cluster of which most logs end in such bytes", () => {
   it("begins again from the member that an operator names, and all come back", async () => {
-    const made = await TestCluster.create(3);
+    const made = await ProcessCluster.create(3);
     cluster = made;
     made.startAll();
     const asked = new MasterClient(made.grpcAddress(1));
@@ -312,7 +313,7 @@ describe("a data directory", () => {
 
   it("is refused to a second daemon", async () => {
     const { made, asked } = await withIndices(1);
-    const other = await TestCluster.create(1);
+    const other = await ProcessCluster.create(1);
     const place = other.place(0);
     const args = [
       ...["--node-id", "twin", "--bind-addr", "127.0.0.1", "--peers", ""],

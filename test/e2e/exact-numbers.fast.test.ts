@@ -5,17 +5,18 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 
 import { askAdmin } from "../support/cli/ask-admin.js";
-import { eventually, TestCluster } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually } from "../support/processes.js";
 
 const numbers = "[1524753829371840599,12345678901234567890,1.0,0.1000,1e400]";
 const snapshotEntriesCount = 100;
 const patienceMs = 60_000;
 
-let cluster: TestCluster;
+let cluster: ProcessCluster;
 let config: string;
 
 beforeAll(async () => {
-  cluster = await TestCluster.create(1);
+  cluster = await ProcessCluster.create(1);
   config = join(cluster.directory, "master.yml");
   writeFileSync(config, `raft: {snapshot_threshold: ${String(snapshotEntriesCount)}}\n`);
 });

@@ -17,11 +17,11 @@ import type { ClusterStateEvent__Output } from "../../src/net/protocol/gen/quidd
 import { runAdmin } from "../support/admin-program.js";
 import { MasterClient } from "../support/master-client.js";
 import { blockText } from "../support/page-commands.js";
+import { ProcessCluster } from "../support/process-cluster.js";
 import {
   adminProgram,
   eventually,
   masterProgram,
-  TestCluster,
   type ManagedProcess,
 } from "../support/processes.js";
 import { scratchDirectory } from "../support/storage/scratch.js";
@@ -33,7 +33,7 @@ const tokenCommands = blockText("docs/security.md", "quidditch-admin token creat
 /** How long a start may take on a machine that has much else to do. */
 const startMsMax = 60_000;
 
-let cluster: TestCluster | undefined;
+let cluster: ProcessCluster | undefined;
 
 afterEach(async () => {
   await cluster?.close();
@@ -43,7 +43,7 @@ afterEach(async () => {
 /** A master with this configuration, once it is ready. */
 async function serving(yaml: string): Promise<{
   readonly master: ManagedProcess;
-  readonly made: TestCluster;
+  readonly made: ProcessCluster;
   /** Runs a command on its local socket. */
   readonly admin: (...args: string[]) => ReturnType<typeof runAdmin>;
   /** Runs a line of the documentation, by somebody on its machine; gives what it printed. */
@@ -51,7 +51,7 @@ async function serving(yaml: string): Promise<{
 }> {
   const config = join(scratchDirectory(), "master.yml");
   writeFileSync(config, yaml);
-  const made = await TestCluster.create(1);
+  const made = await ProcessCluster.create(1);
   cluster = made;
   const master = made.master(0);
   master.start(["--config", config]);

@@ -15,7 +15,8 @@ import { startCoordination } from "../support/import/coordination.js";
 import { documentCounts, startOldCluster } from "../support/import/old-cluster.js";
 import { MasterClient } from "../support/master-client.js";
 import { runBlock } from "../support/page-commands.js";
-import { adminProgram, eventually, TestCluster } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { adminProgram, eventually } from "../support/processes.js";
 
 const { GO_NODES: goNodes } = globalThis.process.env;
 const patienceMs = 60_000;
@@ -38,7 +39,7 @@ it(
   "the data nodes of a Go master go on with all documents under our masters",
   { timeout: 600_000 },
   async () => {
-    const cluster = await TestCluster.create(goNodes === undefined ? 1 : 3);
+    const cluster = await ProcessCluster.create(goNodes === undefined ? 1 : 3);
     ends.push(() => cluster.close());
     cluster.startAll();
     const old = await startOldCluster(cluster.directory, goNodes);

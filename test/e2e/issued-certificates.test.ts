@@ -12,7 +12,8 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it, type TestContext } from "vitest";
 
 import { runAdmin } from "../support/admin-program.js";
-import { eventually, freePorts, TestCluster } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually, freePorts } from "../support/processes.js";
 import { skipOptional } from "../support/optional-skips.js";
 
 const run = promisify(execFile);
@@ -29,10 +30,10 @@ call = channel.unary_unary(method, request_serializer=bytes, response_deserializ
 print(len(call(b"", timeout=20)))
 `;
 
-let cluster: TestCluster;
+let cluster: ProcessCluster;
 
 beforeAll(async () => {
-  cluster = await TestCluster.create(1);
+  cluster = await ProcessCluster.create(1);
   const own = ["--dir", folder(""), "--host", "127.0.0.1"];
   for (const words of [
     ["init", "--dir", folder("")],

@@ -13,7 +13,8 @@ import { customPath } from "../../src/kubernetes/client/paths.js";
 import { systemClock } from "../../src/host/system-clock.js";
 import { noApiServer, RealServer } from "../support/kubernetes/real-server.js";
 import { MasterClient } from "../support/master-client.js";
-import { adminProgram, eventually, TestCluster } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { adminProgram, eventually } from "../support/processes.js";
 import { scratchDirectory } from "../support/storage/scratch.js";
 
 const demoProgram = fileURLToPath(new URL("../../dist/tooling/demo/main.js", import.meta.url));
@@ -29,8 +30,8 @@ function run(program: string, args: readonly string[]): Promise<{ code: unknown;
 }
 
 /** A cluster whose masters are told by a file where the API server is. */
-async function startedOn(server: RealServer): Promise<TestCluster> {
-  const cluster = await TestCluster.create(3);
+async function startedOn(server: RealServer): Promise<ProcessCluster> {
+  const cluster = await ProcessCluster.create(3);
   onTestFinished(() => cluster.close());
   const { server: address, caFile, tokenFile } = server.access;
   const configFile = join(cluster.directory, "master.yml");

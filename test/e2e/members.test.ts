@@ -13,14 +13,15 @@ import { runsSlowScenarios } from "../support/cases.js";
 import { askAdmin } from "../support/cli/ask-admin.js";
 import { MasterClient } from "../support/master-client.js";
 import { memberStatus } from "../support/member-status.js";
-import { eventually, TestCluster, type MasterPlace } from "../support/processes.js";
+import { ProcessCluster, type MasterPlace } from "../support/process-cluster.js";
+import { eventually } from "../support/processes.js";
 
 /** As these daemons are configured, which is the default. */
 const electionTimeoutMs = 1_000;
 
-let cluster: TestCluster | undefined;
+let cluster: ProcessCluster | undefined;
 const clients: MasterClient[] = [];
-const loads: Load[] = [];
+const loads: IndexLoad[] = [];
 
 afterEach(async () => {
   for (const load of loads.splice(0)) await load.stop();
@@ -31,11 +32,11 @@ afterEach(async () => {
 
 /** Starts three masters; gives them with the positions of the leader and of the others. */
 async function started(): Promise<{
-  readonly made: TestCluster;
+  readonly made: ProcessCluster;
   readonly leader: number;
   readonly followers: readonly [number, number];
 }> {
-  const made = await TestCluster.create(3);
+  const made = await ProcessCluster.create(3);
   cluster = made;
   made.startAll();
   const client = clientOf(made.place(0));
@@ -49,7 +50,7 @@ async function started(): Promise<{
 }
 
 /** Starts one more master, which waits to be added; gives its place. */
-async function newcomer(made: TestCluster, nodeId: string): Promise<MasterPlace> {
+async function newcomer(made: ProcessCluster, nodeId: string): Promise<MasterPlace> {
   const { place, master } = await made.newcomer(nodeId);
   master.start();
   await eventually("the new one listens", () =>
@@ -102,7 +103,7 @@ function voters({ members }: Listed): string[] {
 const writerPauseMs = 10;
 
 /** Writers that create indices one after the other until they are told to stop. */
-class Load {
+class IndexLoad {
   readonly acknowledged: string[] = [];
   readonly failures: unknown[] = [];
   readonly #writers: Promise<void>[];
@@ -175,7 +176,7 @@ describe("a cluster grows and shrinks", () => {
       voters(await listed(follower)).includes("m4") ? true : undefined,
     );
 
-    const load = new Load([follower, place], 4);
+    const load = new IndexLoad([follower, place], 4);
     await load.progress(50);
     const moved = await runAdmin("member", "transfer", "m4", ...endpoint(follower));
     expect(moved.code, moved.stderr).toBe(exitCode.clean);
@@ -240,7 +241,7 @@ describe.runIf(runsSlowScenarios)("a member is replaced", () => {
   it("under load without a failed write although it leads, and cannot come back", async () => {
     const { made, leader, followers } = await started();
     const stay = followers.map((i) => made.place(i));
-    const load = new Load(stay, 4);
+    const load = new IndexLoad(stay, 4);
     await load.progress(100);
     const place = await newcomer(made, "m4");
     const old = made.master(leader);
@@ -324,7 +325,7 @@ describe("the admin program", () => {
 
 describe("without a leader", () => {
   it("an operator sees what a member knows by itself, and that nobody leads", async () => {
-    cluster = await TestCluster.create(3);
+    cluster = await ProcessCluster.create(3);
     const made = cluster;
     made.startAll();
     const list = ["member", "list", "--timeout", "3s", "--endpoint", made.grpcAddress(0)];

@@ -11,13 +11,14 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { dashboardCalls, problemsOf } from "../support/dashboard-calls.js";
 import { MasterClient } from "../support/master-client.js";
 import { needClients, programs, sharedCalls, type Call } from "../support/opensearch-clients.js";
-import { eventually, freePorts, TestCluster } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually, freePorts } from "../support/processes.js";
 
-let cluster: TestCluster;
+let cluster: ProcessCluster;
 let urls: readonly string[];
 
 beforeAll(async () => {
-  cluster = await TestCluster.create();
+  cluster = await ProcessCluster.create();
   cluster.startAll();
   urls = cluster.places.map(({ httpPort }) => `http://127.0.0.1:${String(httpPort)}`);
   const master = new MasterClient(cluster.grpcAddress(0));

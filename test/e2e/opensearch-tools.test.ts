@@ -9,9 +9,10 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 
 import { send } from "../opensearch/requests.js";
 import { needClients, tools } from "../support/opensearch-clients.js";
-import { eventually, freePorts, TestCluster } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually, freePorts } from "../support/processes.js";
 
-let cluster: TestCluster;
+let cluster: ProcessCluster;
 let urls: readonly string[];
 let turn = 0;
 
@@ -29,7 +30,7 @@ async function call<Body = unknown>(method: string, path: string, json?: object)
 }
 
 beforeAll(async () => {
-  cluster = await TestCluster.create();
+  cluster = await ProcessCluster.create();
   const realUrls = globalThis.process.env["OPENSEARCH"]?.split(",");
   urls = realUrls ?? cluster.places.map(({ httpPort }) => `http://127.0.0.1:${String(httpPort)}`);
   if (realUrls !== undefined) return;

@@ -3,15 +3,16 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { runAdmin } from "../support/admin-program.js";
 import { runBlock, runPage, type BlockRun } from "../support/page-commands.js";
-import { eventually, freePorts, TestCluster } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually, freePorts } from "../support/processes.js";
 
 const patienceMs = 60_000;
-let cluster: TestCluster;
+let cluster: ProcessCluster;
 let curl: BlockRun;
 let admin: BlockRun;
 
 beforeAll(async () => {
-  cluster = await TestCluster.create(1);
+  cluster = await ProcessCluster.create(1);
   cluster.startAll();
   const [port = 0] = await freePorts(1);
   cluster.addNode("n1", port);

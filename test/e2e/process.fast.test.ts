@@ -10,10 +10,11 @@ import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 import { logQueueLengthMax } from "../../src/host/limits.js";
 import { AllocationClient } from "../support/allocation-client.js";
 import { MasterClient } from "../support/master-client.js";
-import { eventually, TestCluster } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually } from "../support/processes.js";
 import { scratchDirectory } from "../support/storage/scratch.js";
 
-let cluster: TestCluster | undefined;
+let cluster: ProcessCluster | undefined;
 let client: MasterClient | undefined;
 
 afterEach(async () => {
@@ -26,8 +27,8 @@ afterEach(async () => {
 async function serving(
   stderr: number | "pipe" = "pipe",
   flags: readonly string[] = [],
-): Promise<TestCluster> {
-  const made = await TestCluster.create(1);
+): Promise<ProcessCluster> {
+  const made = await ProcessCluster.create(1);
   cluster = made;
   made.master(0).start(flags, stderr);
   const asked = new MasterClient(made.grpcAddress(0));
@@ -56,7 +57,7 @@ function fillPipe(path: string): void {
 }
 
 /** The metric that counts lost lines. */
-async function lostLines(made: TestCluster): Promise<number> {
+async function lostLines(made: ProcessCluster): Promise<number> {
   const response = await fetch(`http://127.0.0.1:${String(made.place(0).httpPort)}/metrics`);
   const text = await response.text();
   return Number(/^quidditch_master_log_lines_dropped_total (\d+)$/m.exec(text)?.[1]);

@@ -9,12 +9,13 @@ import { promisify } from "node:util";
 import { afterEach, describe, expect, it } from "vitest";
 
 import { MasterClient } from "../support/master-client.js";
-import { eventually, TestCluster } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually } from "../support/processes.js";
 import { makePythonStubs, needPythonGrpc, python, pythonPrograms } from "../support/python-grpc.js";
 
 const run = promisify(execFile);
 
-let cluster: TestCluster | undefined;
+let cluster: ProcessCluster | undefined;
 
 afterEach(async () => {
   await cluster?.close();
@@ -24,7 +25,7 @@ afterEach(async () => {
 describe("a Python client", () => {
   it("registers, creates, watches, routes and reflects through a follower", async (context) => {
     await needPythonGrpc(context);
-    const made = await TestCluster.create();
+    const made = await ProcessCluster.create();
     cluster = made;
     const stubs = await makePythonStubs(made.directory, ["master.proto", "reflection.proto"]);
     made.startAll();

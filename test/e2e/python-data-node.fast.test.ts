@@ -10,7 +10,8 @@ import type { ShardCopy__Output } from "../../src/net/protocol/gen/quidditch/mas
 import type { DataNodeStats__Output } from "../../src/net/protocol/gen/quidditch/data/DataNodeStats.js";
 import { wire } from "../../src/net/protocol/load.js";
 import { MasterClient, unary } from "../support/master-client.js";
-import { eventually, freePorts, ManagedProcess, TestCluster } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually, freePorts, ManagedProcess } from "../support/processes.js";
 import { makePythonStubs, needPythonGrpc, python, pythonPrograms } from "../support/python-grpc.js";
 
 /** One node's process, and the two services at its port. */
@@ -19,7 +20,7 @@ class PythonNode {
   readonly #documents: Client;
   readonly #orders: InstanceType<typeof wire.DataService>;
 
-  constructor(cluster: TestCluster, stubs: string, nodeId: string, port: number) {
+  constructor(cluster: ProcessCluster, stubs: string, nodeId: string, port: number) {
     const program = join(pythonPrograms, "data_node.py");
     const place = [nodeId, String(port), join(cluster.directory, nodeId), cluster.grpcAddress(0)];
     const command = { program: python, args: ["-B", program, stubs, ...place] };
@@ -62,7 +63,7 @@ class PythonNode {
   }
 }
 
-let cluster: TestCluster | undefined;
+let cluster: ProcessCluster | undefined;
 let client: MasterClient | undefined;
 const nodes = new Map<string, PythonNode>();
 
@@ -113,7 +114,7 @@ async function contents({ copy, node }: Place): Promise<string> {
 describe("a data node written from the documentation", () => {
   it("keeps documents when processes are killed, and refuses an earlier epoch", async (context) => {
     await needPythonGrpc(context);
-    cluster = await TestCluster.create(1);
+    cluster = await ProcessCluster.create(1);
     const stubs = await makePythonStubs(cluster.directory, ["data.proto", "master.proto"]);
     cluster.startAll();
     client = new MasterClient(cluster.grpcAddress(0));

@@ -13,19 +13,14 @@ import { type AdminRun, runAdmin, startAdmin } from "../support/admin-program.js
 import { runsSlowScenarios } from "../support/cases.js";
 import { askAdmin } from "../support/cli/ask-admin.js";
 import { runBlock } from "../support/page-commands.js";
-import {
-  adminProgram,
-  eventually,
-  freePorts,
-  type ManagedProcess,
-  TestCluster,
-} from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { adminProgram, eventually, freePorts, type ManagedProcess } from "../support/processes.js";
 
 const patienceMs = 180_000;
 const zones = { n1: "a", n2: "b", n3: "c", n4: "a", n5: "b" };
 const nodeIds = Object.keys(zones);
 const nodes = new Map<string, ManagedProcess>();
-let cluster: TestCluster;
+let cluster: ProcessCluster;
 let endpoints: string[];
 /** Restarts the node in the path of a request, like a service manager. */
 let manager: Server;
@@ -68,7 +63,7 @@ async function movesOf(): Promise<Move[]> {
 }
 
 beforeAll(async () => {
-  cluster = await TestCluster.create();
+  cluster = await ProcessCluster.create();
   cluster.startAll();
   endpoints = [0, 1, 2].flatMap((at) => ["--endpoint", cluster.grpcAddress(at)]);
   const ports = await freePorts(nodeIds.length);

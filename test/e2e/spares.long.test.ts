@@ -9,7 +9,8 @@ import { afterEach, expect, it } from "vitest";
 import { LostMasters } from "../chaos/lost-masters.js";
 import { MasterClient } from "../support/master-client.js";
 import { memberStatus } from "../support/member-status.js";
-import { eventually, type MasterPlace } from "../support/processes.js";
+import type { MasterPlace } from "../support/process-cluster.js";
+import { eventually } from "../support/processes.js";
 
 /** A busy machine can be slow. `npm run chaos -- --lost-masters N` has the real limit. */
 const pauseMsMax = 15_000;

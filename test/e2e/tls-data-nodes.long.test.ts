@@ -20,7 +20,8 @@ import type { ShardRouting__Output } from "../../src/net/protocol/gen/quidditch/
 import type { OutgoingSecurity } from "../../src/net/protocol/security.js";
 import { DocumentClient } from "../support/document-client.js";
 import { MasterClient } from "../support/master-client.js";
-import { eventually, freePorts, TestCluster, type ManagedProcess } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually, freePorts, type ManagedProcess } from "../support/processes.js";
 import { SteadyLoad } from "../support/steady-load.js";
 
 const clusterName = "quidditch-cluster";
@@ -37,19 +38,19 @@ afterEach(async () => {
 type Mode = "optional" | "required";
 
 class Cluster {
-  readonly processes: TestCluster;
+  readonly processes: ProcessCluster;
   /** Ports of data nodes, by node ID. */
   readonly ports = new Map<string, number>();
   readonly #nodes: ManagedProcess[] = [];
   readonly #folder: string;
 
-  private constructor(processes: TestCluster) {
+  private constructor(processes: ProcessCluster) {
     this.processes = processes;
     this.#folder = join(processes.directory, "ca");
   }
 
   static async start(): Promise<Cluster> {
-    const processes = await TestCluster.create(3);
+    const processes = await ProcessCluster.create(3);
     ends.push(() => processes.close());
     const cluster = new Cluster(processes);
     const authority = CertificateAuthority.create(cluster.#folder, clusterName, () => Date.now());
@@ -118,7 +119,7 @@ function startsOf(master: ManagedProcess): number {
 }
 
 /** Writes documents to the primaries, and repeats each one until a primary acknowledges it. */
-class Writer {
+class PrimaryWriter {
   readonly acknowledged: string[] = [];
   readonly failures: string[] = [];
   readonly #masters: readonly MasterClient[];
@@ -212,7 +213,7 @@ it(
     const create = async (): Promise<unknown> =>
       masters[0]?.createIndex(indexName, { shards: shardsCount, replicas: 1 });
     await eventually("the index is created", create, patienceMs);
-    const writer = new Writer(masters, nodes);
+    const writer = new PrimaryWriter(masters, nodes);
     const load = new SteadyLoad(connect());
 
     await cluster.switchNodes(true, isGreen);

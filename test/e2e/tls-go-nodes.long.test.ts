@@ -15,7 +15,8 @@ import { afterEach, expect, it } from "vitest";
 
 import { CertificateAuthority, fileNames } from "../../src/security/tls/authority.js";
 import { MasterClient } from "../support/master-client.js";
-import { eventually, freePorts, ManagedProcess, TestCluster } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually, freePorts, ManagedProcess } from "../support/processes.js";
 import { SteadyLoad } from "../support/steady-load.js";
 
 const { GO_NODES: goNodes } = globalThis.process.env;
@@ -32,13 +33,13 @@ afterEach(async () => {
 type Phase = "off" | "optional" | "required";
 
 class Switched {
-  readonly cluster: TestCluster;
+  readonly cluster: ProcessCluster;
   readonly #authority: CertificateAuthority;
   /** Before its first start a master has no log. */
   readonly #startedMasters = new Set<number>();
   restartsCount = 0;
 
-  constructor(cluster: TestCluster) {
+  constructor(cluster: ProcessCluster) {
     this.cluster = cluster;
     const now = (): number => Date.now();
     this.#authority = CertificateAuthority.create(join(cluster.directory, "ca"), clusterName, now);
@@ -73,7 +74,7 @@ class Switched {
    * One master after the other, as an operator does it: the next one goes when those who know only
    * this one work again.
    */
-  async restartAll(phase: Phase, documents: Documents | undefined): Promise<void> {
+  async restartAll(phase: Phase, documents: CoordinatedWriter | undefined): Promise<void> {
     for (const at of this.cluster.masters.keys()) {
       await this.cluster.master(at).stop();
       await this.begin(at, phase);
@@ -94,7 +95,7 @@ class Switched {
 }
 
 /** A Go program with its configuration. */
-function startGo(cluster: TestCluster, program: string, name: string, config: object): void {
+function startGo(cluster: ProcessCluster, program: string, name: string, config: object): void {
   const folder = join(cluster.directory, name);
   mkdirSync(folder);
   const file = join(folder, "config.yaml");
@@ -110,7 +111,7 @@ function startGo(cluster: TestCluster, program: string, name: string, config: ob
 }
 
 /** Writes documents through coordination nodes; what one cannot do, the other one is asked. */
-class Documents {
+class CoordinatedWriter {
   readonly written: string[] = [];
   readonly failures: string[] = [];
   readonly #ports: readonly number[];
@@ -169,7 +170,7 @@ async function askFor(method: "GET" | "PUT", port: number, id: string): Promise<
   return answer?.ok === true;
 }
 
-async function termOf(cluster: TestCluster): Promise<number> {
+async function termOf(cluster: ProcessCluster): Promise<number> {
   const url = `http://127.0.0.1:${String(cluster.place(0).httpPort)}/metrics`;
   const text = await (await fetch(url)).text();
   return Number(/^quidditch_master_raft_term (\d+)/m.exec(text)?.[1]);
@@ -186,7 +187,7 @@ it(
   "Go nodes stay while masters are switched to TLS, get new certificates, and are switched back",
   { timeout: 900_000 },
   async () => {
-    const cluster = await TestCluster.create(3);
+    const cluster = await ProcessCluster.create(3);
     ends.push(() => cluster.close());
     const switched = new Switched(cluster);
     switched.certify();
@@ -206,7 +207,7 @@ it(
     await eventually("the data node is there", hasNode, patienceMs);
     await client.createIndex("logs");
     const copy = await eventually("its shard serves", () => copyOf(client), patienceMs);
-    let documents: Documents | undefined;
+    let documents: CoordinatedWriter | undefined;
     if (goNodes !== undefined) {
       for (const [at, name] of ["coord-1", "coord-2"].entries()) {
         const [rest, grpc, metrics] = ports.slice(1 + 3 * at);
@@ -224,7 +225,7 @@ it(
           (await fetch(`http://127.0.0.1:${String(port)}/`)).ok || undefined;
         await eventually("a coordination node answers", isUp, patienceMs);
       }
-      documents = new Documents(restPorts);
+      documents = new CoordinatedWriter(restPorts);
     }
     const load = new SteadyLoad(
       cluster.places.map((_, at) => new MasterClient(cluster.grpcAddress(at))),

@@ -17,16 +17,11 @@ import { wire } from "../../src/net/protocol/load.js";
 import { runAdmin } from "../support/admin-program.js";
 import { MasterClient } from "../support/master-client.js";
 import { blockText, runBlock } from "../support/page-commands.js";
-import {
-  adminProgram,
-  eventually,
-  freePorts,
-  masterProgram,
-  TestCluster,
-} from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { adminProgram, eventually, freePorts, masterProgram } from "../support/processes.js";
 import { SteadyLoad } from "../support/steady-load.js";
 
-/** With the names of the masters in {@link TestCluster}. */
+/** With the names of the masters in {@link ProcessCluster}. */
 const commands = blockText("docs/security.md", "quidditch-admin tls init").replaceAll(
   /\bmaster-(\d)/g,
   "m$1",
@@ -54,7 +49,7 @@ export -f chown systemctl
 quidditch-admin() { "$ADMIN" "$@"; }
 `;
 
-let cluster: TestCluster | undefined;
+let cluster: ProcessCluster | undefined;
 let load: SteadyLoad | undefined;
 
 afterEach(async () => {
@@ -63,28 +58,28 @@ afterEach(async () => {
   load = cluster = undefined;
 });
 
-function machine(made: TestCluster, name: string): string {
+function machine(made: ProcessCluster, name: string): string {
   return join(made.directory, "machines", name);
 }
 
-function configFile(made: TestCluster, name: string): string {
+function configFile(made: ProcessCluster, name: string): string {
   return join(machine(made, name), "master.yml");
 }
 
-type Master = TestCluster["masters"][number];
+type Master = ProcessCluster["masters"][number];
 
 function startsOf(master: Master): number {
   return master.log().split('"event":"started"').length - 1;
 }
 
 /** As systemd does: it waits until the master says that it is ready. */
-async function begin(made: TestCluster, master: Master, startsCount = 0): Promise<void> {
+async function begin(made: ProcessCluster, master: Master, startsCount = 0): Promise<void> {
   master.start(["--config", configFile(made, master.name)]);
   const isReady = (): true | undefined => (startsOf(master) > startsCount ? true : undefined);
   await eventually("it is ready", isReady, patienceMs);
 }
 
-async function restart(made: TestCluster, name: string): Promise<void> {
+async function restart(made: ProcessCluster, name: string): Promise<void> {
   const master = made.masters.find((one) => one.name === name);
   if (master === undefined) throw new Error(`there is no machine ${name}`);
   const startsCount = startsOf(master);
@@ -92,7 +87,7 @@ async function restart(made: TestCluster, name: string): Promise<void> {
   await begin(made, master, startsCount);
 }
 
-async function runShell(script: string, made: TestCluster): Promise<void> {
+async function runShell(script: string, made: ProcessCluster): Promise<void> {
   const child = spawn("bash", ["-c", `${shell}${script}`], {
     cwd: made.directory,
     env: { PATH: "/usr/bin:/bin", ROOT: join(made.directory, "machines"), ADMIN: adminProgram },
@@ -157,7 +152,7 @@ it(
   "a running cluster is switched to TLS and back, and no call fails",
   { timeout: 600_000 },
   async () => {
-    const made = await TestCluster.create(3);
+    const made = await ProcessCluster.create(3);
     cluster = made;
     for (const { name } of made.masters) {
       mkdirSync(machine(made, name), { recursive: true });

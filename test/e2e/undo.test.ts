@@ -5,20 +5,21 @@ import { runAdmin } from "../support/admin-program.js";
 import { runsSlowScenarios } from "../support/cases.js";
 import { DocumentClient } from "../support/document-client.js";
 import { client, closeMasters, converged, leaderOf, prepare } from "../support/masters.js";
-import { eventually, freePorts, type TestCluster } from "../support/processes.js";
+import type { ProcessCluster } from "../support/process-cluster.js";
+import { eventually, freePorts } from "../support/processes.js";
 
 afterEach(closeMasters);
 
 const all = [0, 1, 2];
 
-async function admin(cluster: TestCluster, line: string): Promise<string> {
+async function admin(cluster: ProcessCluster, line: string): Promise<string> {
   const endpoints = all.flatMap((i) => ["--endpoint", cluster.grpcAddress(i)]);
   const { code, stdout, stderr } = await runAdmin(...line.split(" "), ...endpoints);
   return code === 0 ? stdout : `status ${String(code)}: ${stderr}`;
 }
 
 async function http(
-  cluster: TestCluster,
+  cluster: ProcessCluster,
   request: string,
   body?: object,
 ): Promise<{ readonly status: number; readonly body: unknown }> {
@@ -33,7 +34,7 @@ async function http(
 /** Starts three masters and a data node for each list of arguments. */
 async function start(
   ...argsOfNodes: readonly (readonly string[])[]
-): Promise<{ readonly cluster: TestCluster; readonly nodes: readonly DocumentClient[] }> {
+): Promise<{ readonly cluster: ProcessCluster; readonly nodes: readonly DocumentClient[] }> {
   const cluster = await prepare();
   cluster.startAll();
   await leaderOf(cluster);

@@ -8,17 +8,18 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 
 import { MasterClient } from "../support/master-client.js";
 import { runBlock } from "../support/page-commands.js";
-import { eventually, TestCluster, type ManagedProcess } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually, type ManagedProcess } from "../support/processes.js";
 import { SteadyLoad } from "../support/steady-load.js";
 
 /** Of one loop; it takes seconds where nothing else runs. */
 const timeoutMs = 150_000;
 
-let cluster: TestCluster;
+let cluster: ProcessCluster;
 let load: SteadyLoad | undefined;
 
 beforeAll(async () => {
-  cluster = await TestCluster.create();
+  cluster = await ProcessCluster.create();
   cluster.startAll();
   const clients = cluster.places.map((_, at) => new MasterClient(cluster.grpcAddress(at)));
   const [client] = clients;

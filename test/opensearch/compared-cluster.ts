@@ -1,7 +1,8 @@
 /** One master and its data nodes, whose responses are compared. */
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { eventually, freePorts, TestCluster } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually, freePorts } from "../support/processes.js";
 import { differencesOf, isAddedMethod } from "./differences.js";
 import { withoutDates } from "./recording.js";
 import { send, type Request, type Response } from "./requests.js";
@@ -19,7 +20,7 @@ export async function startComparedCluster(
   dataNodesCount = 2,
   masterArgs: readonly string[] = [],
 ): Promise<ComparedCluster> {
-  const cluster = await TestCluster.create(1);
+  const cluster = await ProcessCluster.create(1);
   cluster.startAll(masterArgs);
   for (const [position, port] of (await freePorts(dataNodesCount)).entries()) {
     cluster.addNode(`n${String(position + 1)}`, port, ["--disk-bytes", "100gb"]);

@@ -7,7 +7,8 @@ import { join } from "node:path";
 
 import { isJsonObject } from "../../src/base/canonical-json.js";
 import { MasterClient } from "../support/master-client.js";
-import { eventually, freePorts, TestCluster } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually, freePorts } from "../support/processes.js";
 
 export interface ProbedBuild {
   readonly url: string;
@@ -18,7 +19,7 @@ export interface ProbedBuild {
 
 /** Starts a master and two data nodes of the programs in `dist`, with the yellow index `logs`. */
 export async function startBuild(dist: string): Promise<ProbedBuild> {
-  const cluster = await TestCluster.create(1);
+  const cluster = await ProcessCluster.create(1);
   cluster.master(0).program = join(dist, "quidditch-master");
   cluster.nodeProgram = join(dist, "quidditch-devnode");
   const url = `http://127.0.0.1:${String(cluster.place(0).httpPort)}`;

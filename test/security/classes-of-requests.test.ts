@@ -9,7 +9,7 @@ import { grpcPermissions } from "../../src/security/access/permissions.js";
 import { accessRoles, type AccessRole } from "../../src/base/access-role.js";
 import { isAllowed, type Permission } from "../../src/security/access/callers.js";
 import { Admission } from "../../src/api/admission.js";
-import { AllocationClient } from "../support/api/allocation-client.js";
+import { AllocationOutcomeClient } from "../support/api/allocation-outcome-client.js";
 import { GrpcHarness } from "../support/api/grpc-harness.js";
 import { httpPermissions } from "../support/api/http-permissions.js";
 import { HttpWrites } from "../support/api/http-writes.js";
@@ -87,7 +87,7 @@ describe("Nested or composite request bypasses RBAC", () => {
   it("orders about copies and settings are refused to who may only change indices", async () => {
     const harness = new GrpcHarness({ admission: new Admission({ plainRoles: ["coordination"] }) });
     await harness.start();
-    const client = new AllocationClient(harness.port);
+    const client = new AllocationOutcomeClient(harness.port);
     onTestFinished(async () => {
       client.close();
       await harness.stop();

@@ -13,7 +13,7 @@ import type { KubeBody } from "../../src/kubernetes/client/types.js";
 import { systemClock } from "../../src/host/system-clock.js";
 import { judge as judgeFiles, readTexts } from "../../src/security/tls/material.js";
 import { disordered, disorderedJson, jsonText, judge } from "../support/disorder.js";
-import { TestCluster } from "../support/state/test-cluster.js";
+import { StateFixture } from "../support/state/state-fixture.js";
 import { Certificates } from "../support/security/tls/certificates.js";
 
 const isFatal = (thrown: unknown): boolean => thrown instanceof FatalError;
@@ -168,7 +168,7 @@ describe("the Kubernetes API", () => {
   });
 
   it("indices that people ask for", async () => {
-    const { state } = TestCluster.withNodes(2);
+    const { state } = StateFixture.withNodes(2);
     const spec = {
       shards: 1,
       replicas: 1,

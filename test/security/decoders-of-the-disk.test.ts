@@ -29,7 +29,7 @@ import { openLog } from "../../src/storage/wal/recovery.js";
 import { disordered, disorderedJson, jsonText, judge } from "../support/disorder.js";
 import { commandArbitraries } from "../support/state/command-arbitrary.js";
 import { indexCreate, nodeRegister } from "../support/state/commands.js";
-import { TestCluster } from "../support/state/test-cluster.js";
+import { StateFixture } from "../support/state/state-fixture.js";
 import { MemoryDisk } from "../support/storage/memory-disk.js";
 import { memoryKeyValue } from "../support/storage/memory-key-value.js";
 import * as wal from "../support/storage/wal-fixtures.js";
@@ -43,8 +43,8 @@ const pause = (): Promise<void> => Promise.resolve();
 const isRefused = (thrown: unknown): boolean =>
   thrown instanceof FatalError || (thrown instanceof MasterError && thrown.code === "corrupt");
 
-function someCluster(): TestCluster["state"] {
-  const cluster = TestCluster.withNodes(2);
+function someCluster(): StateFixture["state"] {
+  const cluster = StateFixture.withNodes(2);
   cluster.ok(indexCreate("logs"));
   return cluster.state;
 }
@@ -109,7 +109,7 @@ describe("snapshots", () => {
   });
 });
 
-async function linesOf(cluster: TestCluster["state"]): Promise<unknown[]> {
+async function linesOf(cluster: StateFixture["state"]): Promise<unknown[]> {
   const lines: unknown[] = [];
   for await (const text of textsOf(cluster, pause)) {
     for (const page of pagesOf(text)) lines.push(...page);

@@ -28,7 +28,7 @@ import { CertificateAuthority, fileNames } from "../../src/security/tls/authorit
 import { wire } from "../../src/net/protocol/load.js";
 import { FakeLog } from "../support/api/grpc-harness.js";
 import { httpPermissions } from "../support/api/http-permissions.js";
-import { TestCluster } from "../support/state/test-cluster.js";
+import { StateFixture } from "../support/state/state-fixture.js";
 import { Certificates, type Holder } from "../support/security/tls/certificates.js";
 import { started, type Running } from "../support/security/tls/started.js";
 import * as members from "../support/net/peers/members.js";
@@ -46,7 +46,7 @@ const plainRoles: readonly AccessRole[] = ["coordination", "node"];
 
 /** Tokens of each role, as the state of a cluster has them, and one that has expired. */
 const secrets = new Map([...accessRoles, "expired"].map((name) => [name, newSecret()]));
-const withTokens = new TestCluster();
+const withTokens = new StateFixture();
 withTokens.upgrade();
 for (const [name, secret] of secrets) {
   withTokens.ok({

@@ -3,7 +3,7 @@
  * whole clusters meet in thousands of seeds, and for some known bugs that is what finds them.
  */
 import { Chaos } from "../support/raft/chaos.js";
-import { SimCluster } from "../support/raft/cluster.js";
+import { RaftCoreCluster } from "../support/raft/raft-core-cluster.js";
 import type { SeedReport } from "./batch.js";
 
 const stepsCount = 1200;
@@ -15,7 +15,7 @@ const stepsCount = 1200;
  */
 function electInBothHalves(): void {
   const config = { preVote: false, checkQuorum: false };
-  const cluster = new SimCluster({ voters: [1, 2, 3], learners: [4, 5], seed: 1, config });
+  const cluster = new RaftCoreCluster({ voters: [1, 2, 3], learners: [4, 5], seed: 1, config });
   const { node } = cluster.member(1);
   node.stepLocal({ kind: "hup" });
   cluster.settle();

@@ -1,9 +1,10 @@
 /** A cluster of real masters with a client for each, for tests that stop and restart masters. */
 import { MasterClient } from "./master-client.js";
 import { memberStatus, type MemberStatus } from "./member-status.js";
-import { eventually, TestCluster } from "./processes.js";
+import { ProcessCluster } from "./process-cluster.js";
+import { eventually } from "./processes.js";
 
-let cluster: TestCluster | undefined;
+let cluster: ProcessCluster | undefined;
 let clients: MasterClient[] = [];
 
 /** Ends all processes of the cluster. Each test file calls this after each test. */
@@ -15,8 +16,8 @@ export async function closeMasters(): Promise<void> {
 }
 
 /** Prepares a cluster of `size` masters, and a client for each. It starts no process. */
-export async function prepare(size = 3): Promise<TestCluster> {
-  const made = await TestCluster.create(size);
+export async function prepare(size = 3): Promise<ProcessCluster> {
+  const made = await ProcessCluster.create(size);
   cluster = made;
   clients = made.places.map((_, i) => new MasterClient(made.grpcAddress(i)));
   return made;
@@ -30,7 +31,7 @@ export function client(i: number): MasterClient {
 }
 
 /** Position of the leader, according to member `i`. */
-export async function leaderOf(made: TestCluster, i = 0): Promise<number> {
+export async function leaderOf(made: ProcessCluster, i = 0): Promise<number> {
   return eventually("a leader is named", async () => {
     const state = await client(i).state("CONSISTENCY_LINEARIZABLE", 2000);
     const at = made.places.findIndex((place) => place.nodeId === state.master_node?.node_id);
@@ -39,7 +40,10 @@ export async function leaderOf(made: TestCluster, i = 0): Promise<number> {
 }
 
 /** Waits until all given members have applied the same version; returns their statuses. */
-export function converged(made: TestCluster, members: readonly number[]): Promise<MemberStatus[]> {
+export function converged(
+  made: ProcessCluster,
+  members: readonly number[],
+): Promise<MemberStatus[]> {
   return eventually("all members have applied the same", async () => {
     const all = await Promise.all(members.map((i) => memberStatus(made.place(i).httpPort)));
     const first = all[0];

@@ -1,12 +1,7 @@
-/**
- * Real daemons for tests: three (or any number of) `dist/quidditch-master` processes on free
- * loopback ports, with their own data directories in a temporary folder, and what tests do to
- * them: kill, stop, pause, restart, read their logs. Everything started here ends with `close`.
- */
+/** Starts, signals and stops the built programs, finds free ports, and polls for conditions. */
 import { spawn, type ChildProcess } from "node:child_process";
-import { createWriteStream, mkdtempSync, readFileSync, rmSync, type WriteStream } from "node:fs";
+import { createWriteStream, readFileSync, type WriteStream } from "node:fs";
 import { createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { logFaults } from "./log-lines.js";
@@ -114,129 +109,6 @@ export class ManagedProcess {
 
   close(): void {
     this.#log.end();
-  }
-}
-
-/** Ports and directory of one master. */
-export interface MasterPlace {
-  readonly nodeId: string;
-  readonly raftPort: number;
-  readonly grpcPort: number;
-  readonly httpPort: number;
-  readonly dataDir: string;
-}
-
-/** A cluster of masters and any data nodes that a test adds. */
-export class TestCluster {
-  readonly directory: string;
-  readonly places: readonly MasterPlace[];
-  readonly masters: readonly ManagedProcess[];
-  readonly #others: ManagedProcess[] = [];
-  /** Program of the data nodes that are added from now on. */
-  nodeProgram: string = devnodeProgram;
-
-  private constructor(
-    directory: string,
-    places: readonly MasterPlace[],
-    membership: readonly string[] | undefined,
-  ) {
-    this.directory = directory;
-    this.places = places;
-    const peers = ["--peers", places.length === 1 ? "" : this.#peers()];
-    this.masters = places.map((place) => this.#process(place, membership ?? peers));
-  }
-
-  /** Prepares one more master, which waits to be added to this cluster; it does not run yet. */
-  async newcomer(
-    nodeId: string,
-  ): Promise<{ readonly place: MasterPlace; readonly master: ManagedProcess }> {
-    const [raftPort = 0, grpcPort = 0, httpPort = 0] = await freePorts(3);
-    const dataDir = join(this.directory, nodeId);
-    const place = { nodeId, raftPort, grpcPort, httpPort, dataDir };
-    const master = this.#process(place, ["--peers", this.#peers(), "--join"]);
-    this.#others.push(master);
-    return { place, master };
-  }
-
-  #peers(): string {
-    return this.places.map((place) => `127.0.0.1:${String(place.raftPort)}`).join(",");
-  }
-
-  #process(place: MasterPlace, membership: readonly string[]): ManagedProcess {
-    const args = [
-      ...["--node-id", place.nodeId, "--bind-addr", "127.0.0.1"],
-      ...["--raft-port", String(place.raftPort), "--grpc-port", String(place.grpcPort)],
-      ...["--http-port", String(place.httpPort), "--data-dir", place.dataDir],
-      ...membership,
-    ];
-    const log = join(this.directory, `${place.nodeId}.log`);
-    return new ManagedProcess(place.nodeId, { program: masterProgram, args }, log);
-  }
-
-  /**
-   * Prepares a cluster without starting it; its data goes below `on` when that is given. Flags in
-   * `membership` take the place of the list of peers: what another mode finds its cluster by.
-   */
-  static async create(size = 3, on?: string, membership?: readonly string[]): Promise<TestCluster> {
-    const directory = mkdtempSync(join(tmpdir(), "quidditch-test-"));
-    const ports = await freePorts(size * 3);
-    const places = Array.from({ length: size }, (_, i) => ({
-      nodeId: `m${String(i + 1)}`,
-      raftPort: ports[i * 3] ?? 0,
-      grpcPort: ports[i * 3 + 1] ?? 0,
-      httpPort: ports[i * 3 + 2] ?? 0,
-      dataDir: join(on ?? directory, `m${String(i + 1)}`),
-    }));
-    return new TestCluster(directory, places, membership);
-  }
-
-  startAll(extraArgs: readonly string[] = []): void {
-    for (const master of this.masters) master.start(extraArgs);
-  }
-
-  master(i: number): ManagedProcess {
-    const master = this.masters[i];
-    if (master === undefined) throw new Error(`there is no master ${String(i)}`);
-    return master;
-  }
-
-  place(i: number): MasterPlace {
-    const place = this.places[i];
-    if (place === undefined) throw new Error(`there is no master ${String(i)}`);
-    return place;
-  }
-
-  grpcAddress(i: number): string {
-    return `127.0.0.1:${String(this.place(i).grpcPort)}`;
-  }
-
-  /** Starts a reference data node with its own data directory. */
-  addNode(nodeId: string, port: number, extraArgs: readonly string[] = []): ManagedProcess {
-    const addresses = this.places.map((_, i) => this.grpcAddress(i)).join(",");
-    const args = [
-      ...["--node-id", nodeId, "--bind-addr", "127.0.0.1", "--grpc-port", String(port)],
-      ...["--master", addresses, "--data-dir", join(this.directory, nodeId), ...extraArgs],
-    ];
-    const log = join(this.directory, `${nodeId}.log`);
-    const node = new ManagedProcess(nodeId, { program: this.nodeProgram, args }, log);
-    this.#others.push(node);
-    node.start();
-    return node;
-  }
-
-  /**
-   * Ends every process and removes the folder.
-   *
-   * @throws Error when a master wrote a line that machines cannot read.
-   */
-  async close(): Promise<void> {
-    const all = [...this.masters, ...this.#others];
-    for (const one of all) one.signal("SIGCONT");
-    await Promise.all(all.map((one) => one.kill()));
-    for (const one of all) one.close();
-    const faults = all.flatMap((one) => one.logFaults());
-    rmSync(this.directory, { recursive: true, force: true });
-    if (faults.length > 0) throw new Error(`lines of a log are malformed:\n${faults.join("\n")}`);
   }
 }
 

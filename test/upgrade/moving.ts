@@ -9,14 +9,15 @@ import type { Home } from "../../src/state/model.js";
 import { runAdmin } from "../support/admin-program.js";
 import { noApiServer, RealServer } from "../support/kubernetes/real-server.js";
 import { RejectingProxy } from "../support/kubernetes/rejecting-proxy.js";
-import { eventually, masterProgram, TestCluster } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually, masterProgram } from "../support/processes.js";
 import type { RollingOptions } from "./rolling.js";
 
 const patienceMs = 60_000;
 
 interface Scene {
-  readonly raft: TestCluster;
-  readonly pod: TestCluster;
+  readonly raft: ProcessCluster;
+  readonly pod: ProcessCluster;
   readonly proxy: RejectingProxy;
   readonly flags: readonly string[];
   readonly oldProgram: string;
@@ -36,12 +37,15 @@ export async function upgradeMoves({
     for (const from of ["raft", "kubernetes"] as const) {
       for (const isCancelled of [false, true]) {
         const name = `${isCancelled ? "cancel" : "finish"}-from-${from}`;
-        const raft = await TestCluster.create(
+        const raft = await ProcessCluster.create(
           from === "raft" ? 3 : 1,
           undefined,
           from === "raft" ? undefined : ["--from-kubernetes"],
         );
-        const pod = await TestCluster.create(1, undefined, ["--control-plane-mode", "kubernetes"]);
+        const pod = await ProcessCluster.create(1, undefined, [
+          "--control-plane-mode",
+          "kubernetes",
+        ]);
         onExit(() => {
           for (const master of [...raft.masters, ...pod.masters]) master.signal("SIGKILL");
         });
@@ -145,7 +149,7 @@ async function closeKubernetes({ pod, flags, oldProgram }: Scene): Promise<void>
   await untilClosed(pod);
 }
 
-async function untilClosed(side: TestCluster): Promise<void> {
+async function untilClosed(side: ProcessCluster): Promise<void> {
   const isClosed = async (): Promise<true | undefined> => {
     const response = await fetch(`http://127.0.0.1:${String(side.place(0).httpPort)}/ready`);
     return (await response.text()).includes("has moved") || undefined;
@@ -153,7 +157,7 @@ async function untilClosed(side: TestCluster): Promise<void> {
   await eventually("the old side is closed", isClosed, patienceMs);
 }
 
-async function create(side: TestCluster, index: string): Promise<void> {
+async function create(side: ProcessCluster, index: string): Promise<void> {
   const exists = async (): Promise<true | undefined> => {
     await statusOf(side, 0, "PUT", `/${index}?wait_for_active_shards=0`);
     return (await statusOf(side, 0, "GET", `/${index}`)) === 200 || undefined;
@@ -163,7 +167,7 @@ async function create(side: TestCluster, index: string): Promise<void> {
 
 /** Returns 0 if the master does not respond. */
 async function statusOf(
-  side: TestCluster,
+  side: ProcessCluster,
   at: number,
   method: string,
   path: string,
@@ -176,7 +180,7 @@ async function statusOf(
   return response?.status ?? 0;
 }
 
-async function mustRun(side: TestCluster, ...words: readonly string[]): Promise<void> {
+async function mustRun(side: ProcessCluster, ...words: readonly string[]): Promise<void> {
   const { code, stderr } = await runAdmin(
     ...words,
     "--timeout",

@@ -7,9 +7,10 @@ import { dirname, join } from "node:path";
 
 import { setTimeout as wait } from "node:timers/promises";
 
-import { devnodeProgram, eventually, freePorts, TestCluster } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { devnodeProgram, eventually, freePorts } from "../support/processes.js";
 import type { ManagedProcess } from "../support/processes.js";
-import { FirstDocuments } from "./first-documents.js";
+import { DocumentWriters } from "./document-writers.js";
 import type { RollingOptions } from "./rolling.js";
 
 const nodesCount = 3;
@@ -19,7 +20,7 @@ const badEvents = /"event":"(shard-damaged|shard-not-loaded|new-copies-unreadabl
 
 /** Returns what went wrong. */
 export async function rollNodes(options: RollingOptions): Promise<readonly string[]> {
-  const cluster = await TestCluster.create();
+  const cluster = await ProcessCluster.create();
   options.onExit(() => {
     for (const master of cluster.masters) master.signal("SIGKILL");
     rmSync(cluster.directory, { recursive: true, force: true });
@@ -32,7 +33,7 @@ export async function rollNodes(options: RollingOptions): Promise<readonly strin
 }
 
 async function rollThrough(
-  cluster: TestCluster,
+  cluster: ProcessCluster,
   { oldProgram, steadyMs, say }: RollingOptions,
 ): Promise<readonly string[]> {
   const oldNode = join(dirname(oldProgram), "quidditch-devnode");
@@ -40,7 +41,7 @@ async function rollThrough(
   const ports = await freePorts(nodesCount);
   cluster.nodeProgram = oldNode;
   const nodes = ports.map((port, at) => cluster.addNode(`n${String(at + 1)}`, port));
-  const clients = new FirstDocuments({
+  const clients = new DocumentWriters({
     masters: cluster.places.map((_, at) => cluster.grpcAddress(at)),
     nodes: new Map(nodes.map(({ name }, at) => [name, ports[at] ?? 0])),
   });
@@ -107,6 +108,6 @@ function registrationsOf(node: ManagedProcess): number {
   return node.log().split('"event":"registered"').length - 1;
 }
 
-function countsOf({ indicesCount, documentsCount }: FirstDocuments): string {
+function countsOf({ indicesCount, documentsCount }: DocumentWriters): string {
   return `${String(documentsCount)} documents were acknowledged in ${String(indicesCount)} indices`;
 }

@@ -19,7 +19,8 @@ import { runAdmin, type AdminRun } from "../support/admin-program.js";
 import { MasterClient, unary } from "../support/master-client.js";
 import { memberStatus } from "../support/member-status.js";
 import { Gate } from "./gate.js";
-import { eventually, masterProgram, TestCluster } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually, masterProgram } from "../support/processes.js";
 
 /** Few entries a snapshot: members of both builds install each other's. */
 const settings = "raft:\n  snapshot_threshold: 300\n  wal_segment_size: 16MiB\n";
@@ -40,7 +41,7 @@ export interface RollingOptions {
 
 /** Returns what went wrong. */
 export async function rollThrough(options: RollingOptions): Promise<readonly string[]> {
-  const cluster = await TestCluster.create(membersCount);
+  const cluster = await ProcessCluster.create(membersCount);
   options.onExit(() => {
     for (const master of cluster.masters) master.signal("SIGKILL");
     rmSync(cluster.directory, { recursive: true, force: true });
@@ -57,7 +58,7 @@ export async function rollThrough(options: RollingOptions): Promise<readonly str
 }
 
 /** For whoever looks into a failure. */
-function keepLogs({ masters }: TestCluster, { say }: RollingOptions): void {
+function keepLogs({ masters }: ProcessCluster, { say }: RollingOptions): void {
   const folder = mkdtempSync(join(tmpdir(), "quidditch-upgrade-logs-"));
   for (const { name, logFile } of masters) copyFileSync(logFile, join(folder, `${name}.log`));
   const running = masters.filter((master) => master.isRunning).map(({ name }) => name);
@@ -65,7 +66,7 @@ function keepLogs({ masters }: TestCluster, { say }: RollingOptions): void {
 }
 
 class Rolling {
-  readonly #cluster: TestCluster;
+  readonly #cluster: ProcessCluster;
   readonly #options: RollingOptions;
   readonly #recorder = new Recorder();
   readonly #gate = new Gate();
@@ -74,7 +75,7 @@ class Rolling {
   #writesCount = 0;
   #wasRefused = false;
 
-  constructor(cluster: TestCluster, options: RollingOptions) {
+  constructor(cluster: ProcessCluster, options: RollingOptions) {
     this.#cluster = cluster;
     this.#options = options;
     this.#addresses = cluster.places.map((_, at) => cluster.grpcAddress(at));

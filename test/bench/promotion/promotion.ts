@@ -6,7 +6,7 @@ import { freePorts } from "../../support/processes.js";
 import { ratio, type Verdict } from "../bars.js";
 import type { Run } from "../compare.js";
 import type { Lifetime } from "../lifetime.js";
-import { Masters } from "../masters.js";
+import { BenchMasters } from "../bench-masters.js";
 import { killAtEnd, startOpenSearchNodes } from "../opensearch-nodes.js";
 import { opensearchProgram } from "../programs.js";
 import { formatTable, type Part } from "../report.js";
@@ -57,7 +57,7 @@ export async function benchPromotion({ rounds, lifetime, say }: Run): Promise<Pa
 }
 
 async function startOwn(lifetime: Lifetime): Promise<Pair> {
-  const { cluster } = await Masters.start({ lifetime });
+  const { cluster } = await BenchMasters.start({ lifetime });
   const nodes = (await freePorts(2)).map((port, at) => cluster.addNode(`n${String(at + 1)}`, port));
   killAtEnd(lifetime, nodes);
   const pair = new Pair(`http://127.0.0.1:${String(cluster.place(0).httpPort)}`, nodes);

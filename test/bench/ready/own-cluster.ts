@@ -3,7 +3,7 @@ import { assertDefined } from "../../../src/base/assert.js";
 import { AllocationClient } from "../../support/allocation-client.js";
 import { DocumentClient } from "../../support/document-client.js";
 import { eventually, freePorts } from "../../support/processes.js";
-import { Masters, type Start } from "../masters.js";
+import { BenchMasters, type Start } from "../bench-masters.js";
 import { processorMs } from "../processor-time.js";
 import { callHttp } from "./http-calls.js";
 import type { Site } from "./site.js";
@@ -15,7 +15,7 @@ const writeWithinMs = 10_000;
 
 /** Starts the processes and waits until all data nodes can receive copies. */
 export async function startOwnCluster(start: Start): Promise<Site> {
-  const masters = await Masters.start(start);
+  const masters = await BenchMasters.start(start);
   const { cluster } = masters;
   const ports = await freePorts(nodesCount);
   const nodes = ports.map((port, i) => cluster.addNode(`n${String(i + 1)}`, port));

@@ -3,7 +3,7 @@ import { assert, assertDefined } from "../../../src/base/assert.js";
 import type { MasterClient } from "../../support/master-client.js";
 import { eventually } from "../../support/processes.js";
 import type { Run } from "../compare.js";
-import { Masters } from "../masters.js";
+import { BenchMasters } from "../bench-masters.js";
 import { WillingNode } from "../willing-node.js";
 import { grpcRequest } from "./grpc-methods.js";
 import type { HttpRequest, Input } from "./input.js";
@@ -28,11 +28,11 @@ export interface Attempt {
 }
 
 export class ProbedCluster {
-  readonly masters: Masters;
+  readonly masters: BenchMasters;
   readonly #meter: PauseMeter;
   readonly #sender: Sender;
 
-  private constructor(masters: Masters, meter: PauseMeter, sender: Sender) {
+  private constructor(masters: BenchMasters, meter: PauseMeter, sender: Sender) {
     this.masters = masters;
     this.#meter = meter;
     this.#sender = sender;
@@ -40,7 +40,7 @@ export class ProbedCluster {
 
   static async start({ lifetime, say }: Pick<Run, "lifetime" | "say">): Promise<ProbedCluster> {
     const meter = new PauseMeter(lifetime);
-    const masters = await Masters.start({ lifetime }, { program: meter.program });
+    const masters = await BenchMasters.start({ lifetime }, { program: meter.program });
     const leader = await masters.leader();
     const { cluster } = masters;
     const sender = new Sender(cluster.place(leader), cluster.place((leader + 1) % 3));

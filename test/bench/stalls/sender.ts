@@ -5,7 +5,7 @@ import { Client, credentials, status, type ServiceError } from "@grpc/grpc-js";
 
 import { mediaTypes } from "../../../src/api/http/response-format.js";
 import { callBudgetMaxMs } from "../../../src/api/limits.js";
-import type { MasterPlace } from "../../support/processes.js";
+import type { MasterPlace } from "../../support/process-cluster.js";
 import { EncodedBody, type GrpcRequest, type HttpRequest, type Request } from "./input.js";
 
 /** Time after which the rest of a long response or of a stream is not read. */

@@ -9,7 +9,7 @@ import type { Command } from "../../../src/state/commands.js";
 import { encodeMessage } from "../../../src/net/peers/message-codec.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import type { BudgetedPlane } from "../../support/cluster/budgeted.js";
-import { MemberCluster } from "../../support/cluster/member-cluster.js";
+import { SimCluster } from "../../support/cluster/sim-cluster.js";
 import type { WorkCounts } from "./budgets.js";
 
 const { Stream } = wire.PeerService.service;
@@ -27,7 +27,7 @@ interface Counts {
 
 /** Counts all operations, on the leader and on a follower. */
 export async function countAgreement(): Promise<WorkCounts> {
-  const cluster = await MemberCluster.formed({ size: 3, seed: 1 });
+  const cluster = await SimCluster.formed({ size: 3, seed: 1 });
   const sent = { messages: 0, bytes: 0 };
   cluster.network.drops = (message) => {
     sent.messages += 1;
@@ -78,7 +78,7 @@ export async function countAgreement(): Promise<WorkCounts> {
 
 /** Waits for the answer and for all that follows it; time passes only when nothing else does. */
 async function untilQuiet(
-  cluster: MemberCluster,
+  cluster: SimCluster,
   answer: Promise<unknown>,
   counts: () => Counts,
 ): Promise<void> {

@@ -14,7 +14,7 @@ import { fileURLToPath } from "node:url";
 
 import { MasterClient } from "../../support/master-client.js";
 import { eventually, freePorts } from "../../support/processes.js";
-import { readIndexMetadata, readRouting } from "../masters.js";
+import { readIndexMetadata, readRouting } from "../bench-masters.js";
 import type { WorkCounts } from "./budgets.js";
 
 const mainFile = fileURLToPath(new URL("../../../dist/main.js", import.meta.url));

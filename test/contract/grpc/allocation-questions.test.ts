@@ -3,19 +3,19 @@ import { status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { drainWatchIntervalMs, plansKeptCountMax, planKeptMs } from "../../../src/api/limits.js";
-import { AllocationClient } from "../../support/api/allocation-client.js";
+import { AllocationOutcomeClient } from "../../support/api/allocation-outcome-client.js";
 import { AllocationScene } from "../../support/api/allocation-scene.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 
 let harness: GrpcHarness;
 let scene: AllocationScene;
-let client: AllocationClient;
+let client: AllocationOutcomeClient;
 
 beforeEach(async () => {
   harness = new GrpcHarness();
   scene = new AllocationScene(harness.controlPlane);
   await harness.start();
-  client = new AllocationClient(harness.port);
+  client = new AllocationOutcomeClient(harness.port);
 });
 
 afterEach(async () => {
@@ -356,7 +356,7 @@ describe("a plan", () => {
 
   it("is refused when what it supposes makes no sense", async () => {
     scene.nodes("n1");
-    const refused = (hypothetical: object): ReturnType<AllocationClient["refused"]> =>
+    const refused = (hypothetical: object): ReturnType<AllocationOutcomeClient["refused"]> =>
       client.refused("PlanAllocation", { hypothetical });
     expect((await client.refused("PlanAllocation", {})).text).toContain("hypothetical is required");
     expect((await refused({ drain: ["n9"] })).errorCode).toBe("node_not_found");

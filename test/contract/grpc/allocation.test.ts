@@ -3,19 +3,19 @@ import { status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { indexCreate, nodeRegister } from "../../support/state/commands.js";
-import { AllocationClient } from "../../support/api/allocation-client.js";
+import { AllocationOutcomeClient } from "../../support/api/allocation-outcome-client.js";
 import { AllocationScene } from "../../support/api/allocation-scene.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 
 let harness: GrpcHarness;
 let scene: AllocationScene;
-let client: AllocationClient;
+let client: AllocationOutcomeClient;
 
 beforeEach(async () => {
   harness = new GrpcHarness();
   scene = new AllocationScene(harness.controlPlane);
   await harness.start();
-  client = new AllocationClient(harness.port);
+  client = new AllocationOutcomeClient(harness.port);
 });
 
 afterEach(async () => {

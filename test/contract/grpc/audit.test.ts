@@ -11,7 +11,7 @@ import { systemClock } from "../../../src/host/system-clock.js";
 import { Admission } from "../../../src/api/admission.js";
 import { auditedHandler } from "../../../src/api/audited-requests.js";
 import { createHttpServer } from "../../../src/api/http/server.js";
-import { AllocationClient } from "../../support/api/allocation-client.js";
+import { AllocationOutcomeClient } from "../../support/api/allocation-outcome-client.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { ManualClock } from "../../support/api/manual-clock.js";
 import { nodeRegister } from "../../support/state/commands.js";
@@ -122,7 +122,7 @@ it("has one line for a call that another master passed on", async () => {
     nodeId: "another",
     grpcAddress: `127.0.0.1:${String(leader.harness.port)}`,
   });
-  const client = new AllocationClient(follower.harness.port);
+  const client = new AllocationOutcomeClient(follower.harness.port);
   const intent = { node_id: "n1", kind: "NODE_INTENT_KIND_EXCLUDE", owner: "eve" } as const;
   const { cluster_version: version } = await client.ok("SetNodeIntent", intent);
   client.close();

@@ -6,14 +6,14 @@ import type { NodeReportedCopy } from "../../../src/placement/view/leader-stats.
 import { limits } from "../../../src/state/limits.js";
 import type { DanglingShard } from "../../../src/state/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
-import { AllocationClient } from "../../support/api/allocation-client.js";
+import { AllocationOutcomeClient } from "../../support/api/allocation-outcome-client.js";
 import { AllocationScene } from "../../support/api/allocation-scene.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { nodeRegister } from "../../support/state/commands.js";
 
 let harness: GrpcHarness;
 let scene: AllocationScene;
-let client: AllocationClient;
+let client: AllocationOutcomeClient;
 
 beforeEach(async () => {
   harness = new GrpcHarness();
@@ -21,7 +21,7 @@ beforeEach(async () => {
   scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
   scene.nodes("n1", "n2", "n3");
   await harness.start();
-  client = new AllocationClient(harness.port);
+  client = new AllocationOutcomeClient(harness.port);
 });
 
 afterEach(async () => {

@@ -4,14 +4,14 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vit
 
 import { MasterError } from "../../../src/base/errors.js";
 import { systemClock } from "../../../src/host/system-clock.js";
-import { AllocationClient } from "../../support/api/allocation-client.js";
+import { AllocationOutcomeClient } from "../../support/api/allocation-outcome-client.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { freePorts } from "../../support/processes.js";
 import { indexCreate, nodeRegister } from "../../support/state/commands.js";
 
 let leader: GrpcHarness;
 let follower: GrpcHarness;
-let client: AllocationClient;
+let client: AllocationOutcomeClient;
 
 /** Whom a member takes for the leader. */
 function follow(member: GrpcHarness, grpcAddress: string): void {
@@ -33,7 +33,7 @@ beforeEach(async () => {
   await leader.start();
   await follower.start();
   follow(follower, addressOf(leader));
-  client = new AllocationClient(follower.port);
+  client = new AllocationOutcomeClient(follower.port);
   leader.controlPlane.accept(nodeRegister("n1"));
 });
 
@@ -232,7 +232,7 @@ describe("the leader", () => {
 
   it("answers only when a quorum confirms that it still leads", async () => {
     leader.controlPlane.hasLeader = false;
-    const direct = new AllocationClient(leader.port);
+    const direct = new AllocationOutcomeClient(leader.port);
     onTestFinished(() => {
       direct.close();
     });

@@ -1,6 +1,6 @@
 /** The indices, aliases and templates with which each sequence starts. */
 import { mapping } from "../shard/cases.js";
-import type { Client } from "./client.js";
+import type { SequenceClient } from "./sequence-client.js";
 
 const flagged = { filter: { term: { flag: true } } };
 const small = { filter: { range: { int: { lt: 2 } } } };
@@ -29,7 +29,7 @@ const indices: Readonly<Record<string, { settings?: object; aliases?: object }>>
   "d-closed": { aliases: { "a-closed": {} } },
 };
 
-export async function createIndices(client: Client): Promise<void> {
+export async function createIndices(client: SequenceClient): Promise<void> {
   const common = { number_of_shards: 1, number_of_replicas: 0 };
   for (const [name, { settings, aliases }] of Object.entries(indices)) {
     const body = { settings: { ...common, ...settings }, aliases, mappings: mapping };
@@ -42,7 +42,7 @@ export async function createIndices(client: Client): Promise<void> {
   });
 }
 
-export async function deleteIndices(client: Client): Promise<void> {
+export async function deleteIndices(client: SequenceClient): Promise<void> {
   await setBlock(client, "none");
   await setAutoCreation(client, null);
   await client.prepare("DELETE /d-*?expand_wildcards=all");
@@ -52,18 +52,18 @@ export async function deleteIndices(client: Client): Promise<void> {
 export const blocks: readonly string[] = ["read", "write", "read_only"];
 
 /** Removes the other blocks of `d-guarded`. */
-export async function setBlock(client: Client, block: string): Promise<void> {
+export async function setBlock(client: SequenceClient, block: string): Promise<void> {
   const settings = blocks.map((name) => [`index.blocks.${name}`, name === block] as const);
   await client.prepare("PUT /d-guarded/_settings", { "index.blocks.read_only": false });
   await client.prepare("PUT /d-guarded/_settings", Object.fromEntries(settings));
 }
 
-export function setAutoCreation(client: Client, value: string | null): Promise<void> {
+export function setAutoCreation(client: SequenceClient, value: string | null): Promise<void> {
   const persistent = { "action.auto_create_index": value };
   return client.prepare("PUT /_cluster/settings", { persistent });
 }
 
 /** Only OpenSearch needs this before a search. */
-export function refresh(client: Client): Promise<void> {
+export function refresh(client: SequenceClient): Promise<void> {
   return client.prepare("POST /d-*/_refresh?expand_wildcards=open,hidden");
 }

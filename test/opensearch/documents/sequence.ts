@@ -1,11 +1,15 @@
 /** A random sequence of calls for documents. The same seed gives the same calls. */
 import type { JsonObject } from "../../../src/base/canonical-json.js";
 import { Choices } from "./choices.js";
-import type { Body, Client, Described } from "./client.js";
+import type { Body, SequenceClient, Described } from "./sequence-client.js";
 import { generatedId } from "./comparable.js";
 import { blocks, refresh, setAutoCreation, setBlock } from "./indices.js";
 
-export async function runSequence(client: Client, seed: number, stepsCount: number): Promise<void> {
+export async function runSequence(
+  client: SequenceClient,
+  seed: number,
+  stepsCount: number,
+): Promise<void> {
   const sequence = new Sequence(client, new Choices(seed));
   for (let step = 0; step < stepsCount; step += 1) await sequence.step();
 }
@@ -18,13 +22,13 @@ function parametersText(parameters: JsonObject): string {
 }
 
 class Sequence {
-  readonly #client: Client;
+  readonly #client: SequenceClient;
   readonly #choices: Choices;
   /** The last write of each document, by its index and ID. */
   readonly #written = new Map<string, Described>();
   #needsRefresh = false;
 
-  constructor(client: Client, choices: Choices) {
+  constructor(client: SequenceClient, choices: Choices) {
     this.#client = client;
     this.#choices = choices;
   }

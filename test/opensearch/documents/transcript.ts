@@ -1,7 +1,7 @@
 /** Runs one part of the comparison, from the creation of its indices to their deletion. */
 import { readFileSync } from "node:fs";
 
-import { Client, type Exchange } from "./client.js";
+import { SequenceClient, type Exchange } from "./sequence-client.js";
 import { createIndices, deleteIndices, refresh } from "./indices.js";
 import { runSequence } from "./sequence.js";
 
@@ -16,7 +16,7 @@ export function recordingUrl(part: Part): URL {
 }
 
 export async function transcriptOf(urls: readonly string[], part: Part): Promise<Exchange[]> {
-  const client = new Client(urls);
+  const client = new SequenceClient(urls);
   try {
     await createIndices(client);
     await (part === "listed" ? runListed(client) : runSequence(client, part, stepsCount));
@@ -27,7 +27,7 @@ export async function transcriptOf(urls: readonly string[], part: Part): Promise
   }
 }
 
-async function runListed(client: Client): Promise<void> {
+async function runListed(client: SequenceClient): Promise<void> {
   const text = readFileSync(new URL("./requests.txt", import.meta.url), "utf8");
   for (const line of text.split("\n").filter((one) => /^[A-Z]/.test(one))) {
     const [method, path, ...words] = line.replaceAll("LONG", "x".repeat(513)).split(" ");

@@ -7,7 +7,7 @@ import type { Tuning } from "../../../src/node-library/replication/limits.js";
 import { Router } from "../../../src/node-library/routing/router.js";
 import type { ClusterState, IndexRecord } from "../../../src/state/model.js";
 import { neverReturned, type Operation } from "../../linearizability/model.js";
-import type { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import type { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 import { linksOver, routingIn } from "../../support/node-library/simulated-links.js";
 import { chance, pick } from "../seeded.js";
 import type { Coverage, Findings } from "../violation.js";
@@ -25,7 +25,7 @@ const actions = ["index", "index", "create", "update", "upsert", "upsert", "dele
 export const readerNumber = 0;
 
 export interface ClientScene {
-  readonly cluster: SimulatedCluster;
+  readonly cluster: DevNodeCluster;
   readonly config: { readonly tuning: Tuning };
   readonly state: ClusterState;
   readonly nowMs: number;

@@ -3,7 +3,7 @@ import { assertDefined } from "../../../src/base/assert.js";
 import { pause } from "../../../src/host/pause.js";
 import type { Command } from "../../../src/state/commands.js";
 import type { ClusterState, IndexRecord } from "../../../src/state/model.js";
-import type { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import type { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 import { LibraryNode } from "../../support/node-library/library-node.js";
 import { Coverage, Findings } from "../violation.js";
 import type { DocumentsConfig } from "./config.js";
@@ -12,7 +12,7 @@ import { type Traps, watchNodes } from "./node-events.js";
 export const indexName = "books";
 
 export class Scene {
-  readonly cluster: SimulatedCluster;
+  readonly cluster: DevNodeCluster;
   readonly config: DocumentsConfig;
   readonly nodes: readonly LibraryNode[];
   readonly findings: Findings;
@@ -24,7 +24,7 @@ export class Scene {
   quietUntilMs = 0;
   lastFaultEndMs = 0;
 
-  constructor(cluster: SimulatedCluster, config: DocumentsConfig) {
+  constructor(cluster: DevNodeCluster, config: DocumentsConfig) {
     this.cluster = cluster;
     this.config = config;
     this.findings = new Findings(

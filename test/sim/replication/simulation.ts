@@ -6,7 +6,7 @@
 import { createHash } from "node:crypto";
 
 import { featureVersionMax } from "../../../src/state/versions.js";
-import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 import { contentOf } from "../../support/node-library/memory-engine.js";
 import type { Outcome, SimMode } from "../mode.js";
 import { exponential, pick, streamOf } from "../seeded.js";
@@ -100,7 +100,7 @@ async function runUntil(scene: Scene, client: Client, endMs: number): Promise<vo
 }
 
 async function openScene(seed: number, config: DocumentsConfig): Promise<Scene> {
-  const cluster = await SimulatedCluster.withNodes(seed, 0);
+  const cluster = await DevNodeCluster.withNodes(seed, 0);
   const { clock, plane } = cluster;
   // Times in the state are whole numbers.
   clock.wallMs = () => 1_700_000_000_000 + Math.floor(clock.monotonicMs());

@@ -6,7 +6,7 @@ import type { PlanAllocationResponse__Output } from "../../../src/net/protocol/g
 import type { SafeToRestartResponse__Output } from "../../../src/net/protocol/gen/quidditch/master/SafeToRestartResponse.js";
 import { isActive } from "../../../src/state/model.js";
 import { recordPrefix } from "../../../src/state/rollout-record.js";
-import type { Acknowledged } from "../../support/devnode/simulated-cluster.js";
+import type { Acknowledged } from "../../support/devnode/dev-node-cluster.js";
 import { pick } from "../seeded.js";
 import { type Action, type Scene, shardsOf, type Step } from "./scene.js";
 

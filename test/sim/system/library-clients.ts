@@ -8,7 +8,7 @@ import { attemptPauseMsMax } from "../../../src/node-library/replication/limits.
 import { shardOf } from "../../../src/node-library/routing/routing.js";
 import { type IndexRecord, isActive } from "../../../src/state/model.js";
 import { neverReturned } from "../../linearizability/model.js";
-import type { Acknowledged } from "../../support/devnode/simulated-cluster.js";
+import type { Acknowledged } from "../../support/devnode/dev-node-cluster.js";
 import { Client, documentIds, type History, idsIn, readerNumber } from "../replication/clients.js";
 import { checkHistory } from "../replication/history-check.js";
 import { chance, exponential, pick } from "../seeded.js";

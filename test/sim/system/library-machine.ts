@@ -13,7 +13,7 @@ import type { Response } from "../../../src/node-library/replication/messages.js
 import { targetOf } from "../../../src/node-library/replication/replication-deps.js";
 import type { StoredCopy } from "../../../src/node-library/replication/stored-copy.js";
 import type { CrashKind } from "../../support/devnode/memory-files.js";
-import type { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import type { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 import {
   type HeldShard,
   heldShardOf,
@@ -42,7 +42,7 @@ export class LibraryMachine implements SimulatedNode, Hardware {
   #coordinationCallMs: number | undefined;
 
   /** Adds the machine to the cluster. */
-  constructor(cluster: SimulatedCluster, options: LibraryNodeOptions, equipment: Equipment) {
+  constructor(cluster: DevNodeCluster, options: LibraryNodeOptions, equipment: Equipment) {
     this.#node = new LibraryNode(cluster, { ...options, hardware: this });
     this.#equipment = equipment;
     this.#clock = cluster.clock;

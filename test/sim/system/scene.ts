@@ -17,7 +17,7 @@ import type {
 } from "../../../src/state/model.js";
 import type { DirectCall, DirectCaller } from "../../support/api/direct-service.js";
 import { serviceOf } from "../../support/cli/simulated-admin.js";
-import type { Acknowledged, SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import type { Acknowledged, DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 import { monitorOf } from "../../support/devnode/simulated-findings.js";
 import type { Fault } from "../plan.js";
 import type { Traps } from "../replication/node-events.js";
@@ -48,7 +48,7 @@ export function stepOf(fault: Fault<string>): Step {
 }
 
 export class Scene {
-  readonly cluster: SimulatedCluster;
+  readonly cluster: DevNodeCluster;
   readonly config: SystemConfig;
   readonly findings: Findings;
   readonly coverage: Coverage = new Coverage();
@@ -78,7 +78,7 @@ export class Scene {
   #monitor: FindingsMonitor | undefined;
   #explainingMonitor: FindingsMonitor | undefined;
 
-  constructor(cluster: SimulatedCluster, config: SystemConfig) {
+  constructor(cluster: DevNodeCluster, config: SystemConfig) {
     this.cluster = cluster;
     this.config = config;
     this.findings = new Findings(

@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 
 import { requestMsMax } from "../../../src/node-library/replication/limits.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
-import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 import type { Outcome, SimMode } from "../mode.js";
 import { chance, pick, streamOf } from "../seeded.js";
 import { followAdvice, requiredOfAdvice } from "./advice.js";
@@ -102,7 +102,7 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
 }
 
 async function openScene(seed: number, config: SystemConfig): Promise<Scene> {
-  const cluster = await SimulatedCluster.withNodes(seed, 0);
+  const cluster = await DevNodeCluster.withNodes(seed, 0);
   const { clock, plane } = cluster;
   // Times in the state are whole numbers.
   clock.wallMs = () => 1_700_000_000_000 + Math.floor(clock.monotonicMs());

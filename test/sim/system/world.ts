@@ -1,12 +1,12 @@
 /** The part of a scene that its machines and its check of delays need. */
 import type { ClusterState } from "../../../src/state/model.js";
-import type { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import type { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 import type { Traps } from "../replication/node-events.js";
 import type { Coverage, Findings } from "../violation.js";
 import type { SystemConfig } from "./config.js";
 
 export interface World {
-  readonly cluster: SimulatedCluster;
+  readonly cluster: DevNodeCluster;
   readonly config: SystemConfig;
   readonly findings: Findings;
   readonly coverage: Coverage;

@@ -6,7 +6,7 @@ import { pause } from "../../../src/host/pause.js";
 import type { Command } from "../../../src/state/commands.js";
 import { clusterHealth } from "../../../src/state/health.js";
 import { type ClusterState, isActive } from "../../../src/state/model.js";
-import { SimulatedCluster } from "../devnode/simulated-cluster.js";
+import { DevNodeCluster } from "../devnode/dev-node-cluster.js";
 import { indexCreate } from "../state/commands.js";
 import { RecordedTerminal } from "./recorded-terminal.js";
 import { clientOf, type Leader } from "./simulated-admin.js";
@@ -86,7 +86,7 @@ export interface Layout {
 
 /** Reference nodes n1, n2, ... with the indices i1, i2, ..., and a record of every later change. */
 export class RolloutScene {
-  readonly cluster: SimulatedCluster;
+  readonly cluster: DevNodeCluster;
   /** Highest number of red shards in any version of the state. */
   redShardsCountMax = 0;
   /** Copies that were assigned to a node which did not have their shard at the start. */
@@ -94,13 +94,13 @@ export class RolloutScene {
   /** Each stop of a node, in order. */
   readonly stopped: string[] = [];
 
-  private constructor(cluster: SimulatedCluster) {
+  private constructor(cluster: DevNodeCluster) {
     this.cluster = cluster;
   }
 
   static async create(layout: Layout, seed = 1): Promise<RolloutScene> {
     const { zones, recoveryMs } = layout;
-    const cluster = await SimulatedCluster.withNodes(seed, 0);
+    const cluster = await DevNodeCluster.withNodes(seed, 0);
     const scene = new RolloutScene(cluster);
     cluster.plane.cluster.isThorough = false;
     cluster.plane.useClock(cluster.clock);

@@ -2,18 +2,18 @@
 import { expect } from "vitest";
 
 import { indexCreate } from "../state/commands.js";
-import type { MemberCluster } from "./member-cluster.js";
+import type { SimCluster } from "./sim-cluster.js";
 
 const caller = { origin: "test", budgetMs: 8000 } as const;
 
 /** Creates an index through the member. */
-export async function write(members: MemberCluster, at: number, name: string): Promise<void> {
+export async function write(members: SimCluster, at: number, name: string): Promise<void> {
   const { result } = await members.settle(members.plane(at).propose(indexCreate(name), caller));
   expect(result.ok).toBe(true);
 }
 
 /** Names the cluster at feature version 1, at which its members reject an empty disk. */
-export async function nameWithoutSpares(members: MemberCluster): Promise<void> {
+export async function nameWithoutSpares(members: SimCluster): Promise<void> {
   const { clusterUuid } = members.member(0);
   const command = { kind: "cluster.init", clusterName: "test", clusterUuid } as const;
   const { result } = await members.settle(members.plane(0).propose(command, caller));
@@ -22,18 +22,18 @@ export async function nameWithoutSpares(members: MemberCluster): Promise<void> {
 }
 
 /** Ids of the voters as the member knows them. */
-export function votersAt(members: MemberCluster, at: number): readonly number[] {
+export function votersAt(members: SimCluster, at: number): readonly number[] {
   const known = members.transport(at).handlers.describe().members;
   return known.filter((one) => one.suffrage === "voter").map((one) => one.memberId);
 }
 
-export function indexNamesAt(members: MemberCluster, at: number): string[] {
+export function indexNamesAt(members: SimCluster, at: number): string[] {
   return [...members.plane(at).local().state.indices.keys()].sort();
 }
 
 /** Waits until exactly the members at these places are voters, and have the same state. */
 export async function untilAllVote(
-  members: MemberCluster,
+  members: SimCluster,
   places: readonly number[] = members.members,
 ): Promise<void> {
   await members.until("all vote", () =>

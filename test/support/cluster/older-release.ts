@@ -1,11 +1,11 @@
 /** Imitates a master of release 0.5, whose hello does not name its incarnation. */
 import { rejectHello } from "../../../src/net/peers/greeting.js";
 import type { PeerAddress, RefusalCode } from "../../../src/net/peers/types.js";
-import type { MemberCluster } from "./member-cluster.js";
+import type { SimCluster } from "./sim-cluster.js";
 
 /** Sends a hello to the member at the place `at`. Returns undefined if it is accepted. */
 export function greetAsOlderRelease(
-  cluster: MemberCluster,
+  cluster: SimCluster,
   at: number,
   { memberId, nodeId, address }: PeerAddress,
 ): RefusalCode | undefined {

@@ -17,7 +17,7 @@ import type { Applied } from "../../../src/state/draft.js";
 import type { Assignment } from "../../../src/state/commands/shard-assign.js";
 import type { Command } from "../../../src/state/commands.js";
 import { primaryOf } from "../../../src/state/model.js";
-import type { TestCluster } from "../state/test-cluster.js";
+import type { StateFixture } from "../state/state-fixture.js";
 
 /** A decision that was proposed, with what the state said of its copy before. */
 export interface Step {
@@ -31,7 +31,7 @@ export interface Step {
 
 /** See the file comment. */
 export class AllocationLife {
-  readonly cluster: TestCluster;
+  readonly cluster: StateFixture;
   readonly view: ClusterView;
   readonly moves: DesiredMoves = new DesiredMoves();
   readonly steps: Step[] = [];
@@ -39,7 +39,7 @@ export class AllocationLife {
   #known: Partial<LeaderStats>;
   #planNo = 0;
 
-  constructor(cluster: TestCluster, known: Partial<LeaderStats> = {}) {
+  constructor(cluster: StateFixture, known: Partial<LeaderStats> = {}) {
     this.cluster = cluster;
     this.view = new ClusterView(cluster.state, this.nowMs);
     this.#known = known;

@@ -6,14 +6,14 @@ import { createRandom, type Random } from "../../../src/base/random.js";
 import type { ReportedShard } from "../../../src/data-nodes/data-node.js";
 import { shardKey } from "../../../src/placement/view/cluster-view.js";
 import { isActive, type MoveRecord } from "../../../src/state/model.js";
-import { Harness } from "./harness.js";
+import { LeaderFixture } from "./leader-fixture.js";
 
 export const minuteMs = 60_000;
 export const hourMs = 3_600_000;
 const meanBytes = 10 * 2 ** 30;
 
 export class BusyCluster {
-  readonly harness: Harness;
+  readonly harness: LeaderFixture;
   readonly random: Random;
   /** True milliseconds per second of one copy, by shard key. */
   readonly workloads: Map<string, number> = new Map<string, number>();
@@ -27,13 +27,13 @@ export class BusyCluster {
   readonly #nodeIds: string[] = [];
   #sinceSeq = 0;
 
-  private constructor(harness: Harness, seed: number) {
+  private constructor(harness: LeaderFixture, seed: number) {
     this.harness = harness;
     this.random = createRandom(seed);
   }
 
   static async withNodes(count: number, seed = 1): Promise<BusyCluster> {
-    const cluster = new BusyCluster(await Harness.leading({ isUpgraded: true }), seed);
+    const cluster = new BusyCluster(await LeaderFixture.start({ isUpgraded: true }), seed);
     const { plane, clock } = cluster.harness;
     plane.cluster.isThorough = false;
     plane.useClock(clock);

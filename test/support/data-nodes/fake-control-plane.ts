@@ -1,7 +1,7 @@
 /**
  * The control-plane port over one state in memory: a proposal is applied at once, watchers get
  * every delta, leadership is whatever the test says. Every applied entry passes the checks of
- * TestCluster.
+ * StateFixture.
  */
 import type { Clock } from "../../../src/base/clock.js";
 import { MasterError } from "../../../src/base/errors.js";
@@ -17,11 +17,11 @@ import type {
 } from "../../../src/cluster/control-plane.js";
 import type { Command } from "../../../src/state/commands.js";
 import type { ClusterState } from "../../../src/state/model.js";
-import { TestCluster } from "../state/test-cluster.js";
+import { StateFixture } from "../state/state-fixture.js";
 
 /** See the file comment. */
 export class FakeControlPlane implements ControlPlane {
-  cluster: TestCluster = new TestCluster();
+  cluster: StateFixture = new StateFixture();
   /** Everything that was proposed, in order. */
   readonly proposed: Command[] = [];
   /** What a quorum says when it is asked. */
@@ -65,7 +65,7 @@ export class FakeControlPlane implements ControlPlane {
     this.#isLost = false;
     this.lead(false);
     const { epoch, nowMs, isThorough } = this.cluster;
-    this.cluster = Object.assign(TestCluster.from(state, this.cluster), {
+    this.cluster = Object.assign(StateFixture.from(state, this.cluster), {
       epoch,
       nowMs,
       isThorough,

@@ -7,11 +7,11 @@ import { HeldShards } from "../../../src/data-nodes/held-shards.js";
 import type { NodeContext } from "../../../src/data-nodes/shard-fate.js";
 import type { IndexSettings } from "../../../src/state/model.js";
 import { indexCreate, nodeRegister } from "../state/commands.js";
-import { TestCluster } from "../state/test-cluster.js";
+import { StateFixture } from "../state/state-fixture.js";
 
 /** A cluster of nodes without any capability: g1, g2, … */
-export function goCluster(count: number): TestCluster {
-  const cluster = new TestCluster();
+export function goCluster(count: number): StateFixture {
+  const cluster = new StateFixture();
   for (let n = 1; n <= count; n += 1) {
     cluster.ok(nodeRegister(`g${String(n)}`, { capabilities: [] }));
   }
@@ -20,7 +20,7 @@ export function goCluster(count: number): TestCluster {
 
 /** Creates an index that may live on any tier. */
 export function createIndex(
-  cluster: TestCluster,
+  cluster: StateFixture,
   name: string,
   settings: Partial<IndexSettings> = {},
 ): void {
@@ -28,14 +28,14 @@ export function createIndex(
 }
 
 /** Creates an index of one shard, started on the node. */
-export function startedOn(cluster: TestCluster, name: string, nodeId: string): void {
+export function startedOn(cluster: StateFixture, name: string, nodeId: string): void {
   createIndex(cluster, name);
   cluster.assign(name, 0, nodeId);
   cluster.start(name, 0);
 }
 
 /** Plans on a fresh view of the cluster as it was seen at time 0. */
-export function planOnce(cluster: TestCluster, leaderStats: Partial<LeaderStats> = {}): Plan {
+export function planOnce(cluster: StateFixture, leaderStats: Partial<LeaderStats> = {}): Plan {
   return nextDecisions(new ClusterView(cluster.state, 0), {
     leaderStats: { ...noLeaderStats, ...leaderStats },
     newId: () => cluster.freshId(),
@@ -43,7 +43,7 @@ export function planOnce(cluster: TestCluster, leaderStats: Partial<LeaderStats>
 }
 
 /** Plans, applies and starts what was planned, again and again until nothing is planned. */
-export function runPlans(cluster: TestCluster, leaderStats: Partial<LeaderStats> = {}): number {
+export function runPlans(cluster: StateFixture, leaderStats: Partial<LeaderStats> = {}): number {
   let rounds = 0;
   for (;;) {
     const plan = planOnce(cluster, { nowMs: 1_000, ...leaderStats });
@@ -65,7 +65,7 @@ export function runPlans(cluster: TestCluster, leaderStats: Partial<LeaderStats>
 }
 
 /** Reports every initializing copy as started. */
-function startAll(cluster: TestCluster): void {
+function startAll(cluster: StateFixture): void {
   for (const index of cluster.state.indices.sortedValues()) {
     for (const shard of index.shards) {
       for (const copy of shard.copies) {
@@ -77,7 +77,7 @@ function startAll(cluster: TestCluster): void {
 
 /** Active copies of an index, and of them the primaries, by node id. */
 export function spread(
-  cluster: TestCluster,
+  cluster: StateFixture,
   name: string,
 ): Readonly<Record<string, readonly [copies: number, primaries: number]>> {
   const counts: Record<string, [number, number]> = {};
@@ -104,7 +104,7 @@ export function reported(
 
 /** What the copy in a slot reports when all is well with it. */
 export function reportedCopy(
-  cluster: TestCluster,
+  cluster: StateFixture,
   name: string,
   slot: number,
   more: Partial<ReportedShard> = {},
@@ -131,7 +131,7 @@ function heldOf(shards: readonly ReportedShard[], requestedAtVersion: number): H
 
 /** A node with a report that was asked for now, or `behind` versions ago. */
 export function pictureOf(
-  cluster: TestCluster,
+  cluster: StateFixture,
   nodeId: string,
   shards: readonly ReportedShard[],
   more: {

@@ -1,9 +1,9 @@
 /** Documents in the only shard of an index of a simulated cluster: written, and looked up. */
-import type { SimulatedCluster } from "./simulated-cluster.js";
+import type { DevNodeCluster } from "./dev-node-cluster.js";
 
 /** Writes one, and lets the time pass that it takes; whether it was acknowledged. */
 export async function writeDocument(
-  cluster: SimulatedCluster,
+  cluster: DevNodeCluster,
   indexName: string,
   id: string,
   body = `body of ${id}`,
@@ -15,7 +15,7 @@ export async function writeDocument(
 
 /** The ids of those that a node holds, sorted. */
 export function documentIdsOn(
-  cluster: SimulatedCluster,
+  cluster: DevNodeCluster,
   indexName: string,
   nodeId: string,
 ): string[] {

@@ -7,14 +7,14 @@ import { runSimulatedAdmin } from "../cli/simulated-admin.js";
 import { inBackground, serviceOf } from "../cli/simulated-rollout.js";
 import { indexCreate } from "../state/commands.js";
 import { reportAsOpening } from "./opening-copies.js";
-import { SimulatedCluster } from "./simulated-cluster.js";
+import { DevNodeCluster } from "./dev-node-cluster.js";
 import { monitorOf } from "./simulated-findings.js";
 import type { SimulatedMachine } from "./simulated-node.js";
 
 export class OperatedCluster {
-  readonly cluster: SimulatedCluster;
+  readonly cluster: DevNodeCluster;
 
-  private constructor(cluster: SimulatedCluster) {
+  private constructor(cluster: DevNodeCluster) {
     this.cluster = cluster;
   }
 
@@ -25,7 +25,7 @@ export class OperatedCluster {
     seed = 1,
     featureVersion: number = featureVersionMax,
   ): Promise<OperatedCluster> {
-    const cluster = await SimulatedCluster.withNodes(seed, 0);
+    const cluster = await DevNodeCluster.withNodes(seed, 0);
     const operated = new OperatedCluster(cluster);
     // Times in the state are whole numbers.
     cluster.clock.wallMs = () => 1_700_000_000_000 + Math.floor(cluster.clock.monotonicMs());

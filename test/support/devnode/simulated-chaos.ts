@@ -10,7 +10,7 @@ import type { Logger } from "../../../src/base/log.js";
 import type { Random } from "../../../src/base/random.js";
 import { primaryOf, type ShardRecord } from "../../../src/state/model.js";
 import { createRandom } from "../../../src/base/random.js";
-import { SimulatedCluster } from "./simulated-cluster.js";
+import { DevNodeCluster } from "./dev-node-cluster.js";
 import type { SimulatedNode } from "./simulated-node.js";
 
 /** How a run is made. */
@@ -51,11 +51,7 @@ const steps = [
 
 /** See the file comment. */
 export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
-  const cluster = await SimulatedCluster.withNodes(
-    options.seed,
-    options.nodesCount,
-    options.logger,
-  );
+  const cluster = await DevNodeCluster.withNodes(options.seed, options.nodesCount, options.logger);
   await cluster.createIndex(indexName, options.shardsCount, 1);
   await cluster.untilComplete(indexName);
   const storm = new Storm(cluster, options);
@@ -95,7 +91,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
 }
 
 /** All nodes are up, every shard takes writes, and every copy that was not given up after many failures is started. */
-function isSettled(cluster: SimulatedCluster, mayBeOpen: (shard: ShardRecord) => boolean): boolean {
+function isSettled(cluster: DevNodeCluster, mayBeOpen: (shard: ShardRecord) => boolean): boolean {
   // One that was told to stop in the last moment of the storm is still to come back.
   if (![...cluster.nodes.values()].every((node) => node.isUp)) return false;
   const index = cluster.plane.cluster.index(indexName);
@@ -121,14 +117,14 @@ function isUndecided(shard: ShardRecord): boolean {
 class Storm {
   readonly violations: string[] = [];
   readonly deeds: Map<string, number> = new Map<string, number>();
-  readonly #cluster: SimulatedCluster;
+  readonly #cluster: DevNodeCluster;
   readonly #options: ChaosOptions;
   readonly #random: Random;
   readonly #writing = new Set<string>();
   #blowing = false;
   #bodies = 0;
 
-  constructor(cluster: SimulatedCluster, options: ChaosOptions) {
+  constructor(cluster: DevNodeCluster, options: ChaosOptions) {
     this.#cluster = cluster;
     this.#options = options;
     this.#random = createRandom(options.seed + 77);
@@ -334,7 +330,7 @@ class Storm {
   }
 }
 
-function copiesOf(cluster: SimulatedCluster): string[] {
+function copiesOf(cluster: DevNodeCluster): string[] {
   const index = cluster.plane.cluster.index(indexName);
   return index.shards.flatMap((shard) =>
     shard.copies.map((copy) => {

@@ -2,7 +2,7 @@
 import { FindingsMonitor } from "../../../src/api/findings/monitor.js";
 import { FakeControlPlane } from "../api/fake-control-plane.js";
 import { silentMembers, testDeps } from "../api/grpc-harness.js";
-import type { SimulatedCluster } from "./simulated-cluster.js";
+import type { DevNodeCluster } from "./dev-node-cluster.js";
 
 type MonitorDeps = ConstructorParameters<typeof FindingsMonitor>[0];
 
@@ -10,7 +10,7 @@ type MonitorDeps = ConstructorParameters<typeof FindingsMonitor>[0];
 let baseDeps: MonitorDeps | undefined;
 
 export function monitorOf(
-  { plane, controller, clock }: SimulatedCluster,
+  { plane, controller, clock }: DevNodeCluster,
   overrides: Partial<MonitorDeps> = {},
 ): FindingsMonitor {
   baseDeps ??= testDeps(new FakeControlPlane(clock), clock);

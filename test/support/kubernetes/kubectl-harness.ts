@@ -10,7 +10,7 @@ import { startCustomResources } from "../../../src/kubernetes/objects/custom-res
 import type { IndexObject, IndexStatus } from "../../../src/kubernetes/objects/index-object.js";
 import { toKubeObject, type KubeObject } from "../../../src/kubernetes/objects/kube-object.js";
 import type { KubeResponse, KubeApi, KubeMethod } from "../../../src/kubernetes/client/types.js";
-import { Harness } from "../data-nodes/harness.js";
+import { LeaderFixture } from "../data-nodes/leader-fixture.js";
 import { silentLogger } from "../cluster/silent-logger.js";
 import { ModelClient } from "./model-client.js";
 import { ModelServer } from "./model-server.js";
@@ -24,7 +24,7 @@ export type Plural = "quidditchindices" | "quidditchnodes" | "quidditchclusters"
 /** See the file comment. */
 export class KubectlHarness {
   capacityBytes: number = Infinity;
-  readonly leader: Harness;
+  readonly leader: LeaderFixture;
   readonly server: ModelServer;
   readonly client: ModelClient;
   /** Every write of the masters, as `PATCH quidditchindices/logs/status`, with its time. */
@@ -33,7 +33,7 @@ export class KubectlHarness {
   answerFor: (method: KubeMethod, path: string) => KubeResponse | undefined = () => undefined;
   #resources: { readonly close: () => void };
 
-  private constructor(leader: Harness) {
+  private constructor(leader: LeaderFixture) {
     this.leader = leader;
     this.server = new ModelServer(() => leader.clock.wallMs());
     this.client = new ModelClient({
@@ -46,7 +46,7 @@ export class KubectlHarness {
 
   /** With so many data nodes. */
   static async leading(nodes = 2): Promise<KubectlHarness> {
-    const harness = new KubectlHarness(await Harness.leading({ capable: nodes }));
+    const harness = new KubectlHarness(await LeaderFixture.start({ capable: nodes }));
     await harness.pass(2_000);
     return harness;
   }

@@ -28,7 +28,7 @@ import { silentLogger } from "../cluster/silent-logger.js";
 import { Life } from "../devnode/life.js";
 import { type CrashKind, MemoryFiles } from "../devnode/memory-files.js";
 import { NetworkMasterLink, type NodeNetwork } from "../devnode/node-network.js";
-import { masterAddress, type SimulatedCluster } from "../devnode/simulated-cluster.js";
+import { masterAddress, type DevNodeCluster } from "../devnode/dev-node-cluster.js";
 import { dataDirectory, goodbyeMs, idleMachine } from "../devnode/simulated-node.js";
 import { receivedRequest, receivedResponse } from "../wire-messages.js";
 import { createMemoryEngine, type MemoryStore, storeFile } from "./memory-engine.js";
@@ -68,7 +68,7 @@ export class LibraryNode {
   diskMsMax: number;
   /** Called once, when the next batch is durable, but the library does not know that yet. */
   onApplied: (() => void) | undefined;
-  readonly #cluster: SimulatedCluster;
+  readonly #cluster: DevNodeCluster;
   readonly #options: LibraryNodeOptions;
   readonly #host: string;
   readonly #random: Random;
@@ -77,7 +77,7 @@ export class LibraryNode {
   #stop: (() => Promise<void>) | undefined;
   #startsCount = 0;
 
-  constructor(cluster: SimulatedCluster, options: LibraryNodeOptions) {
+  constructor(cluster: DevNodeCluster, options: LibraryNodeOptions) {
     const number = cluster.otherNodes.push(this);
     this.#cluster = cluster;
     this.#options = options;

@@ -8,13 +8,13 @@ import type { Response } from "../../../src/node-library/replication/messages.js
 import { Router } from "../../../src/node-library/routing/router.js";
 import { primaryOf } from "../../../src/state/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
-import { SimulatedCluster } from "../devnode/simulated-cluster.js";
+import { DevNodeCluster } from "../devnode/dev-node-cluster.js";
 import { LibraryNode } from "./library-node.js";
 import { contentOf } from "./memory-engine.js";
 import { linksOver, routingIn } from "./simulated-links.js";
 
 export class ScriptedShard {
-  readonly cluster: SimulatedCluster;
+  readonly cluster: DevNodeCluster;
   readonly nodes: readonly LibraryNode[];
   readonly documents: Documents;
   /** Totals of all responses to recovering copies. */
@@ -23,7 +23,7 @@ export class ScriptedShard {
     documentsCount: 0,
   };
 
-  private constructor(cluster: SimulatedCluster, nodesCount: number, tuning: Tuning) {
+  private constructor(cluster: DevNodeCluster, nodesCount: number, tuning: Tuning) {
     this.cluster = cluster;
     const onAnswer = (_: LibraryNode, method: string, __: object, response: object): void => {
       if (method !== "Fetch") return;
@@ -45,7 +45,7 @@ export class ScriptedShard {
 
   /** Each node gets a copy of the index `books`. */
   static async open(nodesCount: number, tuning: Partial<Tuning> = {}): Promise<ScriptedShard> {
-    const cluster = await SimulatedCluster.withNodes(1, 0);
+    const cluster = await DevNodeCluster.withNodes(1, 0);
     const upgrade = { kind: "cluster.upgrade", featureVersion: featureVersionMax } as const;
     await cluster.plane.propose(upgrade, { deadlineMs: undefined, origin: "test" });
     const shard = new ScriptedShard(cluster, nodesCount, { ...defaultTuning, ...tuning });

@@ -1,7 +1,8 @@
 /** Real masters and real processes of quidditch-node, on loopback. */
 import { join } from "node:path";
 
-import { eventually, freePorts, type ManagedProcess, TestCluster } from "../processes.js";
+import { ProcessCluster } from "../process-cluster.js";
+import { eventually, freePorts, type ManagedProcess } from "../processes.js";
 
 export const nodeProgram: string = join(import.meta.dirname, "../../../dist/quidditch-node");
 
@@ -47,12 +48,12 @@ export function jsonLines(lines: readonly unknown[]): string {
 }
 
 export class NodeCluster {
-  readonly masters: TestCluster;
+  readonly masters: ProcessCluster;
   readonly nodes: StartedNode[] = [];
 
   /** The nodes are named n1, n2 and so on. */
   static async start(mastersCount: number, nodesCount: number): Promise<NodeCluster> {
-    const cluster = new NodeCluster(await TestCluster.create(mastersCount));
+    const cluster = new NodeCluster(await ProcessCluster.create(mastersCount));
     try {
       cluster.masters.startAll();
       const names = Array.from({ length: nodesCount }, (_, at) => `n${at + 1}`);
@@ -71,7 +72,7 @@ export class NodeCluster {
     return cluster;
   }
 
-  constructor(masters: TestCluster) {
+  constructor(masters: ProcessCluster) {
     this.masters = masters;
     masters.nodeProgram = nodeProgram;
   }

@@ -12,7 +12,8 @@ import { accessRoles } from "../../../src/base/access-role.js";
 import { CertificateAuthority, fileNames } from "../../../src/security/tls/authority.js";
 import type { Role } from "../../../src/security/tls/identity.js";
 import { runAdmin } from "../admin-program.js";
-import { eventually, TestCluster } from "../processes.js";
+import { ProcessCluster } from "../process-cluster.js";
+import { eventually } from "../processes.js";
 import { NodeCluster, type StartedNode } from "./node-cluster.js";
 
 export interface TestClient {
@@ -36,7 +37,7 @@ export class SecuredCluster {
 
   /** @param settings Further keys of the master's configuration file. */
   static async start(mode: Mode, settings: object = {}): Promise<SecuredCluster> {
-    const secured = new SecuredCluster(await TestCluster.create(1));
+    const secured = new SecuredCluster(await ProcessCluster.create(1));
     const { masters } = secured.cluster;
     const { ca, cert, key, revoked } = secured.issue("master", "m1");
     const tls = { mode, ca_file: ca, cert_file: cert, key_file: key, revoked_file: revoked };
@@ -60,7 +61,7 @@ export class SecuredCluster {
     return secured;
   }
 
-  private constructor(masters: TestCluster) {
+  private constructor(masters: ProcessCluster) {
     this.cluster = new NodeCluster(masters);
     this.auditFile = join(masters.directory, "audit.log");
     this.#folder = join(masters.directory, "tls");

@@ -6,14 +6,14 @@ import { type ClusterView, shardKey } from "../../../src/placement/view/cluster-
 import type { DiskFigures } from "../../../src/placement/view/leader-stats.js";
 import { AllocationLife } from "../data-nodes/allocation-life.js";
 import { indexCreate, nodeOffline } from "../state/commands.js";
-import { TestCluster } from "../state/test-cluster.js";
+import { StateFixture } from "../state/state-fixture.js";
 import { type NodeTraits, register } from "./questions.js";
 
 export const gib: number = 2 ** 30;
 
 export class FillingCluster {
   readonly sizes: Map<string, number> = new Map<string, number>();
-  readonly life: AllocationLife = this.#lifeOf(new TestCluster());
+  readonly life: AllocationLife = this.#lifeOf(new StateFixture());
   /** Size of the other files on each disk. */
   otherBytes = 0;
   readonly #totals = new Map<string, number>();
@@ -45,7 +45,7 @@ export class FillingCluster {
 
   /** Returns the number of shards that still lack a copy a day after the loss. */
   unassignedAfterLoss(nodeIds: readonly string[]): number {
-    const life = this.#lifeOf(TestCluster.from(this.life.view.state));
+    const life = this.#lifeOf(StateFixture.from(this.life.view.state));
     // The allocation IDs of the copy must be new.
     let count = 0;
     life.cluster.freshId = () => `new${String((count += 1))}`.padEnd(22, "-");
@@ -55,7 +55,7 @@ export class FillingCluster {
     return life.view.unassigned.size;
   }
 
-  #lifeOf(cluster: TestCluster): AllocationLife {
+  #lifeOf(cluster: StateFixture): AllocationLife {
     cluster.isThorough = false;
     const life = new AllocationLife(cluster);
     life.know({

@@ -11,7 +11,7 @@ import { Loads } from "../../../src/placement/view/loads.js";
 import type { NodeRegister } from "../../../src/state/commands/nodes.js";
 import type { NodeIntentKind } from "../../../src/state/model.js";
 import { nodeRegister } from "../state/commands.js";
-import type { TestCluster } from "../state/test-cluster.js";
+import type { StateFixture } from "../state/state-fixture.js";
 
 /** Which copy is asked about, and what the leader knows besides the state. */
 export interface Asked {
@@ -24,7 +24,7 @@ export interface Asked {
 }
 
 /** By default about the primary of shard 0 of index `logs`, on a view as it was seen at time 0. */
-export function askCopy(cluster: TestCluster, asked: Asked = {}): CopyQuestion {
+export function askCopy(cluster: StateFixture, asked: Asked = {}): CopyQuestion {
   const { name = "logs", slot = 0, shard = 0 } = asked;
   const view = new ClusterView(cluster.state, 0);
   const leaderStats = { ...noLeaderStats, ...asked.leaderStats };
@@ -42,7 +42,7 @@ export function askCopy(cluster: TestCluster, asked: Asked = {}): CopyQuestion {
 }
 
 /** As {@link askCopy}, about one node. */
-export function askNode(cluster: TestCluster, nodeId: string, asked: Asked = {}): NodeQuestion {
+export function askNode(cluster: StateFixture, nodeId: string, asked: Asked = {}): NodeQuestion {
   const node = cluster.state.nodes.get(nodeId);
   if (node === undefined) throw new Error(`no node ${nodeId}`);
   return { ...askCopy(cluster, asked), node };
@@ -80,7 +80,7 @@ export function register(nodeId: string, traits: NodeTraits = {}): NodeRegister 
 
 /** Sets or removes cluster settings. */
 export function configure(
-  cluster: TestCluster,
+  cluster: StateFixture,
   changes: Readonly<Record<string, string | null>>,
 ): void {
   cluster.ok({ kind: "cluster.settings", changes });
@@ -88,7 +88,7 @@ export function configure(
 
 /** What an operator named `ops` wants of a node until it is taken back. */
 export function intend(
-  cluster: TestCluster,
+  cluster: StateFixture,
   nodeId: string,
   intent: NodeIntentKind,
   more: { readonly replacementId?: string; readonly reason?: string } = {},

@@ -6,7 +6,7 @@
 import { createRandom, type Random } from "../../../src/base/random.js";
 import type { NodeIntentKind, NodeRecord } from "../../../src/state/model.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../state/commands.js";
-import { World } from "./world.js";
+import { PlacementCluster } from "./placement-cluster.js";
 
 /** Name of the index that things happen to. */
 export const stuckIndex = "logs";
@@ -16,9 +16,9 @@ const clusterPrefix = "cluster.routing.allocation";
 const indexPrefix = "index.routing.allocation";
 
 /** A world that has seen the troubles of one seed and was given time to heal. */
-export function stuckWorld(seed: number): World {
+export function stuckWorld(seed: number): PlacementCluster {
   const random = createRandom(seed);
-  const world = new World();
+  const world = new PlacementCluster();
   addNodes(world, random);
   addFill(world, random);
   const trouble = random.below(3);
@@ -38,7 +38,7 @@ function pick<T>(random: Random, of: readonly T[]): T {
   return found;
 }
 
-function addNodes(world: World, random: Random): void {
+function addNodes(world: PlacementCluster, random: Random): void {
   const count = 1 + random.below(6);
   for (let n = 1; n <= count; n += 1) {
     const base = nodeRegister(`n${String(n)}`, {
@@ -67,14 +67,14 @@ function addNodes(world: World, random: Random): void {
 }
 
 /** Other copies that take room. */
-function addFill(world: World, random: Random): void {
+function addFill(world: PlacementCluster, random: Random): void {
   const tiering = { defaultTier: "", tierRules: {} };
   const numberOfShards = 1 + random.below(4);
   world.ok(indexCreate("fill", { numberOfShards, tiering }));
   world.settle();
 }
 
-function addIndex(world: World, random: Random): void {
+function addIndex(world: PlacementCluster, random: Random): void {
   const defaultTier = pick(random, ["", "", "hot", "warm", "warm,hot", "cold"]);
   world.ok(
     indexCreate(stuckIndex, {
@@ -86,12 +86,12 @@ function addIndex(world: World, random: Random): void {
   );
 }
 
-function troubles(world: World, random: Random): void {
+function troubles(world: PlacementCluster, random: Random): void {
   const count = random.below(4);
   for (let i = 0; i < count; i += 1) trouble(world, random);
 }
 
-function trouble(world: World, random: Random): void {
+function trouble(world: PlacementCluster, random: Random): void {
   const set = (key: string, value: string): void => {
     world.ok({ kind: "cluster.settings", changes: { [key]: value } });
   };
@@ -140,12 +140,12 @@ function trouble(world: World, random: Random): void {
   }
 }
 
-function setOfIndex(world: World, key: string, value: string): void {
+function setOfIndex(world: PlacementCluster, key: string, value: string): void {
   if (!world.cluster.state.indices.has(stuckIndex)) return;
   world.ok({ kind: "index.settings", name: stuckIndex, patch: { custom: { [key]: value } } });
 }
 
-function addIntent(world: World, random: Random): void {
+function addIntent(world: PlacementCluster, random: Random): void {
   const intent = pick<NodeIntentKind>(random, ["drain", "exclude", "restart", "replace"]);
   const nodeId = `n${String(1 + random.below(6))}`;
   const other = nodeId === "n1" ? "n2" : "n1";
@@ -160,16 +160,16 @@ function addIntent(world: World, random: Random): void {
   });
 }
 
-function nodesOf(world: World): readonly NodeRecord[] {
+function nodesOf(world: PlacementCluster): readonly NodeRecord[] {
   return world.cluster.state.nodes.sortedValues();
 }
 
-function accidents(world: World, random: Random): void {
+function accidents(world: PlacementCluster, random: Random): void {
   const count = random.below(4);
   for (let i = 0; i < count; i += 1) accident(world, random);
 }
 
-function accident(world: World, random: Random): void {
+function accident(world: PlacementCluster, random: Random): void {
   const nodes = nodesOf(world);
   if (nodes.length === 0) return;
   const { nodeId, incarnation } = pick(random, nodes);
@@ -202,7 +202,7 @@ function accident(world: World, random: Random): void {
 }
 
 /** The node of a copy says that it does not have it. */
-function loseFiles(world: World, random: Random): void {
+function loseFiles(world: PlacementCluster, random: Random): void {
   const { copies } = world.cluster.shard(stuckIndex);
   const copy = pick(random, copies);
   if (copy.allocationId === "" || copy.state === "INITIALIZING") return;
@@ -212,7 +212,7 @@ function loseFiles(world: World, random: Random): void {
 }
 
 /** A copy that would initialize fails until the allocator gives up. */
-function failOften(world: World): void {
+function failOften(world: PlacementCluster): void {
   for (let tries = 0; tries < 6; tries += 1) {
     world.placeOnce();
     const copy = world.cluster

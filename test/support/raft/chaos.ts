@@ -14,7 +14,7 @@ import type {
   MembershipStep,
   RaftConfig,
 } from "../../../src/raft/types.js";
-import { SimCluster } from "./cluster.js";
+import { RaftCoreCluster } from "./raft-core-cluster.js";
 import type { SimMember } from "./member.js";
 
 /** What happened in a run, to see that a suite of runs reaches everything. */
@@ -95,7 +95,7 @@ function drawConfig(random: Random): Partial<RaftConfig> {
 
 /** See the file comment. */
 export class Chaos implements ChaosActions {
-  readonly cluster: SimCluster;
+  readonly cluster: RaftCoreCluster;
   readonly counts: ChaosCounts = {};
   readonly #random: Random;
   readonly #ids: readonly MemberId[];
@@ -112,7 +112,7 @@ export class Chaos implements ChaosActions {
       return Math.ceil(weight * (factors[this.#random.below(factors.length)] ?? 1));
     });
     this.#ids = [...voters, ...joiners];
-    this.cluster = new SimCluster({ voters, joiners, seed, config: drawConfig(this.#random) });
+    this.cluster = new RaftCoreCluster({ voters, joiners, seed, config: drawConfig(this.#random) });
   }
 
   run(stepCount: number): void {

@@ -14,7 +14,7 @@ import type {
   Message,
   RaftConfig,
 } from "../../../src/raft/types.js";
-import { SimCluster } from "./cluster.js";
+import { RaftCoreCluster } from "./raft-core-cluster.js";
 import type { SimMember } from "./member.js";
 
 type Verb = (run: Transcript, words: readonly string[]) => void;
@@ -159,7 +159,7 @@ export function runTranscript(text: string): string {
 
 /** The state of one run; see {@link runTranscript}. */
 class Transcript {
-  cluster: SimCluster = new SimCluster({ voters: [1], seed: 1 });
+  cluster: RaftCoreCluster = new RaftCoreCluster({ voters: [1], seed: 1 });
   readonly slow: Set<MemberId> = new Set();
   #output: string[] = [];
   readonly #appliedPrinted = new Map<MemberId, number>();
@@ -187,7 +187,7 @@ class Transcript {
         config[key as keyof RaftConfig] = value === "on" || (value !== "off" && Number(value));
       }
     }
-    this.cluster = new SimCluster({
+    this.cluster = new RaftCoreCluster({
       voters: lists.get("voters") ?? [],
       learners: lists.get("learners") ?? [],
       joiners: lists.get("joiners") ?? [],

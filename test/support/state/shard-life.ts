@@ -14,12 +14,12 @@ import {
   type ShardRecord,
 } from "../../../src/state/model.js";
 import { failedItem, indexCreate, nodeOffline } from "./commands.js";
-import { TestCluster } from "./test-cluster.js";
+import { StateFixture } from "./state-fixture.js";
 
 const name = "logs";
 
 /** How each situation comes about, on the nodes n1 to n5. */
-export const situations: Readonly<Record<string, (cluster: TestCluster) => void>> = {
+export const situations: Readonly<Record<string, (cluster: StateFixture) => void>> = {
   created: (cluster) => {
     cluster.ok(indexCreate(name, { numberOfReplicas: 1 }));
   },
@@ -73,7 +73,7 @@ export const situations: Readonly<Record<string, (cluster: TestCluster) => void>
 };
 
 /** Everything that can happen; slots and nodes that are not there are a part of it. */
-const happenings: Readonly<Record<string, (cluster: TestCluster) => Command>> = {
+const happenings: Readonly<Record<string, (cluster: StateFixture) => Command>> = {
   "n1 is lost": () => nodeOffline("n1"),
   "n2 is lost": () => nodeOffline("n2"),
   "n3 is lost": () => nodeOffline("n3"),
@@ -120,8 +120,8 @@ export function lifeIn(situation: string): string {
 }
 
 /** A cluster in one of the situations. */
-function inSituation(situation: string): TestCluster {
-  const cluster = TestCluster.withNodes(5);
+function inSituation(situation: string): StateFixture {
+  const cluster = StateFixture.withNodes(5);
   situations[situation]?.(cluster);
   return cluster;
 }
@@ -130,7 +130,7 @@ function inSituation(situation: string): TestCluster {
  * What became of the shard: copies, nodes of the in-sync set, term, superseded copies and steps; or
  * "=" for nothing, or the code of the refusal.
  */
-function outcome(cluster: TestCluster, command: Command): string {
+function outcome(cluster: StateFixture, command: Command): string {
   const before = cluster.state;
   const { result } = cluster.apply(command);
   const item = result.ok ? result.items[0] : result;
@@ -146,8 +146,8 @@ function outcome(cluster: TestCluster, command: Command): string {
 
 function perSlot(
   what: string,
-  make: (cluster: TestCluster, slot: number) => Command,
-): Record<string, (cluster: TestCluster) => Command> {
+  make: (cluster: StateFixture, slot: number) => Command,
+): Record<string, (cluster: StateFixture) => Command> {
   const slots = [0, 1, 2];
   return Object.fromEntries(
     slots.map((slot) => [`${what} ${String(slot)}`, (cluster) => make(cluster, slot)]),
@@ -158,17 +158,17 @@ function place(): { readonly nodeId: string; readonly allocationId: string } {
   return { nodeId: "n4", allocationId: "new" };
 }
 
-function move(cluster: TestCluster, slot: number): void {
+function move(cluster: StateFixture, slot: number): void {
   const to = { nodeId: "n3", allocationId: "target" };
   cluster.ok(cluster.decide(name, { action: "relocate", slot, ...to }));
 }
 
-function decided(cluster: TestCluster, decision: Parameters<TestCluster["decide"]>[1]): Command {
+function decided(cluster: StateFixture, decision: Parameters<StateFixture["decide"]>[1]): Command {
   return cluster.decide(name, decision);
 }
 
 function forced(
-  cluster: TestCluster,
+  cluster: StateFixture,
   action: Extract<Assignment["action"], "stalePrimary" | "emptyPrimary">,
 ): Command {
   const primary = cluster.shard(name).copies.find((copy) => copy.role === "primary");
@@ -176,18 +176,18 @@ function forced(
   return cluster.decide(name, { action, slot: primary?.slot ?? 0, ...to, acceptDataLoss: true });
 }
 
-function idIn(cluster: TestCluster, slot: number): string {
+function idIn(cluster: StateFixture, slot: number): string {
   const copy = cluster.shard(name).copies.find((one) => one.slot === slot);
   return copy === undefined || copy.allocationId === "" ? "none" : copy.allocationId;
 }
 
-function started(cluster: TestCluster, slot: number): Command {
+function started(cluster: StateFixture, slot: number): Command {
   const { primaryTerm } = cluster.shard(name);
   const item = { ...cluster.ref(name), allocationId: idIn(cluster, slot), primaryTerm };
   return { kind: "shard.started", items: [item] };
 }
 
-function failed(cluster: TestCluster, slot: number, reason: ShardFailedItem["reason"]): Command {
+function failed(cluster: StateFixture, slot: number, reason: ShardFailedItem["reason"]): Command {
   const shard = cluster.shard(name);
   const primary = shard.copies.find((copy) => copy.role === "primary");
   const by = { allocationId: primary?.allocationId ?? "", primaryTerm: shard.primaryTerm };

@@ -66,7 +66,7 @@ export class Ledger {
 }
 
 /** Runs a life on a disk until it ends or the disk does. */
-export class Workload {
+export class StorageWorkload {
   readonly ledger: Ledger = new Ledger();
   readonly #disk: MemoryDisk;
   readonly #peer: ReadonlyMap<number, Uint8Array>;

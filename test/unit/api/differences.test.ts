@@ -4,10 +4,10 @@ import { expect, it } from "vitest";
 import { differencesOf } from "../../../src/api/grpc/watch-events.js";
 import type { PastDelta } from "../../../src/state/changes.js";
 import type { Template } from "../../../src/state/template.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 it("differences of templates show every digit of a number", () => {
-  const { state } = new TestCluster();
+  const { state } = new StateFixture();
   const delta: PastDelta = { before: state, after: state, changes: [] };
   const withVersion = (version: string): Template => {
     return { kind: "component", name: "c", body: `{"template":{},"version":${version}}` };

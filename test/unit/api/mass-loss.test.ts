@@ -7,10 +7,10 @@ import { testDeps } from "../../support/api/grpc-harness.js";
 import { TickingClock } from "../../support/api/ticking-clock.js";
 import { createIndex } from "../../support/data-nodes/pictures.js";
 import { nodeOffline } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 it("health and explain show the delay after a mass loss", async () => {
-  const cluster = TestCluster.withNodes(5);
+  const cluster = StateFixture.withNodes(5);
   cluster.ok({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
   createIndex(cluster, "logs", { numberOfReplicas: 3, delayedTimeoutMs: 60_000 });
   for (const [slot, nodeId] of ["n1", "n2", "n3", "n4"].entries()) {

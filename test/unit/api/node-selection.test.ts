@@ -5,9 +5,9 @@ import { selectNodes, type ListedNode } from "../../../src/api/http/node-list.js
 import { runToEnd } from "../../../src/base/steps.js";
 import { countedSteps } from "../../support/counted-steps.js";
 import { nodeRegister } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
-const cluster = new TestCluster();
+const cluster = new StateFixture();
 const { attributes } = nodeRegister("a");
 cluster.ok(nodeRegister("data-1", { attributes: { ...attributes, labels: { rack: "r1" } } }));
 const record = cluster.state.nodes.get("data-1");

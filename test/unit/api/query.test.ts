@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { choiceOf, durationMsOf, flagOf, queryOf } from "../../../src/api/http/parameters.js";
 import { selectIndices } from "../../../src/api/http/index-selection.js";
 import { indexCreate } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 describe("parameters", () => {
   it("are read, the last of repeated ones counts, unknown ones are refused", () => {
@@ -51,7 +51,7 @@ describe("parameters", () => {
 
 describe("index expressions", () => {
   const select = (expression: string, among: readonly string[]): readonly string[] => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     for (const name of among) cluster.ok(indexCreate(name));
     const steps = selectIndices(expression, {}, cluster.state);
     for (;;) {

@@ -4,15 +4,15 @@ import { expect, it } from "vitest";
 import { recoveriesOf, type Recovery } from "../../../src/api/http/recoveries.js";
 import { nodeOffline } from "../../support/state/commands.js";
 import { situations } from "../../support/state/shard-life.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 function textOf({ isPrimary, isDone, type, source, target }: Recovery): string {
   const nodes = `${source?.id ?? ""}>${target.id}`;
   return [isPrimary ? "primary" : "replica", nodes, type, isDone ? "done" : "runs"].join(" ");
 }
 
-function recoveriesIn(situation: string, then: (cluster: TestCluster) => void): readonly string[] {
-  const cluster = TestCluster.withNodes(5);
+function recoveriesIn(situation: string, then: (cluster: StateFixture) => void): readonly string[] {
+  const cluster = StateFixture.withNodes(5);
   situations[situation]?.(cluster);
   then(cluster);
   const { state } = cluster;
@@ -21,7 +21,7 @@ function recoveriesIn(situation: string, then: (cluster: TestCluster) => void): 
   return [...recoveriesOf(index, { state, figures: new Map() })].map(textOf);
 }
 
-const completeMove = (cluster: TestCluster): void => {
+const completeMove = (cluster: StateFixture): void => {
   cluster.start("logs", 2);
 };
 
@@ -52,7 +52,7 @@ it("a moved copy came from its former node, and a moved replica from the primary
 });
 
 it("a promoted copy came from the former primary", () => {
-  const lose = (cluster: TestCluster): void => {
+  const lose = (cluster: StateFixture): void => {
     cluster.ok(nodeOffline("n1"));
   };
   expect(recoveriesIn("started", lose)).toEqual(["primary n1>n2 PEER done"]);
@@ -65,7 +65,7 @@ it.each([
     ["primary >n1 EMPTY_STORE done", "replica n1>n2 PEER done"],
   ],
 ])("copies keep their sources after swaps to the slots %j", (slots, texts) => {
-  const swap = (cluster: TestCluster): void => {
+  const swap = (cluster: StateFixture): void => {
     for (const slot of slots) cluster.ok(cluster.decide("logs", { action: "swapPrimary", slot }));
   };
   expect(recoveriesIn("started", swap)).toEqual(texts);

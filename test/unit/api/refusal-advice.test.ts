@@ -7,12 +7,12 @@ import { toAdvice } from "../../../src/api/grpc/allocation-convert.js";
 import { adviseShard } from "../../support/placement/at-once.js";
 import { createIndex } from "../../support/data-nodes/pictures.js";
 import { nodeOffline } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 const ref = { indexName: "logs", shard: 0 };
 
 it("leads to the log of a node that is healthy, and brings back one that is not", () => {
-  const cluster = TestCluster.withNodes(1);
+  const cluster = StateFixture.withNodes(1);
   createIndex(cluster, "logs", { numberOfReplicas: 0 });
   const textsWith = (isRefused: boolean): readonly (string | undefined)[] => {
     const leaderStats = { ...noLeaderStats, isRefused: () => isRefused };

@@ -15,7 +15,7 @@ import {
   serviceOf,
   SimulatedRollout,
 } from "../../support/cli/simulated-rollout.js";
-import { Harness } from "../../support/data-nodes/harness.js";
+import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 
 const command = "-- restart {node}";
 
@@ -279,7 +279,7 @@ describe("the rollout stops", () => {
   });
 
   it("before Go nodes, which have no replicas and no process UUID", async () => {
-    const leader = await Harness.leading({ go: 2 });
+    const leader = await LeaderFixture.start({ go: 2 });
     await leader.createIndex("logs", { numberOfShards: 2, numberOfReplicas: 1 });
     await leader.clock.advance(2_000);
     const run = async (line: string): Promise<SimulatedRollout> => {

@@ -6,12 +6,12 @@ import { AbandonedCopies } from "../../../src/data-nodes/abandoned-copies.js";
 import { limits } from "../../../src/data-nodes/limits.js";
 import type { Command } from "../../../src/state/commands.js";
 import type { FakeDataNode } from "../../support/data-nodes/fake-data-node.js";
-import { Harness } from "../../support/data-nodes/harness.js";
+import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 
 type Received = FakeDataNode["received"][number];
 
 interface Scene {
-  readonly harness: Harness;
+  readonly harness: LeaderFixture;
   readonly node: FakeDataNode;
   /** The first order to create the replica. */
   readonly order: Received;
@@ -23,7 +23,7 @@ function replicas(numberOfReplicas: number): Command {
 
 /** Orders a replica, and ends it with `ending`. */
 async function afterEnd(ending: Command, { starts }: { starts: boolean }): Promise<Scene> {
-  const harness = await Harness.leading({ capable: 2 });
+  const harness = await LeaderFixture.start({ capable: 2 });
   await harness.createIndex("logs", { numberOfReplicas: 0 });
   await harness.clock.advance(5_000);
   const node = harness.node(harness.copies("logs")[0]?.nodeId === "n1" ? "n2" : "n1");
@@ -71,7 +71,7 @@ describe.each<[string, Command]>([
 });
 
 it("requests a report after an order that was sent before the node registered again", async () => {
-  const harness = await Harness.leading({ capable: 1 });
+  const harness = await LeaderFixture.start({ capable: 1 });
   const node = harness.node("n1");
   await harness.clock.advance(5_000);
   node.answerMs = 400;

@@ -11,7 +11,7 @@ import type {
 import { MasterError } from "../../../src/base/errors.js";
 import { limits } from "../../../src/data-nodes/limits.js";
 import type { ShardAssign } from "../../../src/state/commands/shard-assign.js";
-import { Harness } from "../../support/data-nodes/harness.js";
+import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 import { intentSet } from "../../support/state/commands.js";
 
 /** A planner that answers when the test says so. */
@@ -58,13 +58,13 @@ class SlowPlanner implements PlannerPort {
 
 async function leading(
   capable: number,
-): Promise<{ readonly harness: Harness; readonly planner: SlowPlanner }> {
+): Promise<{ readonly harness: LeaderFixture; readonly planner: SlowPlanner }> {
   const planner = new SlowPlanner();
-  const harness = await Harness.leading({ capable, startPlanner: () => planner });
+  const harness = await LeaderFixture.start({ capable, startPlanner: () => planner });
   return { harness, planner };
 }
 
-function assigned(harness: Harness): ShardAssign[] {
+function assigned(harness: LeaderFixture): ShardAssign[] {
   return harness.plane.proposed.filter((command) => command.kind === "shard.assign");
 }
 
@@ -255,7 +255,7 @@ describe("the allocator", () => {
 
 describe("the allocator with the real planner", () => {
   it("moves nothing when a node restarts within the delay, and hands its roles back in place", async () => {
-    const harness = await Harness.leading({ capable: 4 });
+    const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("docs", { numberOfShards: 8, numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
     const copiesOf = (): string[] =>
@@ -283,7 +283,7 @@ describe("the allocator with the real planner", () => {
   });
 
   it("empties a node onto disks that are nearly full by what they hold now", async () => {
-    const harness = await Harness.leading({ capable: 1 });
+    const harness = await LeaderFixture.start({ capable: 1 });
     await harness.createIndex("docs", {});
     await harness.clock.advance(1_000);
     const disks = { n1: 100, n2: 740, n3: 780 };
@@ -305,7 +305,7 @@ describe("the allocator with the real planner", () => {
   });
 
   it("goes on with a drain when a disk has room again, however little came free", async () => {
-    const harness = await Harness.leading({ capable: 2 });
+    const harness = await LeaderFixture.start({ capable: 2 });
     await harness.createIndex("docs", {});
     await harness.clock.advance(5_000);
     const { nodeId } = harness.plane.cluster.copy("docs", 0);
@@ -323,7 +323,7 @@ describe("the allocator with the real planner", () => {
   });
 
   it("empties a node that is drained, and comes to rest", async () => {
-    const harness = await Harness.leading({ capable: 4 });
+    const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("docs", { numberOfShards: 8, numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
     await harness.propose(intentSet("n2", { intent: "drain" }));

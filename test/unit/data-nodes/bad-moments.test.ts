@@ -2,15 +2,15 @@
 import { expect, it } from "vitest";
 
 import { limits } from "../../../src/data-nodes/limits.js";
-import { Harness } from "../../support/data-nodes/harness.js";
+import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 
-async function leading(): Promise<Harness> {
-  const harness = await Harness.leading({ capable: 3 });
+async function leading(): Promise<LeaderFixture> {
+  const harness = await LeaderFixture.start({ capable: 3 });
   await harness.clock.advance(5_000);
   return harness;
 }
 
-function lastSeenMs(harness: Harness): number {
+function lastSeenMs(harness: LeaderFixture): number {
   return harness.controller.lastSeenMs("n1") ?? 0;
 }
 

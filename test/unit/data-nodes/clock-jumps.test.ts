@@ -3,7 +3,7 @@
  * counts by a clock that only goes on.
  */
 import { describe, expect, it } from "vitest";
-import { Harness } from "../../support/data-nodes/harness.js";
+import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 import { intentSet } from "../../support/state/commands.js";
 
 const secondMs = 1_000;
@@ -12,8 +12,8 @@ const copies = { numberOfShards: 3, numberOfReplicas: 1, delayedTimeoutMs: 15 * 
 const restart = { intent: "restart" } as const;
 
 /** Each of two indices has lost copies: n1 restarts as announced, n2 is gone. */
-async function beforeTheJump(): Promise<Harness> {
-  const harness = await Harness.leading({ capable: 4 });
+async function beforeTheJump(): Promise<LeaderFixture> {
+  const harness = await LeaderFixture.start({ capable: 4 });
   harness.plane.useClock(harness.clock);
   for (const [name, without] of Object.entries({ restarted: "n2", lost: "n1" })) {
     const custom = { "index.routing.allocation.exclude._id": without };
@@ -35,7 +35,7 @@ async function beforeTheJump(): Promise<Harness> {
 }
 
 /** Everything that is proposed from now on, with the second in which it was. */
-async function decisionsOf(harness: Harness, lastsMs: number): Promise<string[]> {
+async function decisionsOf(harness: LeaderFixture, lastsMs: number): Promise<string[]> {
   const seen: string[] = [];
   const { proposed } = harness.plane;
   const startMs = harness.clock.monotonicMs();
@@ -67,7 +67,7 @@ describe("a clock that jumps", () => {
   });
 
   it("leaves the next leader what is left of an announced restart", async () => {
-    const harness = await Harness.leading({ capable: 1 });
+    const harness = await LeaderFixture.start({ capable: 1 });
     const { clock, plane } = harness;
     plane.useClock(clock);
     const isAnnounced = (): boolean => plane.cluster.state.intents.size === 1;

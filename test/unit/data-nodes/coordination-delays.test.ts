@@ -6,18 +6,18 @@ import { createRandom } from "../../../src/base/random.js";
 import { runToEnd } from "../../../src/base/steps.js";
 import { explainShardInSteps } from "../../../src/placement/explain/explain.js";
 import { checkRestartInSteps } from "../../../src/placement/explain/safe-to-restart.js";
-import { Harness } from "../../support/data-nodes/harness.js";
+import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 import { intentSet } from "../../support/state/commands.js";
 
-async function join(harness: Harness, nodeId: string): Promise<void> {
+async function join(harness: LeaderFixture, nodeId: string): Promise<void> {
   const node = harness.addNode(nodeId, true);
   node.engineKind = "sqlite-1";
   await harness.join(node);
 }
 
 /** Coordination nodes have called e1, and reach all nodes. */
-async function withCoordinationNodes(nodesCount: number): Promise<Harness> {
-  const harness = await Harness.leading({ isUpgraded: true });
+async function withCoordinationNodes(nodesCount: number): Promise<LeaderFixture> {
+  const harness = await LeaderFixture.start({ isUpgraded: true });
   harness.plane.useClock(harness.clock);
   harness.plane.cluster.isThorough = false;
   for (let n = 1; n <= nodesCount; n += 1) await join(harness, `e${String(n)}`);
@@ -27,7 +27,7 @@ async function withCoordinationNodes(nodesCount: number): Promise<Harness> {
 }
 
 async function create(
-  harness: Harness,
+  harness: LeaderFixture,
   shards: number,
   replicas: number,
   name = "logs",
@@ -36,7 +36,7 @@ async function create(
   await harness.clock.advance(2_000);
 }
 
-function leaderOf({ controller }: Harness): LeaderContext {
+function leaderOf({ controller }: LeaderFixture): LeaderContext {
   const queries = controller.leader();
   return {
     view: assertDefined(queries.view(), "this member leads"),

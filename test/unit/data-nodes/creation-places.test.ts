@@ -1,15 +1,15 @@
 /** A leader that creates indices: their copies are assigned at once and start together. */
 import { describe, expect, it } from "vitest";
 import type { Command } from "../../../src/state/commands.js";
-import { Harness } from "../../support/data-nodes/harness.js";
+import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 
 const tenByTwo = { numberOfShards: 10, numberOfReplicas: 1 };
 
-function proposed(harness: Harness, kind: Command["kind"]): readonly Command[] {
+function proposed(harness: LeaderFixture, kind: Command["kind"]): readonly Command[] {
   return harness.plane.proposed.filter((command) => command.kind === kind);
 }
 
-function moves(harness: Harness): number {
+function moves(harness: LeaderFixture): number {
   return harness.plane.proposed
     .flatMap((command) => (command.kind === "shard.assign" ? command.assignments : []))
     .filter(({ action }) => action === "relocate" || action === "swapPrimary").length;
@@ -17,7 +17,7 @@ function moves(harness: Harness): number {
 
 describe("a new index in an upgraded cluster", () => {
   it("has all copies after one entry that creates and one that starts them", async () => {
-    const harness = await Harness.leading({ capable: 3, isUpgraded: true });
+    const harness = await LeaderFixture.start({ capable: 3, isUpgraded: true });
     await harness.createIndex("logs", tenByTwo);
     expect(harness.states("logs")).toBe("STARTED 20");
     expect(proposed(harness, "shard.assign")).toEqual([]);
@@ -28,7 +28,7 @@ describe("a new index in an upgraded cluster", () => {
 
   it("records the same reason for each copy as the allocation loop", async () => {
     const reasons = async (isUpgraded: boolean): Promise<ReadonlySet<string>> => {
-      const harness = await Harness.leading({ capable: 3, isUpgraded });
+      const harness = await LeaderFixture.start({ capable: 3, isUpgraded });
       await harness.createIndex("logs", { numberOfShards: 2 });
       const { moves: records } = harness.plane.cluster.state;
       return new Set(
@@ -41,7 +41,7 @@ describe("a new index in an upgraded cluster", () => {
   });
 
   it("is placed by the allocation loop while the cluster is not upgraded", async () => {
-    const harness = await Harness.leading({ capable: 3 });
+    const harness = await LeaderFixture.start({ capable: 3 });
     await harness.createIndex("logs", tenByTwo);
     await harness.clock.advance(2_000);
     expect(harness.states("logs")).toBe("STARTED 20");
@@ -49,7 +49,7 @@ describe("a new index in an upgraded cluster", () => {
   });
 
   it("gets its copies on other nodes if the chosen ones leave before the entry", async () => {
-    const harness = await Harness.leading({ capable: 4, isUpgraded: true });
+    const harness = await LeaderFixture.start({ capable: 4, isUpgraded: true });
     const creation = harness.createIndex("logs", tenByTwo);
     harness.node("n4").kill();
     await creation;
@@ -60,7 +60,7 @@ describe("a new index in an upgraded cluster", () => {
 });
 
 describe("replicas of a new index", () => {
-  function sources(harness: Harness): ReadonlySet<string> {
+  function sources(harness: LeaderFixture): ReadonlySet<string> {
     const assigned = harness.plane.proposed.flatMap((command) =>
       command.kind === "shard.assign" ? command.assignments : [],
     );
@@ -68,7 +68,7 @@ describe("replicas of a new index", () => {
   }
 
   it("are created with their primaries, however many of these a node may create", async () => {
-    const harness = await Harness.leading({ capable: 3, isUpgraded: true });
+    const harness = await LeaderFixture.start({ capable: 3, isUpgraded: true });
     const name = "cluster.routing.allocation.node_initial_primaries_recoveries";
     await harness.propose({ kind: "cluster.settings", changes: { [name]: "1" } });
     await harness.createIndex("logs", tenByTwo);
@@ -78,7 +78,7 @@ describe("replicas of a new index", () => {
   });
 
   it("are created with their primaries if the index is too large for its first entry", async () => {
-    const harness = await Harness.leading({ capable: 3, isUpgraded: true });
+    const harness = await LeaderFixture.start({ capable: 3, isUpgraded: true });
     await harness.createIndex("logs", { numberOfShards: 150, numberOfReplicas: 1 });
     await harness.clock.advance(1_000);
     expect(harness.states("logs")).toBe("STARTED 300");
@@ -88,7 +88,7 @@ describe("replicas of a new index", () => {
 
 describe("a replica whose node is slow", () => {
   it("is cancelled after a short time and recovers soon after", async () => {
-    const harness = await Harness.leading({ capable: 2, isUpgraded: true });
+    const harness = await LeaderFixture.start({ capable: 2, isUpgraded: true });
     harness.node("n2").answerMs = 700;
     await harness.createIndex("logs", { numberOfReplicas: 1 });
     const primary = harness.copies("logs")[0];
@@ -105,7 +105,7 @@ describe("a replica whose node is slow", () => {
 describe("many indices created at once", () => {
   it("are placed in balance, so that nothing moves afterwards", async () => {
     for (const nodes of [3, 4, 5]) {
-      const harness = await Harness.leading({ capable: nodes, isUpgraded: true });
+      const harness = await LeaderFixture.start({ capable: nodes, isUpgraded: true });
       const names = Array.from({ length: 40 }, (_, i) => `logs${String(i)}`);
       await Promise.all(names.map((name) => harness.createIndex(name, { numberOfReplicas: 1 })));
       await harness.clock.advance(20_000);

@@ -5,8 +5,8 @@ import type { Command } from "../../../src/state/commands.js";
 import { limits } from "../../../src/data-nodes/limits.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { casesCount } from "../../support/cases.js";
-import { Harness } from "../../support/data-nodes/harness.js";
-import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
+import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 import type { SimulatedMachine, SimulatedNode } from "../../support/devnode/simulated-node.js";
 
 const keepFor = "cluster.indices.keep_deleted_for";
@@ -15,8 +15,8 @@ async function clusterOf(
   count: number,
   machine: SimulatedMachine = {},
   seed = 1,
-): Promise<SimulatedCluster> {
-  const cluster = await SimulatedCluster.withNodes(seed, 0);
+): Promise<DevNodeCluster> {
+  const cluster = await DevNodeCluster.withNodes(seed, 0);
   cluster.plane.useClock(cluster.clock);
   cluster.plane.cluster.isThorough = false;
   await propose(cluster, { kind: "cluster.upgrade", featureVersion: featureVersionMax });
@@ -31,34 +31,30 @@ function startLater(node: SimulatedNode): void {
 }
 
 /** Returns the UUID of the index that the command has changed. */
-async function propose({ plane }: SimulatedCluster, command: Command): Promise<string> {
+async function propose({ plane }: DevNodeCluster, command: Command): Promise<string> {
   const { result } = await plane.propose(command, { deadlineMs: undefined, origin: "test" });
   if (!result.ok) throw new Error(result.message);
   return result.indexUuid;
 }
 
-async function write(cluster: SimulatedCluster, name: string, id: string): Promise<boolean> {
+async function write(cluster: DevNodeCluster, name: string, id: string): Promise<boolean> {
   const written = cluster.write(name, 0, { id, body: id });
   await cluster.clock.passUntil(() => cluster.writesUnderWay === 0, 20_000);
   return written;
 }
 
-async function createAndDelete(
-  cluster: SimulatedCluster,
-  name: string,
-  shards = 1,
-): Promise<string> {
+async function createAndDelete(cluster: DevNodeCluster, name: string, shards = 1): Promise<string> {
   await cluster.createIndex(name, shards, Math.min(1, cluster.nodes.size - 1));
   expect(await cluster.untilComplete(name)).toBe(true);
   expect(await write(cluster, name, "first")).toBe(true);
   return propose(cluster, { kind: "index.delete", name });
 }
 
-function undelete(cluster: SimulatedCluster, uuid: string): Promise<string> {
+function undelete(cluster: DevNodeCluster, uuid: string): Promise<string> {
   return propose(cluster, { kind: "index.undelete", uuid, withoutAliases: false });
 }
 
-function namesOnNodes({ nodes }: SimulatedCluster): string[] {
+function namesOnNodes({ nodes }: DevNodeCluster): string[] {
   const held = [...nodes.values()].flatMap((node) => node.heldShards());
   return [...new Set(held.map(({ indexName }) => indexName))].sort();
 }
@@ -222,7 +218,7 @@ const excluded = "cluster.routing.allocation.exclude._id";
 
 describe("deleted indices", () => {
   it("return on a Go data node, also after its restart", async () => {
-    const harness = await Harness.leading({ go: 1, isUpgraded: true });
+    const harness = await LeaderFixture.start({ go: 1, isUpgraded: true });
     await harness.createIndex("logs", { numberOfShards: 2, numberOfReplicas: 0 });
     await harness.clock.advance(3_000);
     const { uuid } = harness.plane.cluster.index("logs");
@@ -237,7 +233,7 @@ describe("deleted indices", () => {
   });
 
   it("no longer block their name on a Go data node whose files were removed", async () => {
-    const harness = await Harness.leading({ go: 1, isUpgraded: true });
+    const harness = await LeaderFixture.start({ go: 1, isUpgraded: true });
     const node = harness.node("g1");
     for (let round = 0; round < 2; round += 1) {
       await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
@@ -252,7 +248,7 @@ describe("deleted indices", () => {
   });
 
   it("are purged at once for a new index with their name if nodes lack index_uuids", async () => {
-    const harness = await Harness.leading({ capable: 1, isUpgraded: true });
+    const harness = await LeaderFixture.start({ capable: 1, isUpgraded: true });
     for (let round = 0; round < 2; round += 1) {
       await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
       await harness.clock.advance(100);
@@ -263,7 +259,7 @@ describe("deleted indices", () => {
   });
 
   it("are purged, the oldest first, if there are too many", async () => {
-    const harness = await Harness.leading({ capable: 1, isUpgraded: true });
+    const harness = await LeaderFixture.start({ capable: 1, isUpgraded: true });
     await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
     await harness.clock.advance(1_000);
     await harness.propose({ kind: "index.delete", name: "logs" });

@@ -1,13 +1,13 @@
 /** The leader ends settings and deleted indices at their time, whatever happens to clocks. */
 import { describe, expect, it } from "vitest";
 
-import { Harness } from "../../support/data-nodes/harness.js";
+import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 
 const enable = "cluster.routing.allocation.enable";
 const minuteMs = 60_000;
 
-async function switchedOff(): Promise<Harness> {
-  const harness = await Harness.leading({ capable: 1, isUpgraded: true });
+async function switchedOff(): Promise<LeaderFixture> {
+  const harness = await LeaderFixture.start({ capable: 1, isUpgraded: true });
   harness.plane.useClock(harness.clock);
   const changes = { [enable]: "none" };
   await harness.propose({ kind: "cluster.settings", changes, expiresInMs: 10 * minuteMs });
@@ -41,7 +41,7 @@ describe("allocation that is switched off for ten minutes", () => {
 
 describe("a wall clock that jumps ahead by days", () => {
   it("does not delay an expiry under a later leader with the right time", async () => {
-    const harness = await Harness.leading({ isUpgraded: true });
+    const harness = await LeaderFixture.start({ isUpgraded: true });
     harness.plane.useClock(harness.clock);
     harness.clock.wallAheadMs = 3 * 24 * 60 * minuteMs;
     await harness.propose({ kind: "cluster.settings", changes: { a: "1" }, expiresInMs: minuteMs });
@@ -54,7 +54,7 @@ describe("a wall clock that jumps ahead by days", () => {
   });
 
   it("ends no setting and purges no index", async () => {
-    const harness = await Harness.leading({ capable: 1, isUpgraded: true });
+    const harness = await LeaderFixture.start({ capable: 1, isUpgraded: true });
     harness.plane.useClock(harness.clock);
     await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
     await harness.clock.advance(1_000);

@@ -7,12 +7,12 @@ import type { Command } from "../../../src/state/commands.js";
 import type { ShardStartedItem } from "../../../src/state/commands/shard-reports.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { indexCreate, nodeRegister } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 const key = "logs/0";
 const capabilities = ["empty_replicas", "fencing", "peer_recovery"] as const;
 
-let cluster: TestCluster;
+let cluster: StateFixture;
 let view: ClusterView;
 let clock: VirtualClock;
 let starts: NewShardStartGate;
@@ -34,7 +34,7 @@ function item(slot: number): ShardStartedItem {
 }
 
 beforeEach(() => {
-  cluster = new TestCluster();
+  cluster = new StateFixture();
   cluster.upgrade();
   for (const nodeId of ["n1", "n2", "n3"]) cluster.ok(nodeRegister(nodeId, { capabilities }));
   const places = ["n1", "n2", "n3"].map((nodeId, slot) => {

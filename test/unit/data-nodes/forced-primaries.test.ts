@@ -12,7 +12,7 @@ import type { ReportedShard } from "../../../src/data-nodes/data-node.js";
 import type { Command } from "../../../src/state/commands.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { nodeOffline, nodeRegister } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 import {
   createIndex,
   pictureOf,
@@ -21,7 +21,7 @@ import {
 } from "../../support/data-nodes/pictures.js";
 
 interface Forced {
-  readonly cluster: TestCluster;
+  readonly cluster: StateFixture;
   readonly allocationId: string;
   /** The lost primary, as its node n1 would report it. */
   readonly lost: ReportedShard;
@@ -31,7 +31,7 @@ interface Forced {
 
 /** A shard whose only complete copy went with n1, and whose primary is forced onto a node. */
 function force(action: "stalePrimary" | "emptyPrimary", nodeId: string): Forced {
-  const cluster = TestCluster.withNodes(3);
+  const cluster = StateFixture.withNodes(3);
   cluster.startedIndex("logs", 1);
   const old = reportedCopy(cluster, "logs", 1);
   cluster.ok(nodeOffline("n2"));
@@ -78,7 +78,7 @@ describe("a primary that is forced", () => {
   it("is made empty with the loss accepted, and only then", () => {
     const forced = force("emptyPrimary", "n3");
     expect(look(forced, "n3", []).order).toMatchObject({ source: "empty", acceptDataLoss: true });
-    const fresh = TestCluster.withNodes(1);
+    const fresh = StateFixture.withNodes(1);
     createIndex(fresh, "new");
     fresh.assign("new", 0, "n1");
     const { order } = reconcileShard(pictureOf(fresh, "n1", []), "new/0");
@@ -128,7 +128,7 @@ describe("a write block", () => {
   );
 
   it.each(blocks)("%s is told to the primary, once, and taken back", (name) => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const primary = reportedCopy(cluster, "logs", 0, { writeBlocked: false });
     const replica = reportedCopy(cluster, "logs", 1, { writeBlocked: false });
@@ -163,7 +163,7 @@ describe("a write block", () => {
   };
 
   it.each(Object.entries(blockers))("reaches a lost primary in %s", (_, blocker) => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const lost = reportedCopy(cluster, "logs", 0, { writeBlocked: false });
     cluster.ok(nodeOffline("n1"));
@@ -190,7 +190,7 @@ describe("a write block", () => {
   });
 
   it("lies on a closed index, and on nothing that was just made or deleted", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const before = cluster.index("logs");
     cluster.ok({ kind: "index.state", name: "logs", state: "closed" });

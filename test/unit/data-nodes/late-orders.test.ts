@@ -5,11 +5,11 @@ import type { ReportedShard } from "../../../src/data-nodes/data-node.js";
 import { shardDispositionOf } from "../../../src/data-nodes/shard-fate.js";
 import { createIndex, pictureOf, reported } from "../../support/data-nodes/pictures.js";
 import { nodeOffline } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 /** The replica on n2 was cancelled, its slot is on n3, and n2 has confirmed that it has no files. */
-function afterCancellation(): { readonly cluster: TestCluster; readonly late: ReportedShard } {
-  const cluster = TestCluster.withNodes(3);
+function afterCancellation(): { readonly cluster: StateFixture; readonly late: ReportedShard } {
+  const cluster = StateFixture.withNodes(3);
   createIndex(cluster, "logs", { numberOfReplicas: 1 });
   cluster.assign("logs", 0, "n1");
   cluster.start("logs", 0);
@@ -23,7 +23,7 @@ function afterCancellation(): { readonly cluster: TestCluster; readonly late: Re
   return { cluster, late: reported("logs", 0, copy) };
 }
 
-function kindOn(cluster: TestCluster, nodeId: string, entry: ReportedShard): string {
+function kindOn(cluster: StateFixture, nodeId: string, entry: ReportedShard): string {
   return shardDispositionOf(pictureOf(cluster, nodeId, [entry]), entry).kind;
 }
 
@@ -46,7 +46,7 @@ it("leaves a copy dangling if the history has no cancellation of it on this node
 
 describe("files on a node that was forced to open an old copy", () => {
   function force(
-    cluster: TestCluster,
+    cluster: StateFixture,
     action: "stalePrimary" | "emptyPrimary",
     nodeId: string,
   ): string {
@@ -58,7 +58,7 @@ describe("files on a node that was forced to open an old copy", () => {
 
   /** The operator gives up the old copy on n2, and starts an empty primary on n3. */
   function afterSecondForce(): {
-    readonly cluster: TestCluster;
+    readonly cluster: StateFixture;
     readonly cancelled: ReportedShard;
     readonly stale: ReportedShard;
   } {

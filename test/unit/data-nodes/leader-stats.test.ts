@@ -13,7 +13,7 @@ import type { DataNodeClient } from "../../../src/data-nodes/data-node-calls.js"
 import { limits } from "../../../src/data-nodes/limits.js";
 import { VersionWatch } from "../../../src/data-nodes/node-checks.js";
 import { nodeRegister } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 const disk = (usedBytes: number, totalBytes = 1_000): Parameters<typeof isDiskChanged>[0] => ({
   totalBytes,
@@ -109,7 +109,7 @@ describe("versions", () => {
   };
 
   function trackers(...versions: readonly string[]): NodeTracker[] {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     return versions.map((version, at) => {
       const nodeId = `n${String(at)}`;
       const { attributes } = nodeRegister(nodeId);

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 
 import type { Command } from "../../../src/state/commands.js";
-import { Harness } from "../../support/data-nodes/harness.js";
+import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 
 const blocks: Record<string, Command> = {
   "a block of the cluster": {
@@ -17,7 +17,7 @@ const blocks: Record<string, Command> = {
 };
 
 it.each(Object.entries(blocks))("%s reaches a primary within 13 s", async (_, command) => {
-  const harness = await Harness.leading({ capable: 1, isUpgraded: true });
+  const harness = await LeaderFixture.start({ capable: 1, isUpgraded: true });
   await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
   await harness.clock.advance(5_000);
   const node = harness.node("n1");
@@ -30,7 +30,7 @@ it.each(Object.entries(blocks))("%s reaches a primary within 13 s", async (_, co
 });
 
 it("a node has 30 s to create a copy", async () => {
-  const harness = await Harness.leading({ capable: 1 });
+  const harness = await LeaderFixture.start({ capable: 1 });
   await harness.clock.advance(5_000);
   harness.node("n1").lostOrdersCount = 1;
   await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });

@@ -4,19 +4,19 @@ import { describe, expect, it } from "vitest";
 import { MasterError } from "../../../src/base/errors.js";
 import { clusterHealth } from "../../../src/state/health.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
-import { Harness } from "../../support/data-nodes/harness.js";
+import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 
 const attributes = "cluster.routing.allocation.awareness.attributes";
 
-async function upgraded(capable: number): Promise<Harness> {
-  const harness = await Harness.leading({ capable });
+async function upgraded(capable: number): Promise<LeaderFixture> {
+  const harness = await LeaderFixture.start({ capable });
   harness.plane.cluster.upgrade();
   harness.plane.lead(true);
   await harness.clock.advance(2_000);
   return harness;
 }
 
-function health(harness: Harness): string {
+function health(harness: LeaderFixture): string {
   const { status, redShards } = clusterHealth(harness.plane.cluster.state);
   return `${status} ${String(redShards)}`;
 }
@@ -55,7 +55,7 @@ describe("a new index", () => {
   });
 
   it("is red without a data node if it is older than the feature version of the cluster", async () => {
-    const harness = await Harness.leading({ capable: 0 });
+    const harness = await LeaderFixture.start({ capable: 0 });
     await harness.createIndex("logs", { numberOfShards: 2 });
     await harness.clock.advance(1_000);
     expect(health(harness)).toBe("YELLOW 0");
@@ -65,7 +65,7 @@ describe("a new index", () => {
   });
 
   it("is red without a data node, although the first proposal about it failed", async () => {
-    const harness = await Harness.leading({ capable: 0 });
+    const harness = await LeaderFixture.start({ capable: 0 });
     const { plane } = harness;
     const propose = plane.propose.bind(plane);
     let failuresCount = 0;
@@ -124,7 +124,7 @@ describe("a new index", () => {
   });
 
   it("is as before while members of an earlier version may be there", async () => {
-    const harness = await Harness.leading({ capable: 1 });
+    const harness = await LeaderFixture.start({ capable: 1 });
     await harness.propose({ kind: "cluster.settings", changes: { [attributes]: "rack" } });
     await harness.createIndex("logs", { numberOfShards: 1 });
     await harness.clock.advance(5_000);

@@ -3,33 +3,33 @@ import { describe, expect, it } from "vitest";
 import { floodBlockSetting } from "../../../src/state/settings-table.js";
 import { limits } from "../../../src/data-nodes/limits.js";
 import { intentKey } from "../../../src/state/model.js";
-import { Harness } from "../../support/data-nodes/harness.js";
+import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 import { intentSet } from "../../support/state/commands.js";
 
 const totalBytes = 1_000;
 
-async function withNodes(count: number): Promise<Harness> {
-  const harness = await Harness.leading({ capable: count });
+async function withNodes(count: number): Promise<LeaderFixture> {
+  const harness = await LeaderFixture.start({ capable: count });
   for (let n = 1; n <= count; n += 1) fill(harness, `n${String(n)}`, 100);
   await harness.clock.advance(3_000);
   return harness;
 }
 
-function fill(harness: Harness, nodeId: string, usedBytes: number): void {
+function fill(harness: LeaderFixture, nodeId: string, usedBytes: number): void {
   harness.node(nodeId).disk = { totalBytes, usedBytes };
 }
 
-function isBlocked(harness: Harness, name: string): boolean {
+function isBlocked(harness: LeaderFixture, name: string): boolean {
   return harness.plane.cluster.index(name).settings.custom[floodBlockSetting] === "true";
 }
 
 /** How often a setting of an index was proposed. */
-function settingsProposed(harness: Harness): number {
+function settingsProposed(harness: LeaderFixture): number {
   return harness.plane.proposed.filter((command) => command.kind === "index.settings").length;
 }
 
 /** An index with its only copy on this node. */
-async function indexOn(harness: Harness, name: string, nodeId: string): Promise<void> {
+async function indexOn(harness: LeaderFixture, name: string, nodeId: string): Promise<void> {
   const custom = { "index.routing.allocation.require._id": nodeId };
   await harness.createIndex(name, { numberOfShards: 1, custom });
   await harness.clock.advance(2_000);
@@ -101,7 +101,7 @@ describe("the flood stage", () => {
   });
 
   it("lifts the block although another node of the index reports no disk", async () => {
-    const harness = await Harness.leading({ capable: 2 });
+    const harness = await LeaderFixture.start({ capable: 2 });
     fill(harness, "n1", 100);
     const custom = { "index.routing.allocation.total_shards_per_node": "1" };
     await harness.createIndex("logs", { numberOfShards: 2, custom });

@@ -4,10 +4,10 @@ import { toStats } from "../../../src/api/grpc/convert.js";
 import { assertDefined } from "../../../src/base/assert.js";
 import { NodeAgenda, NodeTracker } from "../../../src/data-nodes/node-tracker.js";
 import { FakeDataNode } from "../../support/data-nodes/fake-data-node.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 function newTracker(): NodeTracker {
-  const record = assertDefined(TestCluster.withNodes(1).state.nodes.get("n1"), "the node");
+  const record = assertDefined(StateFixture.withNodes(1).state.nodes.get("n1"), "the node");
   const client = new FakeDataNode("n1", 9_400, true).client();
   return new NodeTracker(record, client, 0, new NodeAgenda());
 }

@@ -4,14 +4,14 @@ import { limits } from "../../../src/data-nodes/limits.js";
 import { assertDefined } from "../../../src/base/assert.js";
 import type { ReportedStats } from "../../../src/placement/view/leader-stats.js";
 import type { NodeRecord } from "../../../src/state/model.js";
-import { Harness } from "../../support/data-nodes/harness.js";
+import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 
-function record(harness: Harness, nodeId: string): NodeRecord {
+function record(harness: LeaderFixture, nodeId: string): NodeRecord {
   return assertDefined(harness.plane.cluster.state.nodes.get(nodeId), "the node is registered");
 }
 
 /** How long until the node counts as lost, by steps of a tick. */
-async function untilOffline(harness: Harness, nodeId: string): Promise<number> {
+async function untilOffline(harness: LeaderFixture, nodeId: string): Promise<number> {
   const startMs = harness.clock.nowMs;
   while (record(harness, nodeId).status !== "offline") {
     expect(harness.clock.nowMs - startMs).toBeLessThan(60_000);
@@ -35,7 +35,7 @@ const silentStats: ReportedStats = {
 };
 
 /** Verdicts that were proposed about data nodes. */
-function verdicts(harness: Harness): string[] {
+function verdicts(harness: LeaderFixture): string[] {
   return harness.plane.proposed
     .filter((command) => command.kind === "node.verdict")
     .map(({ nodeId, status, reason }) => `${nodeId} ${status} ${reason}`.trim());
@@ -45,7 +45,7 @@ describe("a node that is lost", () => {
   it.each([0, 300, 700, 1_000])(
     "is noticed within 2 s when it is killed (%i ms on)",
     async (ms) => {
-      const harness = await Harness.leading({ capable: 2 });
+      const harness = await LeaderFixture.start({ capable: 2 });
       await harness.clock.advance(5_000 + ms);
       harness.node("n1").kill();
       expect(await untilOffline(harness, "n1")).toBeLessThanOrEqual(2_000);
@@ -55,7 +55,7 @@ describe("a node that is lost", () => {
   );
 
   it("stays lost while it sends heartbeats but refuses connections", async () => {
-    const harness = await Harness.leading({ capable: 1 });
+    const harness = await LeaderFixture.start({ capable: 1 });
     const beat = async (): Promise<void> => {
       harness.controller.heartbeat("n1", silentStats);
       await harness.clock.advance(2_000);
@@ -74,7 +74,7 @@ describe("a node that is lost", () => {
   });
 
   it("is noticed after about 4 s when it is paused and was always heard evenly", async () => {
-    const harness = await Harness.leading({ capable: 1 });
+    const harness = await LeaderFixture.start({ capable: 1 });
     await harness.clock.advance(90_000);
     harness.node("n1").condition = "silent";
     const tookMs = await untilOffline(harness, "n1");
@@ -84,7 +84,7 @@ describe("a node that is lost", () => {
   });
 
   it("is waited for as long as before when nothing is known of it", async () => {
-    const harness = await Harness.leading({ capable: 2, go: 1 });
+    const harness = await LeaderFixture.start({ capable: 2, go: 1 });
     await harness.clock.advance(20_000);
     harness.node("n1").condition = "silent";
     harness.node("g1").condition = "silent";
@@ -96,7 +96,7 @@ describe("a node that is lost", () => {
   });
 
   it("is waited for longer if all nodes are silent, unless it is a Go node", async () => {
-    const harness = await Harness.leading({ capable: 1, go: 1 });
+    const harness = await LeaderFixture.start({ capable: 1, go: 1 });
     await harness.clock.advance(20_000);
     harness.node("n1").condition = "silent";
     harness.node("g1").condition = "silent";
@@ -108,7 +108,7 @@ describe("a node that is lost", () => {
   });
 
   it("is waited for longer when its pauses were long", async () => {
-    const harness = await Harness.leading({ capable: 1 });
+    const harness = await LeaderFixture.start({ capable: 1 });
     await harness.clock.advance(90_000);
     harness.node("n1").condition = "silent";
     await harness.clock.advance(2_500);
@@ -120,7 +120,7 @@ describe("a node that is lost", () => {
   });
 
   it("shows how near it is to being given up", async () => {
-    const harness = await Harness.leading({ capable: 1 });
+    const harness = await LeaderFixture.start({ capable: 1 });
     const leader = harness.controller.leader();
     expect(leader.nodeFigures("n9")).toBeUndefined();
     await harness.clock.advance(1_000);
@@ -145,7 +145,7 @@ describe("a node that is lost", () => {
 describe("a zone that answers nothing", () => {
   it("takes no other node with it, however many nodes hang", async () => {
     const [count, hungCount] = [240, 120];
-    const harness = await Harness.leading({ capable: count });
+    const harness = await LeaderFixture.start({ capable: count });
     await harness.clock.advance(2_000);
     const startMs = harness.clock.nowMs;
     for (let n = 1; n <= hungCount; n += 1) harness.node(`n${String(n)}`).condition = "hung";
@@ -172,7 +172,7 @@ describe("a zone that answers nothing", () => {
 
 describe("a leader that stood still", () => {
   it("holds what it did not hear against no node", async () => {
-    const harness = await Harness.leading({ capable: 3 });
+    const harness = await LeaderFixture.start({ capable: 3 });
     await harness.clock.advance(90_000);
     for (const stallMs of [3_000, 12_000, 45_000]) {
       harness.clock.stall(stallMs);
@@ -182,7 +182,7 @@ describe("a leader that stood still", () => {
   });
 
   it("loses no node when it comes late to everything, answers included", async () => {
-    const harness = await Harness.leading({ capable: 3 });
+    const harness = await LeaderFixture.start({ capable: 3 });
     await harness.clock.advance(90_000);
     for (const nodeId of ["n1", "n2", "n3"]) {
       harness.node(nodeId).answerMs = limits.probeDeadlineMs + 1_000;
@@ -195,7 +195,7 @@ describe("a leader that stood still", () => {
   });
 
   it("still notices a node that is gone afterwards", async () => {
-    const harness = await Harness.leading({ capable: 2 });
+    const harness = await LeaderFixture.start({ capable: 2 });
     await harness.clock.advance(90_000);
     harness.node("n1").condition = "silent";
     harness.clock.stall(12_000);
@@ -206,7 +206,7 @@ describe("a leader that stood still", () => {
 
 describe("processes that use one node id", () => {
   it("takes nothing from an earlier one, and gives it no orders", async () => {
-    const harness = new Harness();
+    const harness = new LeaderFixture();
     await harness.propose({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
     harness.plane.lead(true);
     const node = harness.addNode("n1", true);
@@ -238,7 +238,7 @@ describe("processes that use one node id", () => {
   });
 
   it("names the process in what it proposes from its reports", async () => {
-    const harness = new Harness();
+    const harness = new LeaderFixture();
     await harness.propose({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
     harness.plane.lead(true);
     for (const nodeId of ["n1", "n2"]) {

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import type { ReportedStats } from "../../../src/placement/view/leader-stats.js";
 import { limits } from "../../../src/data-nodes/limits.js";
-import { Harness } from "../../support/data-nodes/harness.js";
+import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 
 const heartbeatMs = 2_000;
 
@@ -20,7 +20,7 @@ const stats: ReportedStats = {
 };
 
 /** Lets time pass, while node n1 sends heartbeats at this interval as long as it is up. */
-async function pass(harness: Harness, ms: number, intervalMs = heartbeatMs): Promise<void> {
+async function pass(harness: LeaderFixture, ms: number, intervalMs = heartbeatMs): Promise<void> {
   const endMs = harness.clock.nowMs + ms;
   while (harness.clock.nowMs < endMs) {
     const isDue = harness.clock.nowMs % intervalMs === 0;
@@ -32,21 +32,21 @@ async function pass(harness: Harness, ms: number, intervalMs = heartbeatMs): Pro
 async function started(options: {
   readonly capable?: number;
   readonly go?: number;
-}): Promise<Harness> {
-  const harness = await Harness.leading(options);
+}): Promise<LeaderFixture> {
+  const harness = await LeaderFixture.start(options);
   // Heartbeats come at whole seconds.
   await harness.clock.advance(10_000 - (harness.clock.nowMs % 1_000));
   return harness;
 }
 
-async function probesIn(harness: Harness, nodeId: string, ms: number): Promise<number> {
+async function probesIn(harness: LeaderFixture, nodeId: string, ms: number): Promise<number> {
   const node = harness.node(nodeId);
   const before = node.probesCount;
   await pass(harness, ms);
   return node.probesCount - before;
 }
 
-async function untilOffline(harness: Harness, nodeId: string): Promise<number> {
+async function untilOffline(harness: LeaderFixture, nodeId: string): Promise<number> {
   const startMs = harness.clock.nowMs;
   while (harness.plane.cluster.state.nodes.get(nodeId)?.status !== "offline") {
     expect(harness.clock.nowMs - startMs).toBeLessThan(60_000);
@@ -74,7 +74,7 @@ describe("a data node that answers", () => {
   });
 
   it("is probed every two seconds if it cannot recover copies", async () => {
-    const harness = await Harness.leading({ go: 1, capable: 1 });
+    const harness = await LeaderFixture.start({ go: 1, capable: 1 });
     const count = await probesIn(harness, "g1", 60_000);
     expect(count).toBeGreaterThanOrEqual(26);
     expect(count).toBeLessThanOrEqual(45);

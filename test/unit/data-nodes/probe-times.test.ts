@@ -6,10 +6,10 @@ import { limits } from "../../../src/data-nodes/limits.js";
 import { observe, type Sign } from "../../../src/data-nodes/liveness.js";
 import { mayReport, ProbeTimes } from "../../../src/data-nodes/prober.js";
 import { FakeDataNode } from "../../support/data-nodes/fake-data-node.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 const nodesCount = 8;
-const records = TestCluster.withNodes(nodesCount).state.nodes.sortedValues();
+const records = StateFixture.withNodes(nodesCount).state.nodes.sortedValues();
 
 /** Nodes to which things happen by chance, at times that are ticks. */
 class Crowd {

@@ -11,9 +11,9 @@ import {
 import { checkState } from "../../support/state/invariants.js";
 import { primaryOf } from "../../../src/state/model.js";
 import { indexCreate, nodeRegister } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
-function settled({ state }: TestCluster, stock: ReportsByNode, isComplete = true): CorrectedState {
+function settled({ state }: StateFixture, stock: ReportsByNode, isComplete = true): CorrectedState {
   const steps = reconcileRestoredState(state, stock, { nowMs: 1, isComplete });
   for (;;) {
     const step = steps.next();
@@ -23,14 +23,14 @@ function settled({ state }: TestCluster, stock: ReportsByNode, isComplete = true
   }
 }
 
-function held(cluster: TestCluster, more: Partial<ReportedShard>): ReportedShard {
+function held(cluster: StateFixture, more: Partial<ReportedShard>): ReportedShard {
   const { indexName, indexUuid, shard } = cluster.ref("logs");
   return { ...emptyReport, indexName, indexUuid, shard, phase: "started", ...more };
 }
 
 describe("a shard that the state knows as new", () => {
-  const created = (): TestCluster => {
-    const cluster = TestCluster.withNodes(2);
+  const created = (): StateFixture => {
+    const cluster = StateFixture.withNodes(2);
     cluster.ok(indexCreate("logs", { numberOfShards: 1, numberOfReplicas: 1 }));
     return cluster;
   };
@@ -77,7 +77,7 @@ describe("a shard that the state knows as new", () => {
 });
 
 it("a lost primary is waited for when the one that was forced in its place is nowhere", () => {
-  const before = TestCluster.withNodes(2);
+  const before = StateFixture.withNodes(2);
   before.startedIndex("logs", 0);
   const { allocationId } = before.copy("logs", 0);
   before.ok({ kind: "node.unregister", nodeId: "n1" });

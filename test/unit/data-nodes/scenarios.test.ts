@@ -4,13 +4,13 @@
  */
 import { describe, expect, it } from "vitest";
 import { clusterHealth } from "../../../src/state/health.js";
-import { Harness } from "../../support/data-nodes/harness.js";
+import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 
 const tenByTwo = { numberOfShards: 10, numberOfReplicas: 1 };
 
 describe("four capable nodes and an index of 10 shards and 1 replica", () => {
   it("assigns all primaries in one command and orders them at once", async () => {
-    const harness = await Harness.leading({ capable: 4 });
+    const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("logs", tenByTwo);
     const assigned = harness.plane.proposed.filter((command) => command.kind === "shard.assign");
     expect(assigned[0]?.assignments).toHaveLength(10);
@@ -20,7 +20,7 @@ describe("four capable nodes and an index of 10 shards and 1 replica", () => {
   });
 
   it("starts 20 copies, 5 a node, with primaries spread", async () => {
-    const harness = await Harness.leading({ capable: 4 });
+    const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("logs", tenByTwo);
     await harness.clock.advance(5_000);
     expect(harness.states("logs")).toBe("STARTED 20");
@@ -32,7 +32,7 @@ describe("four capable nodes and an index of 10 shards and 1 replica", () => {
   });
 
   it("forgets no order that found no room", async () => {
-    const harness = await Harness.leading({ capable: 1, ordersQueuedCountMax: 1 });
+    const harness = await LeaderFixture.start({ capable: 1, ordersQueuedCountMax: 1 });
     await harness.createIndex("logs", { numberOfShards: 100 });
     await harness.clock.advance(1_000);
     expect(harness.states("logs")).toBe("STARTED 100");
@@ -43,7 +43,7 @@ describe("four capable nodes and an index of 10 shards and 1 replica", () => {
   });
 
   it("promotes at once, recovers after the delay, and is balanced again after the return", async () => {
-    const harness = await Harness.leading({ capable: 4 });
+    const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("logs", { ...tenByTwo, delayedTimeoutMs: 20_000 });
     await harness.clock.advance(5_000);
     harness.node("n4").kill();
@@ -74,7 +74,7 @@ describe("four capable nodes and an index of 10 shards and 1 replica", () => {
   });
 
   it("uses the files of a node that returns within the delay", async () => {
-    const harness = await Harness.leading({ capable: 4 });
+    const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("logs", tenByTwo);
     await harness.clock.advance(5_000);
     const held = harness.node("n4").shards;
@@ -91,7 +91,7 @@ describe("four capable nodes and an index of 10 shards and 1 replica", () => {
 
 describe("nodes that behave like the existing Go node", () => {
   it("waits red for a lost node, recreates nothing, and is green when it returns", async () => {
-    const harness = await Harness.leading({ go: 4 });
+    const harness = await LeaderFixture.start({ go: 4 });
     await harness.createIndex("logs", { numberOfShards: 8 });
     await harness.clock.advance(2_000);
     expect(harness.perNode("logs")).toEqual([2, 2, 2, 2]);
@@ -110,7 +110,7 @@ describe("nodes that behave like the existing Go node", () => {
   });
 
   it("says copy_missing when the node returns with an empty disk, and creates nothing", async () => {
-    const harness = await Harness.leading({ go: 4 });
+    const harness = await LeaderFixture.start({ go: 4 });
     await harness.createIndex("logs", { numberOfShards: 8 });
     await harness.clock.advance(2_000);
     const orders = harness.orders();
@@ -128,7 +128,7 @@ describe("nodes that behave like the existing Go node", () => {
   });
 
   it("notices an emptied disk although the node never seemed away", async () => {
-    const harness = await Harness.leading({ go: 2 });
+    const harness = await LeaderFixture.start({ go: 2 });
     await harness.createIndex("logs", { numberOfShards: 2 });
     await harness.clock.advance(2_000);
     harness.node("g2").kill();
@@ -140,7 +140,7 @@ describe("nodes that behave like the existing Go node", () => {
   });
 
   it("leaves a replica unassigned, yellow", async () => {
-    const harness = await Harness.leading({ go: 3 });
+    const harness = await LeaderFixture.start({ go: 3 });
     await harness.createIndex("logs", { numberOfShards: 2, numberOfReplicas: 1 });
     await harness.clock.advance(60_000);
     expect(harness.states("logs")).toBe("STARTED 2, UNASSIGNED 2");
@@ -148,7 +148,7 @@ describe("nodes that behave like the existing Go node", () => {
   });
 
   it("lists three unknown shards as dangling and orders nothing", async () => {
-    const harness = await Harness.leading({});
+    const harness = await LeaderFixture.start({});
     const node = harness.addNode("g1", false);
     for (const shard of [0, 1, 2]) node.plant("old", shard);
     await harness.join(node);
@@ -164,7 +164,7 @@ describe("nodes that behave like the existing Go node", () => {
   });
 
   it("places no index of a name whose files a node holds", async () => {
-    const harness = await Harness.leading({ go: 2 });
+    const harness = await LeaderFixture.start({ go: 2 });
     harness.node("g1").plant("logs", 0);
     await harness.clock.advance(20_000);
     await harness.createIndex("logs", { numberOfShards: 4 });
@@ -174,7 +174,7 @@ describe("nodes that behave like the existing Go node", () => {
   });
 
   it("does not adopt the old shard of a deleted and recreated index", async () => {
-    const harness = await Harness.leading({ go: 2 });
+    const harness = await LeaderFixture.start({ go: 2 });
     await harness.createIndex("logs", { numberOfShards: 1 });
     await harness.clock.advance(2_000);
     const holder = harness.copies("logs")[0]?.nodeId ?? "";
@@ -196,7 +196,7 @@ describe("nodes that behave like the existing Go node", () => {
   });
 
   it("takes an index of a deleted one's name once a new process shows that the files are gone", async () => {
-    const harness = await Harness.leading({ go: 1 });
+    const harness = await LeaderFixture.start({ go: 1 });
     const node = harness.node("g1");
     const restart = async (): Promise<void> => {
       node.kill();
@@ -224,7 +224,7 @@ describe("nodes that behave like the existing Go node", () => {
   });
 
   it("starts a shard over the files of its own first try", async () => {
-    const harness = await Harness.leading({ go: 1 });
+    const harness = await LeaderFixture.start({ go: 1 });
     const node = harness.node("g1");
     node.condition = "silent";
     await harness.createIndex("logs", { numberOfShards: 1 });
@@ -241,7 +241,7 @@ describe("nodes that behave like the existing Go node", () => {
   });
 
   it("allocates elsewhere when files are in the way, and starts what is loaded already", async () => {
-    const harness = await Harness.leading({ go: 2 });
+    const harness = await LeaderFixture.start({ go: 2 });
     const [one, two] = [harness.node("g1"), harness.node("g2")];
     // The answer of the first try is lost, so the order is repeated and the shard is there.
     one.failures.push("connection lost");
@@ -259,7 +259,7 @@ describe("nodes that behave like the existing Go node", () => {
 
 describe("leadership", () => {
   it("sends nothing while it is not leading, and goes on where the former leader stopped", async () => {
-    const harness = await Harness.leading({ capable: 3 });
+    const harness = await LeaderFixture.start({ capable: 3 });
     harness.plane.lead(false);
     await harness.createIndex("logs", { numberOfShards: 3, numberOfReplicas: 1 });
     await harness.clock.advance(30_000);
@@ -273,7 +273,7 @@ describe("leadership", () => {
   });
 
   it("is the only one that a node obeys once it has told what it holds", async () => {
-    const harness = await Harness.leading({ capable: 1 });
+    const harness = await LeaderFixture.start({ capable: 1 });
     const node = harness.node("n1");
     await harness.createIndex("logs", { numberOfShards: 1 });
     await harness.clock.advance(2_000);
@@ -292,7 +292,7 @@ describe("leadership", () => {
   });
 
   it("confirms with a quorum before a delete, and deletes nothing while it cannot", async () => {
-    const harness = await Harness.leading({ capable: 1 });
+    const harness = await LeaderFixture.start({ capable: 1 });
     await harness.createIndex("logs", { numberOfShards: 1 });
     await harness.clock.advance(2_000);
     harness.plane.confirms = false;
@@ -306,7 +306,7 @@ describe("leadership", () => {
   });
 
   it("sends nothing after a pause before a quorum has confirmed it", async () => {
-    const harness = await Harness.leading({ capable: 2 });
+    const harness = await LeaderFixture.start({ capable: 2 });
     harness.plane.confirms = false;
     harness.clock.stall(5_000);
     await harness.createIndex("logs", { numberOfShards: 2 });
@@ -318,7 +318,7 @@ describe("leadership", () => {
   });
 
   it("leaves alone for a while what an earlier leader may still be creating on a Go node", async () => {
-    const harness = await Harness.leading({ go: 2 });
+    const harness = await LeaderFixture.start({ go: 2 });
     for (const id of ["g1", "g2"]) harness.node(id).condition = "silent";
     await harness.createIndex("logs", { numberOfShards: 1 });
     await harness.clock.settle();
@@ -338,7 +338,7 @@ describe("leadership", () => {
 
 describe("nodes that come and go", () => {
   it("gives no orders to a node at whose address another one answers", async () => {
-    const harness = await Harness.leading({ capable: 2 });
+    const harness = await LeaderFixture.start({ capable: 2 });
     harness.node("n2").answersAs = "n9";
     await harness.clock.advance(3_000);
     const judged = harness.plane.cluster.state.nodes.get("n2");
@@ -351,7 +351,7 @@ describe("nodes that come and go", () => {
   });
 
   it("does not spread copies onto a node of another cluster", async () => {
-    const harness = await Harness.leading({ capable: 1 });
+    const harness = await LeaderFixture.start({ capable: 1 });
     const node = harness.addNode("n2", true);
     node.clusterUuid = "another";
     await harness.join(node);
@@ -363,7 +363,7 @@ describe("nodes that come and go", () => {
   });
 
   it("moves copies to a node that joins, and then stays still", async () => {
-    const harness = await Harness.leading({ capable: 2 });
+    const harness = await LeaderFixture.start({ capable: 2 });
     await harness.createIndex("logs", { numberOfShards: 6, numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
     expect(harness.perNode("logs")).toEqual([6, 6]);
@@ -377,7 +377,7 @@ describe("nodes that come and go", () => {
   });
 
   it("deletes a surplus replica from its node", async () => {
-    const harness = await Harness.leading({ capable: 3 });
+    const harness = await LeaderFixture.start({ capable: 3 });
     await harness.createIndex("logs", { numberOfShards: 3, numberOfReplicas: 2 });
     await harness.clock.advance(5_000);
     expect(harness.states("logs")).toBe("STARTED 9");
@@ -394,7 +394,7 @@ describe("nodes that come and go", () => {
   });
 
   it("lets a known node take a new address only when the old one is silent", async () => {
-    const harness = await Harness.leading({ capable: 1 });
+    const harness = await LeaderFixture.start({ capable: 1 });
     const second = harness.addNode("second", true);
     second.answersAs = "n1";
     second.answersFrom = "another process";
@@ -411,7 +411,7 @@ describe("nodes that come and go", () => {
   });
 
   it("lets a process register that is reached at its old address too", async () => {
-    const harness = await Harness.leading({ capable: 1, go: 1 });
+    const harness = await LeaderFixture.start({ capable: 1, go: 1 });
     const mayMove = (id: string, from = id): Promise<boolean> =>
       harness.controller.mayRegister(id, { host: "10.9.9.9", port: harness.node(from).port });
     harness.node("n1").answersFrom = "a process";
@@ -428,6 +428,6 @@ describe("nodes that come and go", () => {
   });
 });
 
-function status(harness: Harness): string {
+function status(harness: LeaderFixture): string {
   return clusterHealth(harness.plane.cluster.state).status;
 }

@@ -17,7 +17,7 @@ import { indexCreate, nodeOffline, nodeRegister } from "../../support/state/comm
 const names = ["a", "b", "c", "d"];
 
 /** One cluster to which anything may happen. */
-class History {
+class RandomHistory {
   readonly #random: Random;
   readonly #clock = new VirtualClock();
   readonly #plane = new FakeControlPlane();
@@ -242,7 +242,7 @@ function pick<T>(random: Random, list: readonly T[]): T {
 }
 
 it.each(Array.from({ length: 12 }, (_, at) => at + 1))("in history %i", async (seed) => {
-  const history = new History(seed);
+  const history = new RandomHistory(seed);
   await history.begin();
   for (let step = 0; step < 150; step += 1) await history.step();
   await history.calmDown();

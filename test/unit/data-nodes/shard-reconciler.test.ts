@@ -7,7 +7,7 @@ import {
 } from "../../../src/data-nodes/shard-fate.js";
 import { reconcileShard } from "../../../src/data-nodes/shard-reconciler.js";
 import { nodeOffline } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 import {
   createIndex,
   goCluster,
@@ -19,7 +19,7 @@ import {
 
 describe("creating", () => {
   it("orders an initializing primary that the node does not hold, empty", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "n1");
     const { order } = reconcileShard(pictureOf(cluster, "n1", []), "logs/0");
@@ -27,7 +27,7 @@ describe("creating", () => {
   });
 
   it("orders a replica from its primary, by the primary's address", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     cluster.assign("logs", 0, "n1");
     cluster.start("logs", 0);
@@ -41,7 +41,7 @@ describe("creating", () => {
   });
 
   it("never creates a started copy: not held is missing", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const { order, failed } = reconcileShard(pictureOf(cluster, "n1", []), "logs/0");
     expect(order).toBeUndefined();
@@ -49,7 +49,7 @@ describe("creating", () => {
   });
 
   it("concludes nothing from a report that is older than the record", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const found = reconcileShard(pictureOf(cluster, "n1", [], { behind: 1 }), "logs/0");
     expect(found).toEqual({ stale: true });
@@ -100,7 +100,7 @@ describe("starting", () => {
   });
 
   it("takes a capable node's word under the present term, and begins anew under an older", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     cluster.assign("logs", 0, "n1");
     cluster.start("logs", 0);
@@ -115,7 +115,7 @@ describe("starting", () => {
   });
 
   it("never takes what is left of another copy for the copy that is to be made", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 2);
     cluster.ok(nodeOffline("n1"));
     const left = reportedCopy(cluster, "logs", 1);
@@ -134,7 +134,7 @@ describe("starting", () => {
   });
 
   it("waits for a copy that recovers and fails one that could not", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "n1");
     const waiting = pictureOf(cluster, "n1", [reportedCopy(cluster, "logs", 0)]);
@@ -145,7 +145,7 @@ describe("starting", () => {
   });
 
   it("fails a copy that gets nothing more from its primary, but not one that is made empty", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     const outcomes = ["n1", "n2"].map((nodeId, slot) => {
       const allocationId = cluster.assign("logs", slot, nodeId);
@@ -165,7 +165,7 @@ describe("starting", () => {
 
 describe("telling role, term and peers", () => {
   it("updates a copy whose node obeyed an older version, and only then", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const current = reportedCopy(cluster, "logs", 0);
     expect(reconcileShard(pictureOf(cluster, "n1", [current]), "logs/0")).toEqual({});
@@ -180,7 +180,7 @@ describe("telling role, term and peers", () => {
   });
 
   it("sends no list of copies to a primary that has not started, so it accepts no document", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "n1");
     const opening = {
@@ -202,7 +202,7 @@ describe("telling role, term and peers", () => {
 
 describe("deleting", () => {
   it("deletes by tombstone: index uuid on a capable node, name and number on a Go node", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const mine = reportedCopy(cluster, "logs", 0);
     cluster.ok({ kind: "index.delete", name: "logs" });
@@ -222,7 +222,7 @@ describe("deleting", () => {
   });
 
   it("deletes a superseded copy only once an in-sync copy is started elsewhere", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const old = reportedCopy(cluster, "logs", 1);
     cluster.ok(nodeOffline("n2"));
@@ -240,7 +240,7 @@ describe("deleting", () => {
   });
 
   it("keeps the files that the copy's successor on the same node reuses", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const old = reportedCopy(cluster, "logs", 1);
     cluster.ok(nodeOffline("n2"));
@@ -256,7 +256,7 @@ describe("deleting", () => {
   });
 
   it("calls everything else dangling, known name or not", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0);
     const stray = reported("logs", 0, {
       indexUuid: cluster.index("logs").uuid,
@@ -288,7 +288,7 @@ describe("deleting", () => {
 
 describe("forgetting evidence", () => {
   it("lets a tombstone go when a capable node holds nothing of the index, never on a Go node", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const mine = reportedCopy(cluster, "logs", 0);
     cluster.ok({ kind: "index.delete", name: "logs" });
@@ -318,7 +318,7 @@ describe("forgetting evidence", () => {
   });
 
   it("says a superseded copy is gone only by a report newer than the record", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const { allocationId } = cluster.copy("logs", 1);
     cluster.ok(nodeOffline("n2"));

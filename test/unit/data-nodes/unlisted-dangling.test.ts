@@ -8,7 +8,7 @@ import type { ReportedShard } from "../../../src/data-nodes/data-node.js";
 import { danglingOf, shardDispositionOf } from "../../../src/data-nodes/shard-fate.js";
 import { reconcileShard } from "../../../src/data-nodes/shard-reconciler.js";
 import { limits } from "../../../src/state/limits.js";
-import { Harness } from "../../support/data-nodes/harness.js";
+import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 import {
   createIndex,
   goCluster,
@@ -16,14 +16,14 @@ import {
   reported,
   startedOn,
 } from "../../support/data-nodes/pictures.js";
-import type { TestCluster } from "../../support/state/test-cluster.js";
+import type { StateFixture } from "../../support/state/state-fixture.js";
 
 const listedMax = limits.danglingShardsPerNodeMax;
 const others = Array.from({ length: listedMax + 1 }, (_, shard) => reported("archive", shard));
 const logs = reported("logs", 0);
 
 /** The state learns what is dangling on g1, which reports all of it. */
-function learn(cluster: TestCluster, shards: readonly ReportedShard[]): void {
+function learn(cluster: StateFixture, shards: readonly ReportedShard[]): void {
   const dangling = danglingOf(pictureOf(cluster, "g1", shards, { ordered: [] }), shards);
   cluster.ok({ kind: "node.dangling", epoch: 1, nodeId: "g1", dangling });
   expect(cluster.state.nodes.get("g1")?.dangling).toHaveLength(listedMax);
@@ -78,7 +78,7 @@ describe("a dangling shard that the list leaves out", () => {
 });
 
 it("a copy that a former leader placed there at last goes without its files", async () => {
-  const harness = await Harness.leading({ go: 1 });
+  const harness = await LeaderFixture.start({ go: 1 });
   const node = harness.node("g1");
   node.kill();
   for (const { indexName, shard } of [...others, logs]) node.plant(indexName, shard);

@@ -2,11 +2,11 @@
 import { describe, expect, it } from "vitest";
 
 import { limits } from "../../../src/data-nodes/limits.js";
-import { Harness } from "../../support/data-nodes/harness.js";
+import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 
 describe("a node that agrees to a recovery and holds nothing", () => {
   it("is asked a few times, and then the copy counts as failed, with the reason", async () => {
-    const harness = await Harness.leading({ capable: 2 });
+    const harness = await LeaderFixture.start({ capable: 2 });
     for (const nodeId of ["n1", "n2"]) harness.node(nodeId).forgetsRecoveries = true;
     await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 1 });
     await harness.clock.advance(20_000);
@@ -23,7 +23,7 @@ describe("a node that agrees to a recovery and holds nothing", () => {
 
 describe("a node whose copy breaks again and again", () => {
   it("makes it again at once, and then ever later", async () => {
-    const harness = await Harness.leading({ capable: 2 });
+    const harness = await LeaderFixture.start({ capable: 2 });
     await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
     const replica = harness.copies("logs").find(({ role }) => role === "replica");
@@ -49,7 +49,7 @@ describe("a node whose copy breaks again and again", () => {
 });
 
 /** The replica's own node says that it is of no use any more. */
-function missing(harness: Harness): Parameters<Harness["propose"]>[0] {
+function missing(harness: LeaderFixture): Parameters<LeaderFixture["propose"]>[0] {
   const replica = harness.copies("logs").find(({ role }) => role === "replica");
   const copy = { allocationId: replica?.allocationId ?? "", detail: "checksum" };
   const item = { ...harness.plane.cluster.ref("logs"), ...copy, reason: "copy_missing" } as const;
@@ -58,7 +58,7 @@ function missing(harness: Harness): Parameters<Harness["propose"]>[0] {
 
 describe("a node that obeyed a later leader than there is", () => {
   it("is shown as degraded with the reason, and gets no copies", async () => {
-    const harness = await Harness.leading({ capable: 2 });
+    const harness = await LeaderFixture.start({ capable: 2 });
     harness.node("n1").epoch = 900;
     await harness.clock.advance(3_000);
     const { nodes } = harness.plane.cluster.state;
@@ -74,7 +74,7 @@ describe("a node that obeyed a later leader than there is", () => {
 
 describe("a Go node that is started again at once", () => {
   it("is asked anew which files it has, though it never seemed away", async () => {
-    const harness = await Harness.leading({ go: 1 });
+    const harness = await LeaderFixture.start({ go: 1 });
     const node = harness.node("g1");
     await harness.createIndex("logs", { numberOfShards: 1 });
     await harness.clock.advance(2_000);

@@ -6,12 +6,12 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { exitCode } from "../../../src/base/errors.js";
 import { openLevel } from "../../../src/storage/level-key-value.js";
 import { acquireProcessLock } from "../../../src/storage/process-lock.js";
-import { createEmpty, Harness } from "../../support/devnode/harness.js";
+import { createEmpty, LocalDevNodes } from "../../support/devnode/local-dev-nodes.js";
 
-let harness: Harness;
+let harness: LocalDevNodes;
 
 beforeEach(async () => {
-  harness = await Harness.open();
+  harness = await LocalDevNodes.open();
 });
 
 afterEach(() => harness.close());

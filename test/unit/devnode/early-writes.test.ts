@@ -4,7 +4,7 @@ import { beforeEach, expect, it } from "vitest";
 
 import { createRandom } from "../../../src/base/random.js";
 import { earlyWriteMs } from "../../../src/devnode/limits.js";
-import { createEmpty, indexUuid, order, update } from "../../support/devnode/harness.js";
+import { createEmpty, indexUuid, order, update } from "../../support/devnode/local-dev-nodes.js";
 import { MemoryFiles } from "../../support/devnode/memory-files.js";
 import { createSimulatedNode, type SimulatedNode } from "../../support/devnode/simulated-node.js";
 import { VirtualTime } from "../../support/devnode/virtual-time.js";

@@ -3,25 +3,25 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import type { DevNodeHandle } from "../../../src/devnode/node.js";
 import {
-  Harness,
+  LocalDevNodes,
   createEmpty,
   createReplica,
   peer,
   update,
   type NodeClient,
-} from "../../support/devnode/harness.js";
+} from "../../support/devnode/local-dev-nodes.js";
 
-let harness: Harness;
+let harness: LocalDevNodes;
 
 beforeEach(async () => {
-  harness = await Harness.open();
+  harness = await LocalDevNodes.open();
 });
 
 afterEach(() => harness.close());
 
 /** A node with the started primary a1. */
 async function withPrimary(
-  equipment: Parameters<Harness["node"]>[1] = {},
+  equipment: Parameters<LocalDevNodes["node"]>[1] = {},
 ): Promise<{ node: DevNodeHandle; client: NodeClient }> {
   const node = await harness.node("n1", equipment);
   const client = harness.client(node);
@@ -33,7 +33,7 @@ async function withPrimary(
 /** Orders a replica of it on another node and waits until it is started or failed. */
 async function replicate(
   from: { node: DevNodeHandle; client: NodeClient },
-  equipment: Parameters<Harness["node"]>[1],
+  equipment: Parameters<LocalDevNodes["node"]>[1],
 ): Promise<NodeClient> {
   const to = await harness.node("n2", equipment);
   const replica = harness.client(to);

@@ -3,21 +3,21 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import type { DevNodeHandle } from "../../../src/devnode/node.js";
 import {
-  Harness,
+  LocalDevNodes,
   createEmpty,
   createReplica,
   order,
   peer,
   update,
   type NodeClient,
-} from "../../support/devnode/harness.js";
+} from "../../support/devnode/local-dev-nodes.js";
 
-let harness: Harness;
+let harness: LocalDevNodes;
 let node: DevNodeHandle;
 let client: NodeClient;
 
 beforeEach(async () => {
-  harness = await Harness.open();
+  harness = await LocalDevNodes.open();
   node = await harness.node("n1");
   client = harness.client(node);
 });

@@ -8,14 +8,14 @@ import { plainEquipment } from "../../../src/devnode/equipment.js";
 import { Fleet } from "../../../src/devnode/fleet.js";
 import { createJsonLog } from "../../../src/devnode/json-log.js";
 import type { DevNodeOptions, FleetPlan } from "../../../src/devnode/options.js";
-import { Harness, createEmpty } from "../../support/devnode/harness.js";
+import { LocalDevNodes, createEmpty } from "../../support/devnode/local-dev-nodes.js";
 import { freePortRange } from "../../support/processes.js";
 
-let harness: Harness;
+let harness: LocalDevNodes;
 let fleet: Fleet | undefined;
 
 beforeEach(async () => {
-  harness = await Harness.open();
+  harness = await LocalDevNodes.open();
 });
 
 afterEach(async () => {

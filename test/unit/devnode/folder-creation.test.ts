@@ -9,7 +9,7 @@ import {
   dataDirectory,
   type SimulatedNode,
 } from "../../support/devnode/simulated-node.js";
-import { createEmpty, update } from "../../support/devnode/harness.js";
+import { createEmpty, update } from "../../support/devnode/local-dev-nodes.js";
 import { VirtualTime } from "../../support/devnode/virtual-time.js";
 
 const copiesCount = 20;

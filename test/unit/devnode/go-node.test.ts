@@ -5,9 +5,9 @@ import { status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import type { DevNodeHandle } from "../../../src/devnode/node.js";
-import { Harness, update, type NodeClient } from "../../support/devnode/harness.js";
+import { LocalDevNodes, update, type NodeClient } from "../../support/devnode/local-dev-nodes.js";
 
-let harness: Harness;
+let harness: LocalDevNodes;
 let node: DevNodeHandle;
 let client: NodeClient;
 
@@ -18,7 +18,7 @@ async function restart(options: { maxShards?: number } = {}): Promise<void> {
 }
 
 beforeEach(async () => {
-  harness = await Harness.open();
+  harness = await LocalDevNodes.open();
   node = await harness.node("go", { mode: "go" });
   client = harness.client(node);
 });

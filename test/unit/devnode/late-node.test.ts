@@ -10,9 +10,9 @@ import type { Command } from "../../../src/state/commands.js";
 import { primaryOf, type DanglingShard } from "../../../src/state/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { documentIdsOn, writeDocument } from "../../support/devnode/documents.js";
-import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 
-let cluster: SimulatedCluster;
+let cluster: DevNodeCluster;
 
 const index = "books";
 const uuid = (): string => cluster.plane.cluster.index(index).uuid;
@@ -61,7 +61,7 @@ function activeCount(): number {
   return cluster.shard(index).copies.filter((copy) => copy.state === "STARTED").length;
 }
 
-async function restore(backup: SimulatedCluster["plane"]["cluster"]["state"]): Promise<void> {
+async function restore(backup: DevNodeCluster["plane"]["cluster"]["state"]): Promise<void> {
   const seen = { isOver: false };
   const restoring = cluster.restore(backup).finally(() => (seen.isOver = true));
   await cluster.clock.passUntil(() => seen.isOver, 2 * limits.restoreWaitMsMax);
@@ -84,7 +84,7 @@ async function restoreWithout(away: "cut" | "stopped"): Promise<string> {
 }
 
 beforeEach(async () => {
-  cluster = await SimulatedCluster.withNodes(1, 3);
+  cluster = await DevNodeCluster.withNodes(1, 3);
   await propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
   await cluster.createIndex(index, 1, 1);
   expect(await cluster.untilComplete(index)).toBe(true);

@@ -3,9 +3,9 @@ import { describe, expect, it, onTestFinished } from "vitest";
 
 import { TimeMeter } from "../../../src/node-library/meters.js";
 import { primaryOf } from "../../../src/state/model.js";
-import { createEmpty, Harness, update } from "../../support/devnode/harness.js";
+import { createEmpty, LocalDevNodes, update } from "../../support/devnode/local-dev-nodes.js";
 import { MemoryFiles } from "../../support/devnode/memory-files.js";
-import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 
 describe("a meter of busy time", () => {
   it("shows a steady load from its first seconds on, and forgets it", () => {
@@ -28,7 +28,7 @@ describe("a meter of busy time", () => {
 
 describe("reference nodes", () => {
   it("report searches and writes of a copy if the leader asks for its load", async () => {
-    const harness = await Harness.open();
+    const harness = await LocalDevNodes.open();
     onTestFinished(() => harness.close());
     const client = harness.client(await harness.node("n1"));
     await client.create(createEmpty("a1"));
@@ -49,7 +49,7 @@ describe("reference nodes", () => {
   });
 
   it("get one busy shard each, and lose no document", async () => {
-    const cluster = await SimulatedCluster.withNodes(1, 0);
+    const cluster = await DevNodeCluster.withNodes(1, 0);
     const { clock, random } = cluster;
     let syncMs = 1;
     const starts = ["n1", "n2", "n3"].map((nodeId) => {

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import type { DevNodeHandle } from "../../../src/devnode/node.js";
 import {
-  Harness,
+  LocalDevNodes,
   createEmpty,
   createReplica,
   indexUuid,
@@ -11,16 +11,16 @@ import {
   peer,
   update,
   type NodeClient,
-} from "../../support/devnode/harness.js";
+} from "../../support/devnode/local-dev-nodes.js";
 
-let harness: Harness;
+let harness: LocalDevNodes;
 let first: DevNodeHandle;
 let second: DevNodeHandle;
 let primary: NodeClient;
 let replica: NodeClient;
 
 beforeEach(async () => {
-  harness = await Harness.open();
+  harness = await LocalDevNodes.open();
   first = await harness.node("n1");
   second = await harness.node("n2");
   primary = harness.client(first);

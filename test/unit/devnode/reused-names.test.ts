@@ -3,14 +3,14 @@ import { describe, expect, it } from "vitest";
 
 import type { Command } from "../../../src/state/commands.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
-import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 
-async function propose({ plane }: SimulatedCluster, command: Command): Promise<void> {
+async function propose({ plane }: DevNodeCluster, command: Command): Promise<void> {
   const { result } = await plane.propose(command, { deadlineMs: undefined, origin: "test" });
   expect(result.ok).toBe(true);
 }
 
-async function createLogs(cluster: SimulatedCluster): Promise<void> {
+async function createLogs(cluster: DevNodeCluster): Promise<void> {
   await cluster.createIndex("logs", 1, 0);
   expect(await cluster.untilComplete("logs")).toBe(true);
 }
@@ -19,7 +19,7 @@ describe.each([false, true])("a write by name, after a restart of the node: %s",
   it.each([false, true])(
     "goes to the index of the state, after a restore: %s",
     async (restores) => {
-      const cluster = await SimulatedCluster.withNodes(1, 0);
+      const cluster = await DevNodeCluster.withNodes(1, 0);
       const { clock, plane } = cluster;
       await propose(cluster, { kind: "cluster.upgrade", featureVersion: featureVersionMax });
       const node = cluster.addNode("n1");

@@ -2,15 +2,15 @@ import { beforeEach, describe, expect, it, vi } from "vitest";
 
 import { primaryOf, type ShardCopy } from "../../../src/state/model.js";
 import { documentIdsOn, writeDocument } from "../../support/devnode/documents.js";
-import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 
-let cluster: SimulatedCluster;
+let cluster: DevNodeCluster;
 
 const index = "books";
 
 /** Three nodes and an index with one shard and one replica, complete. */
 beforeEach(async () => {
-  cluster = await SimulatedCluster.withNodes(1, 3);
+  cluster = await DevNodeCluster.withNodes(1, 3);
   await cluster.createIndex(index, 1, 1);
   expect(await cluster.untilComplete(index)).toBe(true);
 });

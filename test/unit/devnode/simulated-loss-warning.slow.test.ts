@@ -5,15 +5,15 @@ import { assertDefined } from "../../../src/base/assert.js";
 import { checkLosses } from "../../../src/placement/explain/loss-check.js";
 import { encodePlacement, PlacementDecoder } from "../../../src/placement/threads/messages.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
-import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 import { monitorOf } from "../../support/devnode/simulated-findings.js";
 import { hourMs, LossWatch } from "../../support/placement/loss-watch.js";
 
 const gib = 2 ** 30;
 
 /** Two nodes in each of three zones, with four copies each. */
-async function zonedCluster(): Promise<SimulatedCluster> {
-  const cluster = await SimulatedCluster.withNodes(1, 0);
+async function zonedCluster(): Promise<DevNodeCluster> {
+  const cluster = await DevNodeCluster.withNodes(1, 0);
   cluster.plane.cluster.isThorough = false;
   const changes = { "cluster.routing.allocation.awareness.attributes": "zone" };
   await cluster.plane.propose(
@@ -34,7 +34,7 @@ async function zonedCluster(): Promise<SimulatedCluster> {
 
 /** Returns when the leader knows the new sizes. */
 async function fillTo(
-  { nodes, clock, controller }: SimulatedCluster,
+  { nodes, clock, controller }: DevNodeCluster,
   percent: number,
 ): Promise<void> {
   const logs = Math.round((percent * gib) / 4);
@@ -52,7 +52,7 @@ async function fillTo(
   expect(await clock.passUntil(isKnown, 120_000)).toBe(true);
 }
 
-async function unassignedAfterLoss(cluster: SimulatedCluster): Promise<number | undefined> {
+async function unassignedAfterLoss(cluster: DevNodeCluster): Promise<number | undefined> {
   for (const nodeId of ["a0", "a1"]) cluster.node(nodeId).crash();
   await cluster.clock.pass(60_000);
   return cluster.controller.leader().view()?.unassigned.size;

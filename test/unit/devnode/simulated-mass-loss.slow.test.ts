@@ -5,7 +5,7 @@ import type { TimedFinding } from "../../../src/api/findings/report.js";
 import type { Command } from "../../../src/state/commands.js";
 import { clusterHealth } from "../../../src/state/health.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
-import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 import { monitorOf } from "../../support/devnode/simulated-findings.js";
 import { indexCreate } from "../../support/state/commands.js";
 
@@ -13,14 +13,14 @@ const key = "cluster.routing.allocation.mass_loss_delay";
 const minuteMs = 60_000;
 const patienceMs = 120_000;
 
-async function propose({ plane }: SimulatedCluster, command: Command): Promise<void> {
+async function propose({ plane }: DevNodeCluster, command: Command): Promise<void> {
   const { result } = await plane.propose(command, { deadlineMs: undefined, origin: "test" });
   expect(result.ok).toBe(true);
 }
 
 /** Nodes a0, b0, c0, a1, ... with 6 copies each. A recovery takes 10 s. */
-async function zonedCluster(nodesCount: number): Promise<SimulatedCluster> {
-  const cluster = await SimulatedCluster.withNodes(1, 0);
+async function zonedCluster(nodesCount: number): Promise<DevNodeCluster> {
+  const cluster = await DevNodeCluster.withNodes(1, 0);
   cluster.plane.useClock(cluster.clock);
   cluster.plane.cluster.isThorough = false;
   const changes = { "cluster.routing.allocation.awareness.attributes": "zone" };
@@ -42,7 +42,7 @@ async function zonedCluster(nodesCount: number): Promise<SimulatedCluster> {
   return cluster;
 }
 
-function cutOff(cluster: SimulatedCluster, isLost: (nodeId: string) => boolean): void {
+function cutOff(cluster: DevNodeCluster, isLost: (nodeId: string) => boolean): void {
   const all = [...cluster.nodes.keys()];
   const others = ["master", "client", ...all.filter((nodeId) => !isLost(nodeId))];
   for (const lost of all.filter(isLost)) for (const other of others) cluster.cut(lost, other);
@@ -51,7 +51,7 @@ function cutOff(cluster: SimulatedCluster, isLost: (nodeId: string) => boolean):
 const isInB = (nodeId: string): boolean => nodeId.startsWith("b");
 
 /** Returns a function that counts the copies that nodes were ordered to build and never had. */
-function watchCopying({ plane }: SimulatedCluster): () => number {
+function watchCopying({ plane }: DevNodeCluster): () => number {
   const places = (): string[] =>
     plane.cluster
       .index("logs")
@@ -70,7 +70,7 @@ function watchCopying({ plane }: SimulatedCluster): () => number {
   return () => seen.size - beforeCount;
 }
 
-async function delayFinding(cluster: SimulatedCluster): Promise<TimedFinding | undefined> {
+async function delayFinding(cluster: DevNodeCluster): Promise<TimedFinding | undefined> {
   const monitor = monitorOf(cluster);
   const reported = monitor.report(false);
   await cluster.clock.pass(100);
@@ -79,7 +79,7 @@ async function delayFinding(cluster: SimulatedCluster): Promise<TimedFinding | u
 }
 
 /** Writes a document to each shard. */
-async function writeAll(cluster: SimulatedCluster, id: string): Promise<void> {
+async function writeAll(cluster: DevNodeCluster, id: string): Promise<void> {
   const { shards } = cluster.plane.cluster.index("logs");
   const writes = shards.map(({ number }) => cluster.write("logs", number, { id, body: id }));
   await cluster.clock.pass(20_000);

@@ -4,13 +4,13 @@ import { status } from "@grpc/grpc-js";
 
 import { primaryOf } from "../../../src/state/model.js";
 import { documentIdsOn } from "../../support/devnode/documents.js";
-import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 
-let cluster: SimulatedCluster;
+let cluster: DevNodeCluster;
 
 /** Three nodes and an index with one shard and one replica, complete. */
 beforeEach(async () => {
-  cluster = await SimulatedCluster.withNodes(1, 3);
+  cluster = await DevNodeCluster.withNodes(1, 3);
   await cluster.createIndex("books", 1, 1);
   expect(await cluster.untilComplete("books")).toBe(true);
 });

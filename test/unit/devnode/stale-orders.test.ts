@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import type { DevNodeHandle } from "../../../src/devnode/node.js";
 import {
-  Harness,
+  LocalDevNodes,
   createEmpty,
   createReplica,
   createStale,
@@ -15,15 +15,15 @@ import {
   peer,
   update,
   type NodeClient,
-} from "../../support/devnode/harness.js";
+} from "../../support/devnode/local-dev-nodes.js";
 
-let harness: Harness;
+let harness: LocalDevNodes;
 let node: DevNodeHandle;
 let client: NodeClient;
 
 /** A node with the started primary a1 of term 1, which holds one document. */
 beforeEach(async () => {
-  harness = await Harness.open();
+  harness = await LocalDevNodes.open();
   node = await harness.node("n1");
   client = harness.client(node);
   await client.create(createEmpty("a1"));

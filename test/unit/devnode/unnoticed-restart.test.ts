@@ -7,18 +7,18 @@ import { expect, it } from "vitest";
 import { createRandom } from "../../../src/base/random.js";
 import { primaryOf } from "../../../src/state/model.js";
 import { writeDocument } from "../../support/devnode/documents.js";
-import { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 
 /** One shard with `replicas` copies besides the first, complete. */
-async function started(seed: number, replicas: number): Promise<SimulatedCluster> {
-  const cluster = await SimulatedCluster.withNodes(seed, 3);
+async function started(seed: number, replicas: number): Promise<DevNodeCluster> {
+  const cluster = await DevNodeCluster.withNodes(seed, 3);
   await cluster.createIndex("books", 1, replicas);
   expect(await cluster.untilComplete("books")).toBe(true);
   return cluster;
 }
 
 /** The primary's process ends, and the next one is there at once. */
-async function restart(cluster: SimulatedCluster, kind: "power" | "process"): Promise<void> {
+async function restart(cluster: DevNodeCluster, kind: "power" | "process"): Promise<void> {
   const { nodeId = "" } = primaryOf(cluster.shard("books")) ?? {};
   const back = cluster.node(nodeId).restart(kind);
   const isBack = (): boolean => cluster.takesWrites(cluster.shard("books"));
@@ -26,12 +26,12 @@ async function restart(cluster: SimulatedCluster, kind: "power" | "process"): Pr
   await back;
 }
 
-async function write(cluster: SimulatedCluster, id: string, body: string): Promise<void> {
+async function write(cluster: DevNodeCluster, id: string, body: string): Promise<void> {
   expect(await writeDocument(cluster, "books", id, body)).toBe(true);
 }
 
 /** What each copy holds, in one line each. */
-function contents(cluster: SimulatedCluster): string[] {
+function contents(cluster: DevNodeCluster): string[] {
   const { uuid } = cluster.plane.cluster.index("books");
   return cluster.shard("books").copies.map(({ nodeId }) =>
     cluster

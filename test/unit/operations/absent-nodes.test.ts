@@ -10,7 +10,7 @@ import { findMassLoss, recordedLoss } from "../../../src/state/mass-loss.js";
 import { inBackground } from "../../support/cli/simulated-rollout.js";
 import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
 import { nodeOffline, nodeRegister } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 function stateOf({
   cluster,
@@ -186,7 +186,7 @@ it.each(["INTERNAL", "UNAVAILABLE", "RESOURCE_EXHAUSTED"] as const)(
 );
 
 it("finds the loss of a zone in which other nodes stopped days ago", () => {
-  const cluster = new TestCluster();
+  const cluster = new StateFixture();
   cluster.upgrade();
   const register = (nodeId: string, zone: string): void => {
     const command = nodeRegister(nodeId);
@@ -286,7 +286,7 @@ describe("a deleted index", () => {
   });
 
   it("does not wait for a removed node that stopped before the upgrade", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.ok({ kind: "cluster.init", clusterUuid: "cluster-uuid-----------", clusterName: "t" });
     cluster.ok({ kind: "cluster.upgrade", featureVersion: 13 });
     cluster.startedIndex("logs", 0);

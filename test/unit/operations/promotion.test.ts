@@ -8,17 +8,17 @@ import { pause } from "../../../src/host/pause.js";
 import { primaryOf } from "../../../src/state/model.js";
 import { casesCount } from "../../support/cases.js";
 import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
-import type { SimulatedCluster } from "../../support/devnode/simulated-cluster.js";
+import type { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 
-function primaryNode(cluster: SimulatedCluster): string {
+function primaryNode(cluster: DevNodeCluster): string {
   return primaryOf(cluster.shard("logs"))?.nodeId ?? "";
 }
 
-function lossesOf({ plane }: SimulatedCluster): unknown[] {
+function lossesOf({ plane }: DevNodeCluster): unknown[] {
   return plane.proposed.filter((one) => one.kind === "node.verdict" && one.status === "offline");
 }
 
-async function startWithIndex(nodesCount: number, ageMs = 0): Promise<SimulatedCluster> {
+async function startWithIndex(nodesCount: number, ageMs = 0): Promise<DevNodeCluster> {
   const operated = await OperatedCluster.start(nodesCount);
   operated.cluster.plane.cluster.isThorough = false;
   await operated.createIndex("logs", nodesCount, 1);

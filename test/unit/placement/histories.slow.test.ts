@@ -12,7 +12,7 @@ import type { NodeRegister } from "../../../src/state/commands/nodes.js";
 import type { ClusterState, ShardCopy } from "../../../src/state/model.js";
 import { AllocationLife, type Step } from "../../support/data-nodes/allocation-life.js";
 import { indexCreate, intentSet, nodeOffline, nodeRegister } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 import { casesCount } from "../../support/cases.js";
 
 const anyTier = { defaultTier: "", tierRules: {} };
@@ -26,7 +26,7 @@ function inZone(n: number): NodeRegister {
 }
 
 function startLife(random: Random): AllocationLife {
-  const cluster = new TestCluster();
+  const cluster = new StateFixture();
   cluster.isThorough = false;
   const life = new AllocationLife(cluster);
   const nodes = 3 + random.below(4);

@@ -21,7 +21,7 @@ import type {
 } from "../../../src/placement/rules/decision.js";
 import type { NodeHeat } from "../../../src/placement/view/leader-stats.js";
 import { nodeOffline } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 import {
   askCopy,
   askNode,
@@ -33,8 +33,8 @@ import {
 import { createIndex } from "../../support/data-nodes/pictures.js";
 
 /** The primary of `logs` on n1, its replica nowhere; n2 and n3 are empty. */
-function started(): TestCluster {
-  const cluster = TestCluster.withNodes(3);
+function started(): StateFixture {
+  const cluster = StateFixture.withNodes(3);
   createIndex(cluster, "logs", { numberOfReplicas: 1 });
   cluster.assign("logs", 0, "n1");
   cluster.start("logs", 0);
@@ -194,7 +194,7 @@ describe("the four questions", () => {
   });
 
   it("what is merely not preferred is no refusal, even where others refuse", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.ok(register("n1"));
     cluster.ok(register("n2", { maxShards: 1 }));
     createIndex(cluster, "logs", { numberOfShards: 4 });

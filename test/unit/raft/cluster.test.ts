@@ -5,8 +5,8 @@
  */
 import { describe, expect, it } from "vitest";
 import type { MemberId, Message, RaftConfig, RaftView } from "../../../src/raft/types.js";
-import { SimCluster } from "../../support/raft/cluster.js";
-import type { DiskLog } from "../../support/raft/cluster.js";
+import { RaftCoreCluster } from "../../support/raft/raft-core-cluster.js";
+import type { DiskLog } from "../../support/raft/raft-core-cluster.js";
 
 const preVoting: readonly Partial<RaftConfig>[] = [
   { preVote: false, checkQuorum: false },
@@ -17,36 +17,36 @@ function clusterOf(
   size: number,
   config: Partial<RaftConfig>,
   logs?: Readonly<Record<MemberId, DiskLog>>,
-): SimCluster {
+): RaftCoreCluster {
   const voters = Array.from({ length: size }, (_, at) => at + 1);
-  return new SimCluster({ voters, seed: 11, config, ...(logs === undefined ? {} : { logs }) });
+  return new RaftCoreCluster({ voters, seed: 11, config, ...(logs === undefined ? {} : { logs }) });
 }
 
-function viewOf(cluster: SimCluster, id: MemberId): RaftView {
+function viewOf(cluster: RaftCoreCluster, id: MemberId): RaftView {
   return cluster.member(id).node.inspect();
 }
 
-function campaign(cluster: SimCluster, id: MemberId): void {
+function campaign(cluster: RaftCoreCluster, id: MemberId): void {
   cluster.member(id).node.stepLocal({ kind: "hup" });
   cluster.settle();
 }
 
-function cut(cluster: SimCluster, a: MemberId, b: MemberId): void {
+function cut(cluster: RaftCoreCluster, a: MemberId, b: MemberId): void {
   cluster.setCut(a, b, "cut");
   cluster.setCut(b, a, "cut");
 }
 
-function isolate(cluster: SimCluster, id: MemberId): void {
+function isolate(cluster: RaftCoreCluster, id: MemberId): void {
   for (const other of cluster.members.keys()) if (other !== id) cut(cluster, id, other);
 }
 
-function propose(cluster: SimCluster, id: MemberId, text: string): boolean {
+function propose(cluster: RaftCoreCluster, id: MemberId, text: string): boolean {
   const { ok } = cluster.member(id).node.propose([new TextEncoder().encode(text)]);
   cluster.settle();
   return ok;
 }
 
-function termsOf(cluster: SimCluster, id: MemberId): readonly (number | undefined)[] {
+function termsOf(cluster: RaftCoreCluster, id: MemberId): readonly (number | undefined)[] {
   const { firstLogIndex, lastLogIndex } = viewOf(cluster, id);
   const count = lastLogIndex - firstLogIndex + 1;
   return Array.from({ length: count }, (_, at) =>
@@ -55,12 +55,12 @@ function termsOf(cluster: SimCluster, id: MemberId): readonly (number | undefine
 }
 
 /** What a member has applied, empty entries left out. */
-function textsOf(cluster: SimCluster, id: MemberId): readonly string[] {
+function textsOf(cluster: RaftCoreCluster, id: MemberId): readonly string[] {
   const entries = [...cluster.member(id).state.values()].filter(({ data }) => data.length > 0);
   return entries.map(({ data }) => new TextDecoder().decode(data));
 }
 
-function tick(cluster: SimCluster, count: number): void {
+function tick(cluster: RaftCoreCluster, count: number): void {
   for (let at = 0; at < count; at += 1) cluster.tickAll();
 }
 

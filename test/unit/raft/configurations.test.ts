@@ -5,7 +5,7 @@
 import { describe, expect, it } from "vitest";
 import { decodeMembershipChange } from "../../../src/raft/membership.js";
 import type { Entry, MemberId, MembershipChange } from "../../../src/raft/types.js";
-import { SimCluster } from "../../support/raft/cluster.js";
+import { RaftCoreCluster } from "../../support/raft/raft-core-cluster.js";
 import { Solo, appendTexts, changeOf, ofKind } from "../../support/raft/solo.js";
 import type { SoloOptions } from "../../support/raft/solo.js";
 
@@ -245,7 +245,7 @@ describe("a joint configuration", () => {
 
 describe("a learner", () => {
   it("gets everything, counts for nothing, and does not campaign", () => {
-    const made = new SimCluster({ voters: [1], learners: [2], seed: 3 });
+    const made = new RaftCoreCluster({ voters: [1], learners: [2], seed: 3 });
     made.member(1).node.stepLocal({ kind: "hup" });
     made.settle();
     made.leader?.node.propose([new Uint8Array(3)]);
@@ -261,7 +261,7 @@ describe("a learner", () => {
   });
 
   it("that was promoted leads when the others ask it to", () => {
-    const made = new SimCluster({ voters: [1], learners: [2], seed: 3 });
+    const made = new RaftCoreCluster({ voters: [1], learners: [2], seed: 3 });
     made.member(1).node.stepLocal({ kind: "hup" });
     made.settle();
     made.leader?.node.proposeMembership(changeOf("v2"));
@@ -272,7 +272,7 @@ describe("a learner", () => {
   });
 
   it("that a change made of a voter gives up its campaign rights", () => {
-    const made = new SimCluster({ voters: [1, 2, 3], seed: 3 });
+    const made = new RaftCoreCluster({ voters: [1, 2, 3], seed: 3 });
     made.member(1).node.stepLocal({ kind: "hup" });
     made.settle();
     made.leader?.node.proposeMembership(changeOf("l3"));
@@ -288,7 +288,7 @@ describe("a removed member", () => {
   const ids: readonly MemberId[] = [1, 2, 3];
 
   it("does not disturb the rest, with pre-votes", () => {
-    const made = new SimCluster({ voters: ids, seed: 4 });
+    const made = new RaftCoreCluster({ voters: ids, seed: 4 });
     made.member(1).node.stepLocal({ kind: "hup" });
     made.settle();
     // Member 3 never learns that it was removed, so it goes on campaigning.

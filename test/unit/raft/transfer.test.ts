@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from "vitest";
 import type { MemberId } from "../../../src/raft/types.js";
-import { SimCluster } from "../../support/raft/cluster.js";
+import { RaftCoreCluster } from "../../support/raft/raft-core-cluster.js";
 import { Solo, appendTexts, changeOf, ofKind } from "../../support/raft/solo.js";
 import type { SoloOptions } from "../../support/raft/solo.js";
 
@@ -18,15 +18,15 @@ function settledLeader(options: SoloOptions = {}): Solo {
 function cluster(
   voters: readonly MemberId[] = [1, 2, 3],
   learners: readonly MemberId[] = [],
-): SimCluster {
-  const made = new SimCluster({ voters, learners, seed: 5 });
+): RaftCoreCluster {
+  const made = new RaftCoreCluster({ voters, learners, seed: 5 });
   made.member(1).node.stepLocal({ kind: "hup" });
   made.settle();
   expect(made.leader?.id).toBe(1);
   return made;
 }
 
-function isolate(of: SimCluster, id: MemberId): void {
+function isolate(of: RaftCoreCluster, id: MemberId): void {
   for (const other of of.members.keys()) {
     if (other === id) continue;
     of.setCut(id, other, "cut");

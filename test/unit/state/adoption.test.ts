@@ -8,11 +8,11 @@ import {
   nodeOffline,
   nodeRegister,
 } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 /** Two nodes that know shards by name only, and a capable one. */
-function begin(): TestCluster {
-  const cluster = new TestCluster();
+function begin(): StateFixture {
+  const cluster = new StateFixture();
   cluster.upgrade();
   for (const nodeId of ["g1", "g2"]) cluster.ok(nodeRegister(nodeId, { capabilities: [] }));
   cluster.ok(nodeRegister("n1"));

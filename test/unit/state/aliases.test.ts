@@ -4,10 +4,10 @@ import { type AliasAction, optionsOf } from "../../../src/state/commands/aliases
 import { indexNamesOfAlias } from "../../../src/state/health.js";
 import { limits } from "../../../src/state/limits.js";
 import { aliasAdd, aliasRemove, indexAliases, indexCreate } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
-function withIndices(...names: readonly string[]): TestCluster {
-  const cluster = TestCluster.withNodes(1);
+function withIndices(...names: readonly string[]): StateFixture {
+  const cluster = StateFixture.withNodes(1);
   cluster.upgrade();
   for (const name of names) cluster.ok(indexCreate(name));
   return cluster;

@@ -8,7 +8,7 @@ import {
 } from "../../../src/state/allocation-settings.js";
 import { type Command, validateCommand } from "../../../src/state/commands.js";
 import { indexCreate, indexSettings } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 const a = "cluster.routing.allocation";
 const i = "index.routing.allocation";
@@ -260,7 +260,7 @@ describe("watermarks", () => {
   };
 
   it("are in order over all of them, those by default included", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     for (const marks of [{ low: "91%" }, { high: "84%" }, { flood_stage: "0.89" }]) {
       const { message } = cluster.rejects(set(marks), "invalid_argument");
       expect(message).toContain("are out of order; use low <= high <= flood stage");
@@ -273,7 +273,7 @@ describe("watermarks", () => {
   });
 
   it("are all of used or all of free space, which falls", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     const { message } = cluster.rejects(set({ low: "10gb" }), "invalid_argument");
     expect(message).toContain("mix used and free space; use the same kind for all three");
     cluster.ok(set({ low: "30gb", high: "20gb", flood_stage: "10gb" }));
@@ -392,7 +392,7 @@ describe("the delay after a node left", () => {
     ["2H", 7_200_000],
     ["30d", 2_592_000_000],
   ])("may come among the flat names as %s, and is kept in its field", (text, delayedTimeoutMs) => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs", { custom: { [key]: text, other: "x" } }));
     const kept = { delayedTimeoutMs, custom: { other: "x" } };
     expect(cluster.index("logs").settings).toMatchObject(kept);
@@ -400,7 +400,7 @@ describe("the delay after a node left", () => {
   });
 
   it("is changed and taken back likewise", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs"));
     const patch = (value: string | null): Command => ({
       kind: "index.settings",

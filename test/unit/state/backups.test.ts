@@ -6,7 +6,7 @@ import { hashState } from "../../../src/state/hash.js";
 import { itemsOf, stateFromItems } from "../../../src/state/items.js";
 import { limits } from "../../../src/state/limits.js";
 import { featureVersions } from "../../../src/state/versions.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 import { textHash } from "../../support/state/text-hash.js";
 
 const founded = { kind: "cluster.init", clusterUuid: "c", clusterName: "c" } as const;
@@ -18,8 +18,8 @@ function backedUp(version: number): {
   return { kind: "cluster.backedUp", version };
 }
 
-function upgraded(): TestCluster {
-  const cluster = new TestCluster();
+function upgraded(): StateFixture {
+  const cluster = new StateFixture();
   cluster.ok({ ...founded, featureVersion: featureVersions.backups });
   return cluster;
 }
@@ -75,7 +75,7 @@ describe("the stored list of backups", () => {
     if (!decoded.ok) throw new Error(decoded.problem);
     expect(decoded.state.backups).toEqual(backups);
     expect(hashState(decoded.state, textHash)).toBe(hashState(cluster.state, textHash));
-    expect(TestCluster.from(decoded.state).apply(backedUp(2)).changes).toEqual([]);
+    expect(StateFixture.from(decoded.state).apply(backedUp(2)).changes).toEqual([]);
     const others = items.filter(([key]) => key !== "backups");
     for (const [key, value] of [
       ["backups", "{}"],
@@ -87,7 +87,7 @@ describe("the stored list of backups", () => {
   });
 
   it("stays empty, with the same items as before, while an older master may take part", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.ok({ ...founded, featureVersion: featureVersions.backups - 1 });
     const keys = [...itemsOf(cluster.state)].map(([key]) => key);
     expect(keys).toEqual(["meta", "settings"]);

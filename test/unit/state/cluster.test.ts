@@ -10,7 +10,7 @@ import {
 } from "../../../src/state/commands.js";
 import { itemsOf, stateFromItems } from "../../../src/state/items.js";
 import { featureVersionMax, featureVersionProblem } from "../../../src/state/versions.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 const init = {
   kind: "cluster.init",
@@ -20,7 +20,7 @@ const init = {
 
 describe("cluster.init", () => {
   it("names the cluster once", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.ok(init);
     expect(cluster.state).toMatchObject({
       version: 1,
@@ -34,8 +34,8 @@ describe("cluster.init", () => {
 });
 
 describe("cluster.move", () => {
-  const founded = (): TestCluster => {
-    const cluster = new TestCluster();
+  const founded = (): StateFixture => {
+    const cluster = new StateFixture();
     cluster.ok({ ...init, featureVersion: featureVersionMax });
     return cluster;
   };
@@ -71,17 +71,17 @@ describe("cluster.move", () => {
   });
 
   it("waits until all masters know it, and needs a cluster", () => {
-    const old = new TestCluster();
+    const old = new StateFixture();
     old.ok(init);
     const { message } = old.rejects({ kind: "cluster.move", to: "kubernetes" }, "wrong_state");
     expect(message).toContain("quidditch-admin upgrade finish");
-    const none = new TestCluster();
+    const none = new StateFixture();
     none.upgrade();
     none.rejects({ kind: "cluster.move", to: "kubernetes" }, "wrong_state");
   });
 
   it("finds a cluster that was founded on the Kubernetes API at home there", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.home = "kubernetes";
     cluster.ok({ ...init, featureVersion: featureVersionMax });
     expect(cluster.state.home).toBe("kubernetes");
@@ -93,7 +93,7 @@ describe("cluster.move", () => {
 
 describe("cluster.settings", () => {
   it("sets, changes and removes by name, one version each", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.settings", changes: { b: "2", a: "1" } });
     expect(Object.keys(cluster.state.settings)).toEqual(["a", "b"]);
     cluster.ok({ kind: "cluster.settings", changes: { a: null, b: "3" } });
@@ -102,14 +102,14 @@ describe("cluster.settings", () => {
   });
 
   it("changes nothing when all is so already", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.settings", changes: { a: "1" } });
     cluster.unchanged({ kind: "cluster.settings", changes: { a: "1", b: null } });
     cluster.unchanged({ kind: "cluster.settings", changes: {} });
   });
 
   it("is bounded over several commands", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     const many = (prefix: string): Record<string, string> =>
       Object.fromEntries(Array.from({ length: 600 }, (_, n) => [`${prefix}${String(n)}`, "x"]));
     cluster.ok({ kind: "cluster.settings", changes: many("a") });
@@ -119,7 +119,7 @@ describe("cluster.settings", () => {
 
 describe("feature versions", () => {
   it.each([0, 2, 3, 4, 5, featureVersionMax + 1])("reject %i", (featureVersion) => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     const upgrade: Command = { kind: "cluster.upgrade", featureVersion };
     expect(validateCommand(upgrade)).toMatchObject({ code: "invalid_argument" });
     const text = encodeCommand(upgrade);
@@ -136,10 +136,10 @@ describe("feature versions", () => {
   });
 
   it("are those that the founders know, and only rise", () => {
-    const founded = new TestCluster();
+    const founded = new StateFixture();
     founded.ok({ ...init, featureVersion: featureVersionMax });
     expect(founded.state.featureVersion).toBe(featureVersionMax);
-    const upgraded = new TestCluster();
+    const upgraded = new StateFixture();
     upgraded.ok(init);
     expect(upgraded.state.featureVersion).toBe(1);
     upgraded.ok({ kind: "cluster.upgrade", featureVersion: featureVersionMax });

@@ -4,7 +4,7 @@ import type { NodeRegister } from "../../../src/state/commands/nodes.js";
 import { delaysEndMs, primariesAllowedAtMs } from "../../../src/state/coordination-nodes.js";
 import { configure } from "../../support/placement/questions.js";
 import { nodeOffline, nodeRegister } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 const setting = "cluster.routing.allocation.coordination_delays";
 const hourMs = 3_600_000;
@@ -13,14 +13,14 @@ function register(overrides: Partial<NodeRegister> = {}): NodeRegister {
   return nodeRegister("e1", { engineKind: "sqlite-1", processUuid: "p1", ...overrides });
 }
 
-function call(cluster: TestCluster, ageMs = 0): void {
+function call(cluster: StateFixture, ageMs = 0): void {
   const { incarnation = 0 } = cluster.state.nodes.get("e1") ?? {};
   cluster.ok({ kind: "node.coordinationCall", epoch: 1, nodeId: "e1", incarnation, ageMs });
 }
 
 /** e1 has joined an hour ago, and has received a call. */
-function called(): TestCluster {
-  const cluster = new TestCluster();
+function called(): StateFixture {
+  const cluster = new StateFixture();
   cluster.upgrade();
   cluster.ok(register());
   call(cluster);
@@ -28,7 +28,7 @@ function called(): TestCluster {
   return cluster;
 }
 
-function waitMs({ state, nowMs }: TestCluster, nodeId = "e1"): number {
+function waitMs({ state, nowMs }: StateFixture, nodeId = "e1"): number {
   return Math.max(0, primariesAllowedAtMs(state, nodeId) - nowMs);
 }
 
@@ -72,7 +72,7 @@ describe("the wait for Go coordination nodes", () => {
   });
 
   it("can be forced on and off", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.upgrade();
     cluster.ok(register());
     expect(waitMs(cluster)).toBe(0);
@@ -84,7 +84,7 @@ describe("the wait for Go coordination nodes", () => {
   });
 
   it("adds no field before the upgrade", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     configure(cluster, { [setting]: "on" });
     cluster.ok(nodeRegister("n1"));
     expect(cluster.state.nodes.get("n1")).not.toHaveProperty("reachableAtMs");
@@ -93,10 +93,10 @@ describe("the wait for Go coordination nodes", () => {
 });
 
 describe("the finding for a new address", () => {
-  const textsOf = (cluster: TestCluster): string[] =>
+  const textsOf = (cluster: StateFixture): string[] =>
     addressFindings(cluster).map(({ text }) => text);
 
-  function moved(): TestCluster {
+  function moved(): StateFixture {
     const cluster = called();
     cluster.ok({ kind: "node.unregister", nodeId: "e1" });
     cluster.ok(register({ bindAddr: "10.0.0.2" }));

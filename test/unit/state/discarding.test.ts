@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 
 import type { IndexDiscard, StrayShard } from "../../../src/state/commands/adoption.js";
 import { indexAdopt, nodeRegister } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 function discard(name: string, uuid: string, ...shards: readonly StrayShard[]): IndexDiscard {
   return { kind: "index.discard", name, uuid, shards };
@@ -15,7 +15,7 @@ function stray(nodeId: string, shard = 0, allocationId = "stray"): StrayShard {
 
 describe("index.discard", () => {
   it("buries an index that is not here, node by node", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     cluster.upgrade();
     cluster.ok(discard("old", "u", stray("n2", 1), stray("n1", 3), stray("n1", 0)));
     expect(cluster.state.tombstones.get("u")).toMatchObject({
@@ -31,7 +31,7 @@ describe("index.discard", () => {
   });
 
   it("supersedes a copy of an index that is here, which stays as it is", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     cluster.upgrade();
     cluster.startedIndex("logs", 1);
     const { uuid } = cluster.index("logs");
@@ -44,7 +44,7 @@ describe("index.discard", () => {
   });
 
   it("never gives up what an index counts on, or what only a name tells", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.upgrade();
     cluster.ok(nodeRegister("g1", { capabilities: [] }));
     cluster.startedIndex("logs", 1);

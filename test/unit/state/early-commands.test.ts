@@ -9,7 +9,7 @@ import {
   indexCreate,
   tokenSet,
 } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 const template = { template: "component", name: "a" } as const;
 const early: readonly (readonly [number, string, Command])[] = [
@@ -65,7 +65,7 @@ function replacing(): Command {
 
 describe("before an upgrade is finished", () => {
   it.each(early)("the error names version %i for %s", (needed, what, command) => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     const featureVersion = needed === 6 ? 1 : needed - 1;
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion });
     cluster.ok(indexCreate("a"));
@@ -79,7 +79,7 @@ describe("before an upgrade is finished", () => {
   });
 
   it("an index has the same bytes that it had, and still has them afterwards", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.ok(indexCreate("a", {}, { aliases: { x: "f" } }));
     const textOf = (): string | undefined => new Map(itemsOf(cluster.state)).get("index/a");
     const text = textOf();
@@ -91,7 +91,7 @@ describe("before an upgrade is finished", () => {
   });
 
   it("the same entries make the same state on every release that knows them", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     const context = { nowMs: 1, uuid: "u".repeat(22), epoch: 1 };
     for (const [, , command] of early) {
       expect(apply(cluster.state, command, context).state).toBe(cluster.state);

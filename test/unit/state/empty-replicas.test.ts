@@ -3,12 +3,12 @@ import { describe, expect, it } from "vitest";
 import type { Command } from "../../../src/state/commands.js";
 import type { NewCopyPlace } from "../../../src/state/commands/shard-assign.js";
 import { indexCreate, nodeRegister } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 const capabilities = ["empty_replicas", "fencing", "peer_recovery"] as const;
 
-function clusterOf(nodesCount: number): TestCluster {
-  const cluster = new TestCluster();
+function clusterOf(nodesCount: number): StateFixture {
+  const cluster = new StateFixture();
   cluster.upgrade();
   for (let n = 1; n <= nodesCount; n += 1) {
     cluster.ok(nodeRegister(`n${String(n)}`, { capabilities }));
@@ -20,14 +20,14 @@ const placesOf = (...nodeIds: readonly string[]): readonly NewCopyPlace[] =>
   nodeIds.map((nodeId, slot) => ({ shard: 0, slot, nodeId, allocationId: `id${String(slot)}` }));
 
 /** An index whose copies are in slot order on these nodes. */
-function placed(...nodeIds: readonly string[]): TestCluster {
+function placed(...nodeIds: readonly string[]): StateFixture {
   const cluster = clusterOf(4);
   const settings = { numberOfReplicas: nodeIds.length - 1 };
   cluster.ok(indexCreate("logs", settings, { places: placesOf(...nodeIds) }));
   return cluster;
 }
 
-function started(cluster: TestCluster, ...slots: readonly number[]): Command {
+function started(cluster: StateFixture, ...slots: readonly number[]): Command {
   const items = slots.map((slot) => {
     const { allocationId } = cluster.copy("logs", slot);
     return { ...cluster.ref("logs"), allocationId, primaryTerm: 1 };

@@ -15,14 +15,14 @@ import {
   nodeOffline,
   nodeRegister,
 } from "../../support/state/commands.js";
-import { type Decision, TestCluster } from "../../support/state/test-cluster.js";
+import { type Decision, StateFixture } from "../../support/state/state-fixture.js";
 
 const sqlite = { engineKind: "sqlite-1" };
 const rule = "all copies of an index stay on one kind of node";
 
 /** n1 and n2 have no engine. e1 and e2 have one. */
-function mixed(): TestCluster {
-  const cluster = TestCluster.withNodes(2);
+function mixed(): StateFixture {
+  const cluster = StateFixture.withNodes(2);
   cluster.upgrade();
   for (const nodeId of ["e1", "e2"]) cluster.ok(nodeRegister(nodeId, sqlite));
   return cluster;
@@ -35,7 +35,7 @@ function assignment(nodeId: string, slot = 0): Decision {
 
 describe("the registration of a node with an engine", () => {
   it("is rejected until the upgrade is finished", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 17 });
     const { message } = cluster.rejects(nodeRegister("e1", sqlite), "wrong_state");
     expect(message).toMatch(/engine sqlite-1 needs feature version 18.*upgrade finish/);
@@ -83,7 +83,7 @@ describe("the engine kind of an index", () => {
   });
 
   it("is not stored in a cluster without engines", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.upgrade();
     cluster.startedIndex("logs", 1);
     cluster.ok(nodeOffline("n1"));
@@ -172,7 +172,7 @@ describe("the engine kind of an index", () => {
     expect(warning).toMatch(/only 2 data nodes .*needs nodes with engine sqlite-1/);
   });
 
-  // `TestCluster` checks after each command that no index has a copy on another kind of node.
+  // `StateFixture` checks after each command that no index has a copy on another kind of node.
   it("holds in random histories", () => {
     const kinds = new Set<string | undefined>();
     let rejectedCount = 0;
@@ -195,7 +195,7 @@ describe("the engine kind of an index", () => {
 
 describe("the checks of a new index count only the nodes of its kind", () => {
   it("so it has replicas if its first tier has only Go nodes", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 18 });
     cluster.ok(nodeRegister("go", { capabilities: [] }));
     const attributes = { ...nodeRegister("").attributes, storageTier: "warm" };
@@ -224,7 +224,7 @@ describe("the checks of a new index count only the nodes of its kind", () => {
   });
 });
 
-function randomCommand(cluster: TestCluster, below: (count: number) => number): Command {
+function randomCommand(cluster: StateFixture, below: (count: number) => number): Command {
   const nodeId = ["n1", "n2", "e1", "e2"][below(4)] ?? "n1";
   const choice = below(20);
   if (choice < 2) return nodeRegister(nodeId, [{}, sqlite, { engineKind: "other-1" }][below(3)]);

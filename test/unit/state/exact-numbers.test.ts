@@ -5,13 +5,13 @@ import { parseJson } from "../../../src/base/exact-number.js";
 import { itemsOf, stateFromItems } from "../../../src/state/items.js";
 import { toMappingTree } from "../../../src/state/mapping.js";
 import { indexAliases, indexCreate } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 const id = "1524753829371840599";
 
 describe("numbers with more digits than JavaScript keeps", () => {
   it("survive a merge of mappings, a snapshot, and the start after it", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.upgrade();
     const field = `{"null_value":${id},"type":"long"}`;
     const mappings = `{"_meta":{"a":-0,"b":1e400},"properties":{"x":${field}}}`;
@@ -31,7 +31,7 @@ describe("numbers with more digits than JavaScript keeps", () => {
   });
 
   it("differ from each other in every digit", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.upgrade();
     cluster.ok(indexCreate("a"));
     const put = (n: string) =>
@@ -43,7 +43,7 @@ describe("numbers with more digits than JavaScript keeps", () => {
   });
 
   it("pass through alias filters of clusters of any version, as before", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 6 });
     cluster.ok(indexCreate("a", {}, { aliases: { x: `{"id":${id}}` } }));
     const options = {};

@@ -9,13 +9,13 @@ import {
   nodeOffline,
   nodeRegister,
 } from "../../support/state/commands.js";
-import { TestCluster, type Decision } from "../../support/state/test-cluster.js";
+import { StateFixture, type Decision } from "../../support/state/state-fixture.js";
 
 type Forced = Extract<Assignment["action"], "stalePrimary" | "emptyPrimary">;
 
 /** A shard of two copies whose nodes n1, then n2, were lost: n2's copy a4 is in-sync. */
-function lost(): TestCluster {
-  const cluster = TestCluster.withNodes(4);
+function lost(): StateFixture {
+  const cluster = StateFixture.withNodes(4);
   cluster.startedIndex("logs", 1);
   cluster.ok(nodeOffline("n1"));
   cluster.ok(nodeOffline("n2"));
@@ -27,12 +27,12 @@ function force(action: Forced, overrides: Partial<Decision> = {}): Decision {
   return { action, ...to, acceptDataLoss: true, ...overrides } as Decision;
 }
 
-function failure(cluster: TestCluster, allocationId: string, more: object = {}): Command {
+function failure(cluster: StateFixture, allocationId: string, more: object = {}): Command {
   const item = failedItem(cluster.ref("logs"), allocationId, more);
   return { kind: "shard.failed", epoch: 0, items: [item] };
 }
 
-function refusal(cluster: TestCluster, decision: Decision): string {
+function refusal(cluster: StateFixture, decision: Decision): string {
   return cluster.rejects(cluster.decide("logs", decision), "wrong_state").message;
 }
 
@@ -60,10 +60,10 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
   it.each([
     ["its node is lost", (): Command => nodeOffline("n3")],
     ["its node says good-bye", (): Command => ({ kind: "node.unregister", nodeId: "n3" })],
-    ["it fails", (cluster: TestCluster): Command => failure(cluster, "forced")],
+    ["it fails", (cluster: StateFixture): Command => failure(cluster, "forced")],
     [
       "it is cancelled",
-      (cluster: TestCluster): Command => cluster.decide("logs", { action: "cancel", slot: 1 }),
+      (cluster: StateFixture): Command => cluster.decide("logs", { action: "cancel", slot: 1 }),
     ],
   ])("goes back to the lost copy, which can be resumed, when %s", (_, command) => {
     const cluster = lost();
@@ -103,7 +103,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
   });
 
   it("is refused while a copy is active or initializing as primary, and for a replica", () => {
-    const cluster = TestCluster.withNodes(4);
+    const cluster = StateFixture.withNodes(4);
     cluster.startedIndex("logs", 1);
     const text = "its copy on node [n1] is active";
     expect(refusal(cluster, force(action, { slot: 0 }))).toContain(text);
@@ -155,7 +155,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
   });
 
   it("gives up replicas that were copied from the lost primary", () => {
-    const cluster = TestCluster.withNodes(4);
+    const cluster = StateFixture.withNodes(4);
     cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
     cluster.assign("logs", 0, "n1");
     cluster.start("logs", 0);
@@ -170,7 +170,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
   });
 
   it("lets a deleted index remember the node of the lost copy too", () => {
-    const cluster = TestCluster.withNodes(4);
+    const cluster = StateFixture.withNodes(4);
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeOffline("n1"));
     cluster.ok(cluster.decide("logs", force(action, { slot: 0 })));
@@ -181,8 +181,8 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
 });
 
 describe("a stale primary in the place of active copies", () => {
-  function replaced(): TestCluster {
-    const cluster = TestCluster.withNodes(4);
+  function replaced(): StateFixture {
+    const cluster = StateFixture.withNodes(4);
     cluster.upgrade();
     cluster.startedIndex("logs", 1);
     cluster.ok(cluster.decide("logs", force("stalePrimary", { slot: 0, replacesActive: true })));
@@ -211,7 +211,7 @@ describe("a stale primary in the place of active copies", () => {
   });
 
   it("is none on a node that has one of them", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.upgrade();
     cluster.startedIndex("logs", 1);
     const onto = force("stalePrimary", { slot: 0, nodeId: "n2", replacesActive: true });
@@ -221,7 +221,7 @@ describe("a stale primary in the place of active copies", () => {
 
 describe("stalePrimary", () => {
   it("is no case for a shard that was never started, or a node that knows no copies", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     cluster.ok(indexCreate("logs"));
     const never = force("stalePrimary", { slot: 0 });
     expect(refusal(cluster, never)).toContain("it never held documents");
@@ -231,7 +231,7 @@ describe("stalePrimary", () => {
   });
 
   it("takes files that were superseded, which are evidence no longer", () => {
-    const cluster = TestCluster.withNodes(4);
+    const cluster = StateFixture.withNodes(4);
     cluster.startedIndex("logs", 0);
     cluster.ok(
       cluster.decide("logs", { action: "relocate", slot: 0, nodeId: "n2", allocationId: "moved" }),
@@ -265,7 +265,7 @@ describe("stalePrimary", () => {
 
 describe("emptyPrimary", () => {
   it("makes the primary of a shard that was never started, on a node that knows no copies", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.ok(nodeRegister("go", { capabilities: [] }));
     cluster.ok(indexCreate("logs"));
     cluster.ok(cluster.decide("logs", force("emptyPrimary", { slot: 0, nodeId: "go" })));
@@ -277,7 +277,7 @@ describe("emptyPrimary", () => {
 
 describe("assign", () => {
   it("never makes a copy of stale files", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
     const stale = (slot: number): Decision => {
       const to = { slot, nodeId: "n2", allocationId: "x" };
@@ -292,7 +292,7 @@ describe("assign", () => {
 
 describe("cancel", () => {
   it("gives up a replica that is being made, without counting a failure", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
     cluster.assign("logs", 0, "n1");
     cluster.start("logs", 0);
@@ -310,7 +310,7 @@ describe("cancel", () => {
   });
 
   it.each([0, 1])("ends the move of the copy in slot %i, whose target's files may go", (slot) => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const started = cluster.copies("logs");
     const move = { action: "relocate", slot, nodeId: "n3", allocationId: "target" } as const;
@@ -324,7 +324,7 @@ describe("cancel", () => {
   });
 
   it("is refused for the source of a move, naming the target, and for copies at rest", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     expect(refusal(cluster, { action: "cancel", slot: 0 })).toContain("slot 0 is STARTED");
     const move = { action: "relocate", slot: 0, nodeId: "n3", allocationId: "target" } as const;
@@ -337,7 +337,7 @@ describe("cancel", () => {
 
 describe("shard.retry", () => {
   it("forgets failed tries, so that a copy is tried again at once", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.ok(indexCreate("logs"));
     const retry = { kind: "shard.retry", shards: [cluster.ref("logs")] } as const;
     cluster.unchanged(retry);
@@ -354,7 +354,7 @@ describe("shard.retry", () => {
   });
 
   it("judges each shard by itself", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs"));
     const allocationId = cluster.assign("logs", 0, "n1");
     cluster.ok(failure(cluster, allocationId));

@@ -17,9 +17,9 @@ import {
   nodeOffline,
   nodeRegister,
 } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
-function statuses(cluster: TestCluster): readonly string[] {
+function statuses(cluster: StateFixture): readonly string[] {
   const index = cluster.index("logs");
   return [
     shardHealth(cluster.shard("logs")),
@@ -46,7 +46,7 @@ describe("health", () => {
   });
 
   it("follows an index from its creation to a lost primary and back", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
     expect(statuses(cluster)).toEqual(["YELLOW", "YELLOW", "YELLOW"]);
     cluster.assign("logs", 0, "n1");
@@ -68,7 +68,7 @@ describe("health", () => {
   });
 
   it("is red once a new primary was refused, until it starts", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs"));
     const id = cluster.assign("logs", 0, "n1");
     const items = [failedItem(cluster.ref("logs"), id)];
@@ -81,7 +81,7 @@ describe("health", () => {
   });
 
   it("stays yellow when the node left before a new primary started", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs"));
     cluster.assign("logs", 0, "n1");
     cluster.ok(nodeOffline("n1"));
@@ -89,7 +89,7 @@ describe("health", () => {
   });
 
   it("is that of the worst shard", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 0);
     cluster.ok(indexCreate("books"));
     expect(clusterHealth(cluster.state).status).toBe("YELLOW");
@@ -99,7 +99,7 @@ describe("health", () => {
   });
 
   it("is red when the rules leave a new primary no place, until it has one", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c" });
     cluster.ok(indexCreate("logs", { numberOfShards: 2 }));
     const tell = (hasPlace: boolean): Command => {
@@ -126,7 +126,7 @@ describe("health", () => {
   });
 
   it("knows which copies wait for their delay", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 2);
     cluster.ok(indexCreate("books", { numberOfReplicas: 1, delayedTimeoutMs: 0 }));
     for (const slot of [0, 1]) {
@@ -151,7 +151,7 @@ describe("health", () => {
   });
 
   it("counts copies by state, and a move as neither missing nor lost", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1, 2);
     const move = { action: "relocate", slot: 1, nodeId: "n3", allocationId: "moved" } as const;
     cluster.ok(cluster.decide("logs", move));
@@ -180,7 +180,7 @@ describe("health", () => {
   });
 
   it("counts the nodes that are not offline, and those of them that hold shards", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     cluster.ok(nodeRegister("c1", { nodeType: "coordination" }));
     cluster.ok(nodeOffline("n1"));
     cluster.ok(nodeOffline("n2", { status: "unhealthy" }));
@@ -192,7 +192,7 @@ describe("health", () => {
   });
 
   it("finds indices by alias as they come and go", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.ok(indexCreate("b", {}, { aliases: { all: "" } }));
     cluster.ok(indexCreate("a", {}, { aliases: { all: "", constructor: "" } }));
     expect(indexNamesOfAlias(cluster.state, "all")).toEqual(["a", "b"]);
@@ -202,7 +202,7 @@ describe("health", () => {
   });
 
   it("is the same whether carried along or counted anew", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 2, 4);
     cluster.startedIndex("books", 1, 2);
     cluster.ok(nodeOffline("n2"));

@@ -4,11 +4,11 @@ import { apply, type Command } from "../../../src/state/commands.js";
 import { limits } from "../../../src/state/limits.js";
 import type { IndexSettingsPatch } from "../../../src/state/commands/indices.js";
 import { indexCreate, indexSettings, nodeOffline } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 describe("index.create", () => {
   it("creates every copy unassigned under the entry's uuid", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     const result = cluster.ok(indexCreate("logs", { numberOfShards: 2, numberOfReplicas: 1 }));
     const index = cluster.index("logs");
     expect(index).toMatchObject({ uuid: result.indexUuid, version: 1, state: "open" });
@@ -27,7 +27,7 @@ describe("index.create", () => {
   });
 
   it("says it in one change that carries the shards", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     const { changes } = cluster.apply(indexCreate("logs", { numberOfShards: 3 }));
     expect(changes).toEqual([
       { kind: "index", name: "logs", before: undefined, after: cluster.index("logs") },
@@ -35,7 +35,7 @@ describe("index.create", () => {
   });
 
   it("refuses a name that is taken by an index or an alias, and an alias that is an index", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.ok(indexCreate("logs", {}, { aliases: { current: "" } }));
     cluster.rejects(indexCreate("logs"), "index_already_exists");
     cluster.rejects(indexCreate("current"), "invalid_argument");
@@ -48,7 +48,7 @@ describe("index.create", () => {
   });
 
   it("refuses more copies than the cluster may have", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.ok(indexCreate("one", { numberOfShards: 100, numberOfReplicas: 32 }));
     const one = cluster.index("one");
     let { indices } = cluster.state;
@@ -69,7 +69,7 @@ describe("index.create", () => {
 
 describe("index.delete", () => {
   it("remembers nobody when no copy was ever ordered", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.ok(indexCreate("logs"));
     cluster.ok({ kind: "index.delete", name: "logs" });
     expect(cluster.state.indices.size).toBe(0);
@@ -77,7 +77,7 @@ describe("index.delete", () => {
   });
 
   it("remembers every node that has, had or was replaced for a copy", () => {
-    const cluster = TestCluster.withNodes(4);
+    const cluster = StateFixture.withNodes(4);
     cluster.startedIndex("logs", 1, 2);
     cluster.ok(nodeOffline("n2"));
     cluster.assign("logs", 1, "n3", 1);
@@ -92,13 +92,13 @@ describe("index.delete", () => {
   });
 
   it("names the unknown index", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     const { message } = cluster.rejects({ kind: "index.delete", name: "logs" }, "index_not_found");
     expect(message).toBe("index not found: logs");
   });
 
   it("checks the expected uuid and version", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.ok(indexCreate("logs"));
     const { uuid } = cluster.index("logs");
     const command = { kind: "index.delete", name: "logs" } as const;
@@ -109,7 +109,7 @@ describe("index.delete", () => {
   });
 
   it("forgets the oldest tombstone at the bound", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("first", 0);
     cluster.startedIndex("second", 0);
     cluster.ok({ kind: "index.delete", name: "first" });
@@ -139,7 +139,7 @@ describe("index.settings", () => {
     ({ kind: "index.settings", name: "logs", patch }) as const;
 
   it("changes the metadata and its version, and no shard", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const shard = cluster.shard("logs");
     const { changes } = cluster.apply(
@@ -156,7 +156,7 @@ describe("index.settings", () => {
   });
 
   it("changes nothing when all is so already", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.ok(indexCreate("logs"));
     cluster.unchanged(change({}));
     const { numberOfReplicas, refreshInterval, compression, tiering } = indexSettings();
@@ -164,7 +164,7 @@ describe("index.settings", () => {
   });
 
   it("checks name, version and bounds", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.rejects(change({ refreshInterval: "5s" }), "index_not_found");
     cluster.ok(indexCreate("logs"));
     cluster.rejects({ ...change({}), expectedVersion: 9 }, "version_conflict");
@@ -180,7 +180,7 @@ describe("index.settings", () => {
   });
 
   it("adds unassigned replicas in free slots", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0, 2);
     const { changes } = cluster.apply(change({ numberOfReplicas: 2 }));
     expect(changes.map((each) => each.kind)).toEqual(["index", "shard", "shard"]);
@@ -192,7 +192,7 @@ describe("index.settings", () => {
   });
 
   it("removes unassigned replicas first, then initializing ones, then the highest slot", () => {
-    const cluster = TestCluster.withNodes(4);
+    const cluster = StateFixture.withNodes(4);
     cluster.startedIndex("logs", 2);
     cluster.ok(change({ numberOfReplicas: 4 }));
     cluster.assign("logs", 3, "n4");
@@ -211,7 +211,7 @@ describe("index.settings", () => {
   });
 
   it("never removes a primary, wherever it is", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     cluster.ok(cluster.decide("logs", { action: "swapPrimary", slot: 1 }));
     cluster.ok(change({ numberOfReplicas: 0 }));
@@ -219,7 +219,7 @@ describe("index.settings", () => {
   });
 
   it("ends the move of a replica that is removed", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const move = { action: "relocate", slot: 1, nodeId: "n3", allocationId: "moved" } as const;
     cluster.ok(cluster.decide("logs", move));
@@ -229,7 +229,7 @@ describe("index.settings", () => {
   });
 
   it("does not count the target of a move as a replica", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const move = { action: "relocate", slot: 0, nodeId: "n3", allocationId: "moved" } as const;
     cluster.ok(cluster.decide("logs", move));
@@ -247,7 +247,7 @@ describe("index.state", () => {
   const set = (state: "open" | "closed"): Command => ({ kind: "index.state", name: "logs", state });
 
   it("closes and opens, and leaves the copies where they are", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const copies = cluster.copies("logs");
     const { shards } = cluster.index("logs");
@@ -263,7 +263,7 @@ describe("index.state", () => {
   });
 
   it("goes on to be tended while it is closed", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     cluster.ok(set("closed"));
     cluster.ok(nodeOffline("n1"));
@@ -277,7 +277,7 @@ describe("index.state", () => {
   });
 
   it("names the unknown index, and checks uuid and version", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.rejects(set("closed"), "index_not_found");
     cluster.ok(indexCreate("logs"));
     const { uuid, version } = cluster.index("logs");

@@ -6,7 +6,7 @@ import { limits } from "../../../src/state/limits.js";
 import type { NodeIntent } from "../../../src/state/model.js";
 import { PersistentMap } from "../../../src/base/persistent-map.js";
 import { intentSet } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 function clear(nodeId: string, overrides: Partial<NodeIntentClear> = {}): NodeIntentClear {
   const fence = { onlyExpired: false, epoch: 0 };
@@ -19,7 +19,7 @@ function noted(nodeId: string, copies: number, bytes: number): Command {
 
 describe("node.intent", () => {
   it("is kept by kind and node, also for a node that is not registered", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.ok(intentSet("n1"));
     cluster.ok(intentSet("n1", { intent: "restart", expiresAtMs: 9_000 }));
     cluster.ok(intentSet("n7", { intent: "replace", replacementId: "n8" }));
@@ -38,7 +38,7 @@ describe("node.intent", () => {
   });
 
   it("says in one change what was before and what is", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     const first = cluster.apply(intentSet("n1")).changes;
     const before = cluster.state.intents.get("drain/n1");
     expect(first).toEqual([{ kind: "intent", key: "drain/n1", before: undefined, after: before }]);
@@ -47,7 +47,7 @@ describe("node.intent", () => {
   });
 
   it("goes on under new words, and keeps since when and how much there was to do", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.ok(intentSet("n1"));
     cluster.ok(noted("n1", 12, 3_400));
     const { sinceMs } = cluster.state.intents.get("drain/n1") as NodeIntent;
@@ -64,7 +64,7 @@ describe("node.intent", () => {
   });
 
   it("begins anew after its expiry, and with another replacement", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     const expiresAtMs = cluster.nowMs + 50;
     cluster.ok(intentSet("n1", { expiresAtMs }));
     cluster.ok(noted("n1", 1, 1));
@@ -79,14 +79,14 @@ describe("node.intent", () => {
   });
 
   it("is refused when its expiry is in the past", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     const late = intentSet("n1", { expiresAtMs: cluster.nowMs + 10 });
     expect(cluster.rejects(late, "invalid_argument").message).toContain("is in the past");
     cluster.ok(intentSet("n1", { expiresAtMs: cluster.nowMs + 21 }));
   });
 
   it.each(["drain", "replace"] as const)("refuses a replacement with intent %s", (intent) => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     const expiresAtMs = cluster.nowMs + 100;
     const replacementId = intent === "replace" ? "n3" : "";
     cluster.ok(intentSet("n2", { intent, replacementId, expiresAtMs }));
@@ -98,13 +98,13 @@ describe("node.intent", () => {
   });
 
   it("cannot make two nodes replace each other", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.ok(intentSet("n1", { intent: "replace", replacementId: "n2" }));
     cluster.rejects(intentSet("n2", { intent: "replace", replacementId: "n1" }), "wrong_state");
   });
 
   it("is bounded over all nodes, but can always be said again", () => {
-    const { state } = TestCluster.withNodes(1);
+    const { state } = StateFixture.withNodes(1);
     const entries = Array.from({ length: limits.intentsCountMax }, (_, at) => {
       const nodeId = `n${String(at)}`;
       const intent: NodeIntent = {
@@ -128,7 +128,7 @@ describe("node.intent", () => {
   });
 
   it("outlives the registration of its node", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.ok(intentSet("n1", { intent: "restart" }));
     cluster.ok({ kind: "node.unregister", nodeId: "n1" });
     expect(cluster.state.intents.has("restart/n1")).toBe(true);
@@ -137,7 +137,7 @@ describe("node.intent", () => {
 
 describe("node.intentClear", () => {
   it("takes back one kind, once", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.ok(intentSet("n1"));
     cluster.ok(intentSet("n1", { intent: "exclude" }));
     cluster.ok(clear("n1"));
@@ -146,7 +146,7 @@ describe("node.intentClear", () => {
   });
 
   it("takes back only what has expired, when it is the leader's tidying", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.ok(intentSet("n1"));
     const tidy = clear("n1", { onlyExpired: true, epoch: 1 });
     cluster.unchanged(tidy);
@@ -162,7 +162,7 @@ describe("node.intentClear", () => {
 
 describe("node.intentNoted", () => {
   it("is taken once, under the present epoch, and for an intent that is there", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.unchanged(noted("n1", 1, 2));
     cluster.ok(intentSet("n1"));
     cluster.rejects({ ...noted("n1", 1, 2), epoch: 9 } as Command, "wrong_state");

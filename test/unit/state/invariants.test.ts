@@ -11,11 +11,11 @@ import type {
   ShardRecord,
 } from "../../../src/state/model.js";
 import { indexCreate, intentSet, nodeOffline } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 /** A primary on n1, moving to n3, and a replica on n2. */
-function sound(): TestCluster {
-  const cluster = TestCluster.withNodes(4);
+function sound(): StateFixture {
+  const cluster = StateFixture.withNodes(4);
   cluster.startedIndex("logs", 1);
   const move = { action: "relocate", slot: 0, nodeId: "n3", allocationId: "moved" } as const;
   cluster.ok(cluster.decide("logs", move));
@@ -25,8 +25,8 @@ function sound(): TestCluster {
 const former = { nodeId: "n2", allocationId: "a4", reason: "node_left" } as const;
 
 /** A stale primary on n3 initializes in slot 1; its two copies were lost, n2's last. */
-function forced(): TestCluster {
-  const cluster = TestCluster.withNodes(4);
+function forced(): StateFixture {
+  const cluster = StateFixture.withNodes(4);
   cluster.startedIndex("logs", 1);
   cluster.ok(nodeOffline("n1"));
   cluster.ok(nodeOffline("n2"));
@@ -35,14 +35,14 @@ function forced(): TestCluster {
   return cluster;
 }
 
-function withShard(cluster: TestCluster, change: Partial<ShardRecord>): ClusterState {
+function withShard(cluster: StateFixture, change: Partial<ShardRecord>): ClusterState {
   const index = cluster.index("logs");
   const shards = [{ ...cluster.shard("logs"), ...change }];
   const indices = cluster.state.indices.set("logs", { ...index, shards });
   return { ...cluster.state, indices };
 }
 
-function withSlot(cluster: TestCluster, slot: number, change: Partial<ShardCopy>): ClusterState {
+function withSlot(cluster: StateFixture, slot: number, change: Partial<ShardCopy>): ClusterState {
   const copies = cluster
     .shard("logs")
     .copies.map((copy) => (copy.slot === slot ? ({ ...copy, ...change } as ShardCopy) : copy));
@@ -50,7 +50,7 @@ function withSlot(cluster: TestCluster, slot: number, change: Partial<ShardCopy>
 }
 
 function withBackups(
-  { state }: TestCluster,
+  { state }: StateFixture,
   backups: readonly (readonly [version: number, atMs: number])[],
 ): ClusterState {
   return { ...state, backups: backups.map(([version, atMs]) => ({ version, atMs })) };
@@ -61,7 +61,7 @@ describe("checkState", () => {
     expect(checkState(sound().state)).toEqual([]);
   });
 
-  const broken: readonly (readonly [string, (cluster: TestCluster) => ClusterState])[] = [
+  const broken: readonly (readonly [string, (cluster: StateFixture) => ClusterState])[] = [
     [
       "backups are not sorted",
       (c) =>
@@ -175,7 +175,7 @@ describe("checkState", () => {
   });
 
   it("finds a primary of stale files in a shard that never held documents", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs"));
     cluster.assign("logs", 0, "n1");
     const state = withSlot(cluster, 0, { source: "stale" });
@@ -183,7 +183,7 @@ describe("checkState", () => {
   });
 
   it("finds a shard that is served without its primary", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const { nodeId, allocationId } = cluster.copy("logs", 0);
     const lost = {
@@ -199,7 +199,7 @@ describe("checkState", () => {
 });
 
 describe("checkDelta", () => {
-  const step = (cluster: TestCluster, change: Partial<ShardRecord>): string => {
+  const step = (cluster: StateFixture, change: Partial<ShardRecord>): string => {
     const before = cluster.state;
     const lastMoveSeq = cluster.shard("logs").lastMoveSeq + 1;
     const after = {
@@ -208,7 +208,7 @@ describe("checkDelta", () => {
     };
     return checkDelta({ before, after, changes: [{ kind: "cluster" }] }).join("; ");
   };
-  const promoted = (cluster: TestCluster, slot: number): readonly ShardCopy[] =>
+  const promoted = (cluster: StateFixture, slot: number): readonly ShardCopy[] =>
     cluster.shard("logs").copies.map((copy): ShardCopy => {
       const role = copy.slot === slot ? "primary" : "replica";
       const { nodeId, allocationId } = copy;
@@ -276,7 +276,7 @@ describe("checkDelta", () => {
   });
 });
 
-function withMove(cluster: TestCluster, at: number, change: Partial<MoveRecord>): ClusterState {
+function withMove(cluster: StateFixture, at: number, change: Partial<MoveRecord>): ClusterState {
   const { moves } = cluster.state;
   const move = moves.get(String(at));
   if (move === undefined) throw new Error(`no move ${String(at)}`);
@@ -284,12 +284,12 @@ function withMove(cluster: TestCluster, at: number, change: Partial<MoveRecord>)
 }
 
 /** Not there, but another in its stead, so that the ring keeps its size. */
-function withoutMove(cluster: TestCluster, at: number): ClusterState {
+function withoutMove(cluster: StateFixture, at: number): ClusterState {
   return withMove(cluster, at, { seq: at + 1 });
 }
 
 /** The copies as they would be if the forced primary had forgotten the lost one. */
-function unforced(cluster: TestCluster): readonly ShardCopy[] {
+function unforced(cluster: StateFixture): readonly ShardCopy[] {
   return cluster.shard("logs").copies.map((copy): ShardCopy => {
     if (copy.state !== "INITIALIZING") return copy;
     const { slot, role, state, nodeId, allocationId, source } = copy;
@@ -298,7 +298,7 @@ function unforced(cluster: TestCluster): readonly ShardCopy[] {
   });
 }
 
-function withIntent(cluster: TestCluster, change: Partial<NodeIntent>): ClusterState {
+function withIntent(cluster: StateFixture, change: Partial<NodeIntent>): ClusterState {
   cluster.ok(intentSet("n1"));
   const { intents } = cluster.state;
   const intent = intents.get("drain/n1");
@@ -306,7 +306,7 @@ function withIntent(cluster: TestCluster, change: Partial<NodeIntent>): ClusterS
   return { ...cluster.state, intents: intents.set("drain/n1", { ...intent, ...change }) };
 }
 
-function withNode(cluster: TestCluster, change: object): ClusterState {
+function withNode(cluster: StateFixture, change: object): ClusterState {
   const nodes = cluster.state.nodes;
   const node = nodes.get("n2");
   if (node === undefined) throw new Error("n2");
@@ -314,7 +314,7 @@ function withNode(cluster: TestCluster, change: object): ClusterState {
 }
 
 function withTombstone(
-  cluster: TestCluster,
+  cluster: StateFixture,
   holders: Readonly<Record<string, readonly number[]>>,
 ): ClusterState {
   const indexUuid = cluster.index("logs").uuid;

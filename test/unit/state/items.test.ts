@@ -14,11 +14,11 @@ import {
   nodeOffline,
   tokenSet,
 } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 import { textHash } from "../../support/state/text-hash.js";
 
-function rich(): TestCluster {
-  const cluster = TestCluster.withNodes(3);
+function rich(): StateFixture {
+  const cluster = StateFixture.withNodes(3);
   cluster.ok({ kind: "cluster.init", clusterUuid: "cu", clusterName: "c" });
   cluster.ok({ kind: "cluster.settings", changes: { b: "2", a: "1" } });
   cluster.startedIndex("logs", 1, 2);
@@ -40,7 +40,7 @@ function rich(): TestCluster {
 }
 
 /** The same with all that came with later feature versions. */
-function richer(): TestCluster {
+function richer(): StateFixture {
   const cluster = rich();
   cluster.upgrade();
   cluster.ok(tokenSet("ci", "a"));
@@ -61,7 +61,7 @@ function leaf(type: string): FieldMapping {
   return { type, index: true, store: false, analyzer: "", properties: {} };
 }
 
-function step(cluster: TestCluster, run: () => void): StateDelta {
+function step(cluster: StateFixture, run: () => void): StateDelta {
   const before = cluster.state;
   const seen: StateDelta["changes"][] = [];
   const apply = cluster.apply.bind(cluster);
@@ -115,7 +115,7 @@ describe("itemsOf", () => {
 
 describe("itemDelta", () => {
   it("costs one item for a shard, its step, and the version", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0, 5);
     const delta = step(cluster, () => {
       const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId: "x" } as const;
@@ -128,7 +128,7 @@ describe("itemDelta", () => {
   });
 
   it("puts and deletes an index with its shards", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     const created = itemDelta(
       step(cluster, () => cluster.ok(indexCreate("a", { numberOfShards: 2 }))),
     );
@@ -141,7 +141,7 @@ describe("itemDelta", () => {
   });
 
   it("puts metadata without shards when only metadata changed", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("a", 0, 3);
     const patch = { refreshInterval: "9s" };
     const delta = step(cluster, () => cluster.ok({ kind: "index.settings", name: "a", patch }));

@@ -16,7 +16,7 @@ import {
 import { aliasProblem, overlaid, parseMapping } from "../../../src/state/requested-mapping.js";
 import { countedSteps } from "../../support/counted-steps.js";
 import { indexCreate } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 const count = 2_000;
 
@@ -92,7 +92,7 @@ it("long lists in _meta are joined in steps, without duplicates", () => {
 });
 
 it("the state machine does not parse _meta or the content of a template", () => {
-  const cluster = new TestCluster();
+  const cluster = new StateFixture();
   cluster.upgrade();
   const meta = { _meta: fields("meta", {}) };
   const textOf = (tree: Record<string, unknown>): string => mappingText(tree) ?? "";
@@ -145,7 +145,7 @@ it("the state machine gets the result of merging the whole trees", () => {
     fc.option(group, { nil: undefined }),
     (existing, added = existing) => {
       const [mappings = "", mapping = ""] = [existing, added].map(mappingText);
-      const cluster = new TestCluster();
+      const cluster = new StateFixture();
       cluster.upgrade();
       cluster.ok(indexCreate("books", {}, { mappings }));
       const { result, state } = apply(
@@ -162,7 +162,7 @@ it("the state machine gets the result of merging the whole trees", () => {
 });
 
 it("a new field does not rewrite the others, but counts toward the limit", () => {
-  const cluster = new TestCluster();
+  const cluster = new StateFixture();
   cluster.upgrade();
   const many = Array.from(
     { length: limits.mappingFieldsCountMax - 1 },

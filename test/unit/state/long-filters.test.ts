@@ -3,10 +3,10 @@ import { expect, it } from "vitest";
 import { assertDefined } from "../../../src/base/assert.js";
 import { filterObjection } from "../../../src/state/node-attributes.js";
 import { nodeRegister } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 it("a long filter is read once for all nodes", () => {
-  const cluster = new TestCluster();
+  const cluster = new StateFixture();
   const names = ["n5", "hot-1", "cold-1"];
   for (const name of names) cluster.ok(nodeRegister(name));
   const list = [...Array.from({ length: 1_000 }, (_, at) => `n${String(at)}`), "hot-*"];

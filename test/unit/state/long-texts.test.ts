@@ -7,14 +7,14 @@ import { itemsOf } from "../../../src/state/items.js";
 import { textSteps, tombstoneText } from "../../../src/state/long-texts.js";
 import { type ClusterState, type Tombstone, tombstoneCodec } from "../../../src/state/model.js";
 import { indexCreate } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 function withDeletedIndex(
   numberOfShards: number,
   numberOfReplicas: number,
   more: Partial<Tombstone> = {},
 ): { readonly state: ClusterState; readonly tombstone: Tombstone } {
-  const cluster = TestCluster.withNodes(1);
+  const cluster = StateFixture.withNodes(1);
   const aliases = { all: '{"shards":[]} 😀 \\' };
   cluster.ok(indexCreate("logs", { numberOfShards, numberOfReplicas }, { aliases }));
   const kept = cluster.index("logs");

@@ -6,10 +6,10 @@ import { limits } from "../../../src/state/limits.js";
 import { toFieldMappings, toMappingTree } from "../../../src/state/mapping.js";
 import type { FieldMapping } from "../../../src/state/model.js";
 import { indexCreate } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
-function withMapping(mapping: unknown): TestCluster {
-  const cluster = new TestCluster();
+function withMapping(mapping: unknown): StateFixture {
+  const cluster = new StateFixture();
   cluster.upgrade();
   cluster.ok(indexCreate("books", {}, { mappings: runToEnd(parseMapping(mapping)) }));
   return cluster;
@@ -52,7 +52,7 @@ describe("a mapping in OpenSearch's form", () => {
   });
 
   it("is what fields of gRPC clients become when it is merged into them", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.upgrade();
     const properties = { name: leaf("keyword", { index: false }) };
     const mappings = { title: leaf("text"), author: leaf("object", { properties }) };

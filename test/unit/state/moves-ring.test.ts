@@ -10,16 +10,16 @@ import {
   nodeOffline,
   nodeRegister,
 } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
-function newest(cluster: TestCluster): MoveRecord {
+function newest(cluster: StateFixture): MoveRecord {
   const record = cluster.state.moves.get(moveKey(cluster.state.lastMoveSeq));
   if (record === undefined) throw new Error("no record");
   return record;
 }
 
 /** The chain of a shard from its newest record back to the first that is gone. */
-function chain(cluster: TestCluster, name: string, shard = 0): readonly MoveRecord[] {
+function chain(cluster: StateFixture, name: string, shard = 0): readonly MoveRecord[] {
   const records: MoveRecord[] = [];
   let seq = cluster.shard(name, shard).lastMoveSeq;
   for (;;) {
@@ -32,7 +32,7 @@ function chain(cluster: TestCluster, name: string, shard = 0): readonly MoveReco
 
 describe("a record", () => {
   it("says what, of which copy, from where to where, when, why, by whom and for which plan", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0);
     const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId: "target" } as const;
     const why = { reason: "n1 is drained", plan: "p7", origin: "operator ann" };
@@ -65,7 +65,7 @@ describe("a record", () => {
     });
   });
 
-  const causes: readonly (readonly [string, string, string, (c: TestCluster) => Command])[] = [
+  const causes: readonly (readonly [string, string, string, (c: StateFixture) => Command])[] = [
     ["lost", "node n2 is offline: no answer", "leader", (): Command => nodeOffline("n2")],
     ["lost", "node n2 is offline", "leader", (): Command => nodeOffline("n2", { reason: "" })],
     [
@@ -98,7 +98,7 @@ describe("a record", () => {
     ],
   ];
   it.each(causes)("of a copy that is %s says [%s], by %s", (event, reason, origin, command) => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const { allocationId } = cluster.copy("logs", 1);
     cluster.ok(command(cluster));
@@ -107,7 +107,7 @@ describe("a record", () => {
   });
 
   it("of a promotion gives the reason of the loss, and follows it", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     cluster.ok(nodeOffline("n1"));
     const [promoted, lost] = chain(cluster, "logs");
@@ -118,7 +118,7 @@ describe("a record", () => {
   });
 
   it("is bounded, whatever is said", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     cluster.ok(failure(cluster, { reason: "copy_missing", detail: "x".repeat(5_000) }, 0));
     expect(newest(cluster).reason).toHaveLength(limits.moveReasonLengthMax);
@@ -133,7 +133,7 @@ describe("a record", () => {
 
 describe("the chain of a shard", () => {
   it("has every step of it, newest first, and none of another shard", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1, 2);
     cluster.ok(cluster.decide("logs", { action: "swapPrimary", slot: 1 }, 1));
     cluster.ok(nodeOffline("n1"));
@@ -152,7 +152,7 @@ describe("the chain of a shard", () => {
   });
 
   it("begins anew with a new index of the same name", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     cluster.ok({ kind: "index.delete", name: "logs" });
     cluster.startedIndex("logs", 0);
@@ -163,7 +163,7 @@ describe("the chain of a shard", () => {
 
 describe("the ring", () => {
   it("overwrites the oldest record, says so, and is read back whole", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const size = limits.moveRecordsCountMax;
     // The ring as it is when it is full but for one place.
@@ -174,7 +174,7 @@ describe("the ring", () => {
       moves = moves.set(moveKey(seq), record);
     }
     const full = { ...cluster.state, moves, lastMoveSeq: size - 1 };
-    const resumed = TestCluster.from(full);
+    const resumed = StateFixture.from(full);
     const swap = (slot: number): void => {
       resumed.ok(resumed.decide("logs", { action: "swapPrimary", slot }));
     };
@@ -194,7 +194,7 @@ describe("the ring", () => {
   }, 30_000);
 });
 
-function failure(cluster: TestCluster, more: object, slot = 1): Command {
+function failure(cluster: StateFixture, more: object, slot = 1): Command {
   const { allocationId } = cluster.copy("logs", slot);
   const item = failedItem(cluster.ref("logs"), allocationId, more);
   return { kind: "shard.failed", epoch: 0, items: [item] };

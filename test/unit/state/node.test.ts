@@ -4,11 +4,11 @@ import type { NodeDangling } from "../../../src/state/commands/nodes.js";
 import { limits } from "../../../src/state/limits.js";
 import type { DanglingShard } from "../../../src/state/model.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 describe("node.register", () => {
   it("adds a healthy node", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.ok(nodeRegister("n1", { capabilities: ["peer_recovery", "fencing", "fencing"] }));
     expect(cluster.state.nodes.get("n1")).toEqual({
       nodeId: "n1",
@@ -33,7 +33,7 @@ describe("node.register", () => {
   });
 
   it("counts each registration, keeps when it joined, and takes what is new", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     const joinedAtMs = cluster.nowMs;
     cluster.ok(nodeRegister("n1"));
     cluster.ok(nodeRegister("n1", { bindAddr: "10.0.0.9", capabilities: [] }));
@@ -42,7 +42,7 @@ describe("node.register", () => {
   });
 
   it("leaves the copies of a node that was not offline as they are", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0);
     cluster.ok(indexCreate("books"));
     cluster.assign("books", 0, "n1");
@@ -52,7 +52,7 @@ describe("node.register", () => {
   });
 
   it("brings an offline node back without its copies", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeOffline("n1"));
     cluster.ok(nodeRegister("n1"));
@@ -63,7 +63,7 @@ describe("node.register", () => {
 
 describe("node.unregister", () => {
   it("removes the node, and its copies become unassigned with their ids kept", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const { allocationId } = cluster.copy("logs", 1);
     cluster.ok({ kind: "node.unregister", nodeId: "n2" });
@@ -78,13 +78,13 @@ describe("node.unregister", () => {
   });
 
   it("accepts an unknown node and changes nothing", () => {
-    TestCluster.withNodes(1).unchanged({ kind: "node.unregister", nodeId: "n7" });
+    StateFixture.withNodes(1).unchanged({ kind: "node.unregister", nodeId: "n7" });
   });
 });
 
 describe("node.verdict", () => {
   it("changes the status and its reason only", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeOffline("n1", { status: "unhealthy", reason: "silent for 5 s" }));
     expect(cluster.state.nodes.get("n1")).toMatchObject({
@@ -100,7 +100,7 @@ describe("node.verdict", () => {
   });
 
   it("is refused for another epoch, an unknown node, or an earlier registration", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.rejects(nodeOffline("n1", { epoch: 0 }), "wrong_state");
     cluster.rejects(nodeOffline("n1", { epoch: 2 }), "wrong_state");
     cluster.rejects(nodeOffline("n9"), "node_not_found");
@@ -111,13 +111,13 @@ describe("node.verdict", () => {
   });
 
   it("cuts a long reason instead of refusing the verdict", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.ok(nodeOffline("n1", { reason: "x".repeat(5_000) }));
     expect(cluster.state.nodes.get("n1")?.statusReason).toHaveLength(limits.detailLengthMax);
   });
 
   it("takes the copies of all indices in one entry, and is repeated without effect", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("a", 1, 3);
     cluster.startedIndex("b", 1, 2);
     const { version } = cluster.state;
@@ -153,7 +153,7 @@ describe("node.dangling", () => {
   });
 
   it("replaces the list, sorted and without repetitions", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.ok(command([dangling("b", 1), dangling("a", 10), dangling("a", 9), dangling("b", 1)]));
     expect(cluster.state.nodes.get("n1")?.dangling).toEqual([
       dangling("a", 9),
@@ -166,7 +166,7 @@ describe("node.dangling", () => {
   });
 
   it("takes whatever names a disk has, up to its bound", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     const many = Array.from({ length: 1_500 }, (_, n) => dangling("../BAD Name", n));
     cluster.ok(command(many));
     const list = cluster.state.nodes.get("n1")?.dangling;
@@ -175,7 +175,7 @@ describe("node.dangling", () => {
   });
 
   it("is refused for an unknown node or an old epoch", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.rejects({ ...command([]), nodeId: "n2" }, "node_not_found");
     cluster.rejects({ ...command([]), epoch: 7 }, "wrong_state");
   });

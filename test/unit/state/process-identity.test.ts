@@ -8,28 +8,28 @@ import type {
 import { limits } from "../../../src/state/limits.js";
 import { validateCommand } from "../../../src/state/commands.js";
 import { indexCreate, nodeRegister } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 const first: ReportingProcess = { nodeId: "n1", processUuid: "first" };
 const second: ReportingProcess = { nodeId: "n1", processUuid: "second" };
 
 /** An index whose primary n1 creates, by the first process of two. */
-function creating(): TestCluster {
-  const cluster = TestCluster.withNodes(2);
+function creating(): StateFixture {
+  const cluster = StateFixture.withNodes(2);
   cluster.ok(nodeRegister("n1", { processUuid: "first" }));
   cluster.ok(indexCreate("logs"));
   cluster.assign("logs", 0, "n1");
   return cluster;
 }
 
-function started(cluster: TestCluster, process?: ReportingProcess): ShardStarted {
+function started(cluster: StateFixture, process?: ReportingProcess): ShardStarted {
   const { allocationId } = cluster.copy("logs", 0);
   const { primaryTerm } = cluster.shard("logs");
   const item = { ...cluster.ref("logs"), allocationId, primaryTerm };
   return { kind: "shard.started", items: [process === undefined ? item : { ...item, process }] };
 }
 
-function failed(cluster: TestCluster, process: ReportingProcess): ShardFailed {
+function failed(cluster: StateFixture, process: ReportingProcess): ShardFailed {
   const { allocationId } = cluster.copy("logs", 0);
   const item = { ...cluster.ref("logs"), allocationId, detail: "no", process };
   return { kind: "shard.failed", epoch: 0, items: [{ ...item, reason: "allocation_failed" }] };

@@ -1,6 +1,6 @@
 /**
  * Random histories: whatever commands come in whatever order, the invariants hold, apply is
- * deterministic, and the hash kept up from changes is the hash of the whole (see TestCluster).
+ * deterministic, and the hash kept up from changes is the hash of the whole (see StateFixture).
  */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -37,7 +37,7 @@ import {
   nodeRegister,
   tokenSet,
 } from "../../support/state/commands.js";
-import { TestCluster, type Decision } from "../../support/state/test-cluster.js";
+import { StateFixture, type Decision } from "../../support/state/state-fixture.js";
 import { textHash } from "../../support/state/text-hash.js";
 
 const indexNames = ["logs", "books"] as const;
@@ -102,7 +102,7 @@ function pick<T>(from: readonly T[], at: number): T | undefined {
 }
 
 interface Subject {
-  readonly cluster: TestCluster;
+  readonly cluster: StateFixture;
   readonly name: string;
   readonly shard: ShardRecord;
   readonly copy: ShardCopy;
@@ -139,7 +139,7 @@ function isAny(): boolean {
   return true;
 }
 
-function subjectOf(cluster: TestCluster, step: Step): Subject | undefined {
+function subjectOf(cluster: StateFixture, step: Step): Subject | undefined {
   const usual = step.a === 7 ? undefined : usualStages[step.kind];
   const accepts = step.a === 7 ? isAny : (usualShards[step.kind] ?? isAny);
   const all = cluster.state.indices.sortedValues().flatMap((index) =>
@@ -194,7 +194,7 @@ function replaced(subject: Subject): Command {
 }
 
 /** A copy of an index that is here or not; some steps mean one that the index counts on. */
-function discardOf(cluster: TestCluster, step: Step, nodeId: string): Command {
+function discardOf(cluster: StateFixture, step: Step, nodeId: string): Command {
   const name = pick(indexNames, step.b) ?? "logs";
   const index = step.b > 3 ? undefined : cluster.state.indices.get(name);
   const own = step.b === 3 ? index?.shards[0]?.copies[0]?.allocationId : undefined;
@@ -235,7 +235,7 @@ const shardSteps: Partial<Record<Step["kind"], (subject: Subject) => Command>> =
   },
 };
 
-function nodeStep(cluster: TestCluster, step: Step): Command | undefined {
+function nodeStep(cluster: StateFixture, step: Step): Command | undefined {
   const nodeId = pick(nodeIds, step.a) ?? "n1";
   const known = cluster.state.nodes.get(nodeId);
   const incarnation = known?.incarnation ?? 0;
@@ -263,7 +263,7 @@ function nodeStep(cluster: TestCluster, step: Step): Command | undefined {
   }
 }
 
-function intentStep(cluster: TestCluster, step: Step, nodeId: string): Command | undefined {
+function intentStep(cluster: StateFixture, step: Step, nodeId: string): Command | undefined {
   const intent = pick(["drain", "exclude", "restart", "replace"] as const, step.b) ?? "drain";
   const replacementId = intent === "replace" ? (pick(nodeIds, step.a + 1) ?? "") : "";
   const expiresAtMs = step.c < 4 ? 0 : cluster.nowMs + 20 * step.c;
@@ -280,7 +280,7 @@ function intentStep(cluster: TestCluster, step: Step, nodeId: string): Command |
 }
 
 /** Often of an index that was deleted, or on a node that is away. */
-function adoptionOf(cluster: TestCluster, step: Step): Command {
+function adoptionOf(cluster: StateFixture, step: Step): Command {
   const name = pick(indexNames, step.b) ?? "logs";
   const graves = cluster.state.tombstones.sortedKeys();
   const uuid = step.c === 7 ? pick(graves, step.a) : cluster.freshId();
@@ -293,7 +293,7 @@ function adoptionOf(cluster: TestCluster, step: Step): Command {
   return indexAdopt(name, [], { settings, shards: places, uuid: uuid ?? "u" });
 }
 
-function indexStep(cluster: TestCluster, step: Step): Command | undefined {
+function indexStep(cluster: StateFixture, step: Step): Command | undefined {
   const name = pick(indexNames, step.b) ?? "logs";
   switch (step.kind) {
     case "create": {
@@ -319,7 +319,7 @@ function indexStep(cluster: TestCluster, step: Step): Command | undefined {
   }
 }
 
-function cleanOf(cluster: TestCluster, nodeId: string): Command {
+function cleanOf(cluster: StateFixture, nodeId: string): Command {
   const superseded = cluster.state.indices
     .sortedValues()
     .flatMap((index) =>
@@ -334,7 +334,7 @@ function cleanOf(cluster: TestCluster, nodeId: string): Command {
 }
 
 /** A move, what comes too late, and a leader of the new home, or the old one that takes it back. */
-function* moveOf(cluster: TestCluster, step: Step): Generator<Command, undefined> {
+function* moveOf(cluster: StateFixture, step: Step): Generator<Command, undefined> {
   const from = cluster.home;
   const to = from === "raft" ? "kubernetes" : "raft";
   yield { kind: "cluster.move", to };
@@ -353,7 +353,7 @@ function isOfCatalogue(step: Step): step is Step & CatalogueStep {
 }
 
 /** The commands of a step, each made from the state that the one before left. */
-function* commandsOf(cluster: TestCluster, step: Step): Generator<Command | undefined, undefined> {
+function* commandsOf(cluster: StateFixture, step: Step): Generator<Command | undefined, undefined> {
   if (step.kind === "move") return yield* moveOf(cluster, step);
   if (step.kind === "adopt") {
     yield adoptionOf(cluster, step);
@@ -421,7 +421,7 @@ describe("random histories", () => {
   it("keep every invariant and move copies along the table only", () => {
     fc.assert(
       fc.property(fc.array(stepArbitrary, { maxLength: 60, size: "max" }), (steps) => {
-        const cluster = TestCluster.withNodes(4);
+        const cluster = StateFixture.withNodes(4);
         cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c" });
         cluster.ok({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
         cluster.startedIndex("logs", 1, 2);

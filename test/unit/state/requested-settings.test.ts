@@ -30,7 +30,7 @@ import { creationBlock, shardLimitProblem } from "../../../src/state/protections
 import { settingFamilies, type OwnedSetting } from "../../../src/state/settings-table.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { indexCreate, nodeRegister } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 const scopes: readonly SettingScope[] = ["cluster", "index"];
 const rows = scopes.flatMap((scope) => settingRows(scope).map((row) => ({ scope, row })));
@@ -74,7 +74,7 @@ interface Outcome {
 
 /** Gives one setting as a caller does. */
 function give(scope: SettingScope, name: string, value: string): Outcome {
-  const cluster = new TestCluster();
+  const cluster = new StateFixture();
   cluster.isThorough = false;
   const uuid = { clusterUuid: "c", clusterName: "c", featureVersion: featureVersionMax };
   cluster.ok({ kind: "cluster.init", ...uuid });
@@ -265,7 +265,7 @@ it.each([
 });
 
 it("a plan with a default tier is rejected with the setting to use instead", () => {
-  const cluster = new TestCluster();
+  const cluster = new StateFixture();
   cluster.ok(indexCreate("logs"));
   const plan = (key: string) => (): unknown =>
     checkWhatIfSettings({ [key]: "cold" }, cluster.index("logs").settings, cluster.state);

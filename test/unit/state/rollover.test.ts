@@ -7,12 +7,12 @@ import type { IndexCreate } from "../../../src/state/commands/indices.js";
 import { indexNamesOfAlias } from "../../../src/state/health.js";
 import { featureVersions } from "../../../src/state/versions.js";
 import { aliasAdd, aliasRemove, indexAliases, indexCreate } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 const filter = '{"term":{"user":"ann"}}';
 
-function clusterWith(...creations: readonly IndexCreate[]): TestCluster {
-  const cluster = TestCluster.withNodes(1);
+function clusterWith(...creations: readonly IndexCreate[]): StateFixture {
+  const cluster = StateFixture.withNodes(1);
   cluster.upgrade();
   for (const create of creations) cluster.ok(create);
   return cluster;

@@ -10,7 +10,7 @@ import {
   overridingTransient,
   settingLayers,
 } from "../../../src/state/transient-settings.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 const enable = "cluster.routing.allocation.enable";
 const low = "cluster.routing.allocation.disk.watermark.low";
@@ -27,20 +27,20 @@ function revert(version: number): Command {
   return { kind: "cluster.revertSettings", version, author };
 }
 
-function upgraded(): TestCluster {
-  const cluster = new TestCluster();
+function upgraded(): StateFixture {
+  const cluster = new StateFixture();
   cluster.upgrade();
   return cluster;
 }
 
-function pass(cluster: TestCluster, ms: number): void {
+function pass(cluster: StateFixture, ms: number): void {
   cluster.nowMs += ms;
   cluster.ok(expire);
 }
 
 describe("before the upgrade is finished", () => {
   it("settings change as in older releases, without a history", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 9 });
     cluster.ok({ kind: "cluster.settings", changes: { a: "1" } });
     expect([...itemsOf(cluster.state)].map(([key]) => key)).toEqual(["meta", "settings"]);

@@ -9,7 +9,7 @@ import {
   nodeRegister,
   failedItem,
 } from "../../support/state/commands.js";
-import { TestCluster, type Decision } from "../../support/state/test-cluster.js";
+import { StateFixture, type Decision } from "../../support/state/state-fixture.js";
 
 const toNode = (slot: number, nodeId: string, source: "empty" | "peer" = "peer"): Decision => ({
   action: "assign",
@@ -26,14 +26,14 @@ const move = (slot: number, nodeId: string): Decision => ({
 });
 
 /** Two nodes, and one index of a primary and a replica that nobody ordered yet. */
-function fresh(): TestCluster {
-  const cluster = TestCluster.withNodes(2);
+function fresh(): StateFixture {
+  const cluster = StateFixture.withNodes(2);
   cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
   return cluster;
 }
 
-function started(replicas = 1, nodes = 3): TestCluster {
-  const cluster = TestCluster.withNodes(nodes);
+function started(replicas = 1, nodes = 3): StateFixture {
+  const cluster = StateFixture.withNodes(nodes);
   cluster.startedIndex("logs", replicas);
   return cluster;
 }

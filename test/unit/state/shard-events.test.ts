@@ -8,16 +8,16 @@ import {
   nodeOffline,
   nodeRegister,
 } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
-function started(replicas = 1, nodes = 4): TestCluster {
-  const cluster = TestCluster.withNodes(nodes);
+function started(replicas = 1, nodes = 4): StateFixture {
+  const cluster = StateFixture.withNodes(nodes);
   cluster.startedIndex("logs", replicas);
   return cluster;
 }
 
 function failure(
-  cluster: TestCluster,
+  cluster: StateFixture,
   slot: number,
   overrides: Partial<ShardFailedItem> = {},
 ): { kind: "shard.failed"; epoch: number; items: readonly ShardFailedItem[] } {
@@ -27,7 +27,7 @@ function failure(
 }
 
 /** The report of the present primary that a replica failed. */
-function primaryFails(cluster: TestCluster, slot: number): ReturnType<typeof failure> {
+function primaryFails(cluster: StateFixture, slot: number): ReturnType<typeof failure> {
   const primary = cluster.shard("logs").copies.find((copy) => copy.role === "primary");
   const byPrimary = {
     allocationId: primary?.allocationId ?? "",
@@ -36,13 +36,13 @@ function primaryFails(cluster: TestCluster, slot: number): ReturnType<typeof fai
   return failure(cluster, slot, { reason: "primary_failed", byPrimary });
 }
 
-function relocate(cluster: TestCluster, slot: number, nodeId: string): void {
+function relocate(cluster: StateFixture, slot: number, nodeId: string): void {
   const decision = { action: "relocate", slot, nodeId, allocationId: `to-${nodeId}` } as const;
   cluster.ok(cluster.decide("logs", decision));
 }
 
 describe("shard.started", () => {
-  const report = (cluster: TestCluster, slot: number, primaryTerm: number): ShardStarted => {
+  const report = (cluster: StateFixture, slot: number, primaryTerm: number): ShardStarted => {
     const { allocationId } = cluster.copy("logs", slot);
     const item = { ...cluster.ref("logs"), allocationId, primaryTerm };
     return { kind: "shard.started", items: [item] };
@@ -50,7 +50,7 @@ describe("shard.started", () => {
 
   it("starts a new primary, whose node need not know the term", () => {
     for (const primaryTerm of [0, 1]) {
-      const cluster = TestCluster.withNodes(1);
+      const cluster = StateFixture.withNodes(1);
       cluster.ok(indexCreate("logs"));
       const allocationId = cluster.assign("logs", 0, "n1");
       cluster.ok(report(cluster, 0, primaryTerm));
@@ -102,7 +102,7 @@ describe("shard.started", () => {
 
 describe("shard.failed: allocation_failed", () => {
   it("counts tries and keeps why, cut to its bound", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs"));
     cluster.assign("logs", 0, "n1");
     cluster.ok(failure(cluster, 0, { detail: "x".repeat(3_000) }));
@@ -328,7 +328,7 @@ describe("a lost node", () => {
   });
 
   it("keeps the time of a stamp that is ahead of the clock", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.ok(indexCreate("logs"));
     cluster.assign("logs", 0, "n1");
     const sinceMs = cluster.nowMs;

@@ -3,14 +3,14 @@ import { expect, it } from "vitest";
 
 import type { MoveEvent } from "../../../src/state/backend-move.js";
 import { featureVersions } from "../../../src/state/versions.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 const { skippedVersions } = featureVersions;
 const nowMs = 1_800_000_000_000;
 
 /** Returns the number by which the entry that reopens Raft raises the version. */
 function riseAtReopening(featureVersion: number, acceptsDataLoss: boolean, atMs: number): number {
-  const cluster = new TestCluster();
+  const cluster = new StateFixture();
   const send = (event: MoveEvent): unknown => cluster.ok({ kind: "cluster.moveStep", event });
   cluster.ok({ kind: "cluster.init", clusterUuid: "u", clusterName: "c", featureVersion });
   send({ step: "request" });

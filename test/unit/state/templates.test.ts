@@ -10,10 +10,10 @@ import {
   type TemplateKind,
 } from "../../../src/state/template.js";
 import type { TemplateSet } from "../../../src/state/commands/templates.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
-function upgraded(): TestCluster {
-  const cluster = new TestCluster();
+function upgraded(): StateFixture {
+  const cluster = new StateFixture();
   cluster.upgrade();
   return cluster;
 }
@@ -93,13 +93,13 @@ describe("a template", () => {
   });
 
   it("has bounds, in number and in all", () => {
-    const filled = (count: number, length: number): TestCluster => {
+    const filled = (count: number, length: number): StateFixture => {
       const body = `"${"x".repeat(length - 2)}"`;
       const all = Array.from({ length: count }, (_, at): [string, Template] => {
         const name = `t${String(at)}`;
         return [`component/${name}`, { kind: "component", name, body }];
       });
-      return TestCluster.from({ ...upgraded().state, templates: PersistentMap.from(all) });
+      return StateFixture.from({ ...upgraded().state, templates: PersistentMap.from(all) });
     };
     const many = filled(limits.templatesCountMax, 2);
     many.rejects(set("component", "more", base), "limit_exceeded");

@@ -5,17 +5,17 @@ import type { AccessToken } from "../../../src/state/access-token.js";
 import type { TokenSet } from "../../../src/state/commands/tokens.js";
 import { limits } from "../../../src/state/limits.js";
 import { tokenSet } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 const [a, b, c] = ["a".repeat(64), "b".repeat(64), "c".repeat(64)];
 
-function upgraded(): TestCluster {
-  const cluster = new TestCluster();
+function upgraded(): StateFixture {
+  const cluster = new StateFixture();
   cluster.upgrade();
   return cluster;
 }
 
-function token(cluster: TestCluster, name: string): AccessToken | undefined {
+function token(cluster: StateFixture, name: string): AccessToken | undefined {
   return cluster.state.tokens.get(name);
 }
 
@@ -75,7 +75,7 @@ describe("a token", () => {
       return [name, { name, role: "reader", hash, createdBy: "", ...times }];
     });
     const full = { ...cluster.state, tokens: PersistentMap.from(many) };
-    const filled = TestCluster.from(full);
+    const filled = StateFixture.from(full);
     filled.ok(tokenSet("one", "a"));
     filled.ok(tokenSet("two", "b"));
     expect([filled.state.tokens.has("t7"), filled.state.tokens.has("t8")]).toEqual([false, false]);

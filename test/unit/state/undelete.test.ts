@@ -5,7 +5,7 @@ import { clusterHealth } from "../../../src/state/health.js";
 import { itemsOf, stateFromItems } from "../../../src/state/items.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { aliasAdd, indexAliases, indexCreate, nodeOffline } from "../../support/state/commands.js";
-import { TestCluster } from "../../support/state/test-cluster.js";
+import { StateFixture } from "../../support/state/state-fixture.js";
 
 const remove: Command = { kind: "index.delete", name: "logs" };
 
@@ -13,8 +13,8 @@ function undelete(uuid: string, withoutAliases = false): Command {
   return { kind: "index.undelete", uuid, withoutAliases };
 }
 
-function withLogs(featureVersion = featureVersionMax): TestCluster {
-  const cluster = TestCluster.withNodes(3);
+function withLogs(featureVersion = featureVersionMax): StateFixture {
+  const cluster = StateFixture.withNodes(3);
   cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion });
   cluster.startedIndex("logs", 1);
   cluster.ok(indexAliases(aliasAdd("logs", "all", { isWriteIndex: true })));
@@ -29,7 +29,7 @@ describe("a deleted index", () => {
     expect([first.state.indices.size, clusterHealth(first.state).totalShards]).toEqual([0, 0]);
     const stored = stateFromItems(itemsOf(first.state));
     if (!stored.ok) throw new Error(stored.problem);
-    const cluster = TestCluster.from(stored.state);
+    const cluster = StateFixture.from(stored.state);
     cluster.ok(undelete(metadata.uuid));
     expect(cluster.index("logs")).toEqual({
       ...metadata,

@@ -12,7 +12,12 @@ import { crashStyles } from "../../support/storage/memory-disk.js";
 import type { StorageMember } from "../../support/storage/storage-member.js";
 import { stateAt } from "../../support/storage/storage-member.js";
 import type { Promised } from "../../support/storage/storage-workload.js";
-import { Workload, boot, bootedDisk, openMember } from "../../support/storage/storage-workload.js";
+import {
+  StorageWorkload,
+  boot,
+  bootedDisk,
+  openMember,
+} from "../../support/storage/storage-workload.js";
 import { pictureOf } from "../../support/storage/wal-fixtures.js";
 
 /** Fewer points than these mean that a test looks at less than it says. */
@@ -27,12 +32,12 @@ interface Point {
   readonly promised: Promised;
 }
 
-const peers = Workload.peerSnapshots();
+const peers = StorageWorkload.peerSnapshots();
 
 /** One undisturbed life, seen at every call. */
 async function pointsOfLife(): Promise<Point[]> {
   const disk = bootedDisk();
-  const workload = new Workload(disk, await peers);
+  const workload = new StorageWorkload(disk, await peers);
   const points: Point[] = [];
   disk.onMutation = (call, path) => {
     const { promised } = workload.ledger;
@@ -137,7 +142,7 @@ describe("a failing disk", () => {
         const label = { call, path, mutation };
         const disk = bootedDisk();
         disk.failure = { mutation, code };
-        const workload = new Workload(disk, await peers);
+        const workload = new StorageWorkload(disk, await peers);
         const thrown: unknown = await workload.run().then(
           () => "it went on",
           (error: unknown) => error,
@@ -164,7 +169,7 @@ describe("a failing disk", () => {
 
   it("that cannot read a sector of any file is damage, never a crash", async () => {
     const whole = bootedDisk();
-    const workload = new Workload(whole, await peers);
+    const workload = new StorageWorkload(whole, await peers);
     await workload.run();
     const outcomes = new Set<string>();
     for (const path of whole.paths.filter((one) => one.startsWith("/data/"))) {

@@ -5,7 +5,7 @@
 import { cpSync } from "node:fs";
 import type { KubeApi } from "../../../../src/kubernetes/client/types.js";
 import { createDisk, type Disk } from "../../../../src/storage/disk.js";
-import type { MemberCluster } from "../../cluster/member-cluster.js";
+import type { SimCluster } from "../../cluster/sim-cluster.js";
 
 /** The moment at which the process ends. */
 export type ArrivalStep =
@@ -31,7 +31,7 @@ export class ArrivalCrash {
     return this.#hasEnded;
   }
 
-  prepare(masters: MemberCluster, at: number, start: (dataDir: string) => Promise<void>): void {
+  prepare(masters: SimCluster, at: number, start: (dataDir: string) => Promise<void>): void {
     const { directory } = masters.paths(at);
     this.#end = () => {
       const image = `${directory}-image`;

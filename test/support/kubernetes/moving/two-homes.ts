@@ -16,7 +16,7 @@ import type { Home } from "../../../../src/state/model.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import type { BudgetedPlane } from "../../cluster/budgeted.js";
 import type { Lane } from "../../cluster/lane.js";
-import { MemberCluster } from "../../cluster/member-cluster.js";
+import { SimCluster } from "../../cluster/sim-cluster.js";
 import { silentLogger } from "../../cluster/silent-logger.js";
 import { KubernetesCluster } from "../kubernetes-cluster.js";
 import { ModelClient } from "../model-client.js";
@@ -39,7 +39,7 @@ export interface HarnessMove extends Pick<MoveToKubernetes, "cancel" | "close" |
 
 /** See the file comment. */
 export class TwoHomes implements KubernetesWorld {
-  readonly raft: MemberCluster;
+  readonly raft: SimCluster;
   readonly server: ModelServer;
   /** Undefined until masters are started there. */
   kubernetes!: KubernetesCluster<TwoHomes>;
@@ -57,14 +57,14 @@ export class TwoHomes implements KubernetesWorld {
   readonly #random: Random = createRandom(7);
   readonly #writers: Writer[] = [];
 
-  private constructor(raft: MemberCluster) {
+  private constructor(raft: SimCluster) {
     this.raft = raft;
     this.server = new ModelServer(() => Math.floor(raft.clock.wallMs()));
   }
 
   /** A named cluster of Raft masters, and masters on the API that have founded nothing of use. */
   static async start(featureVersion: number = featureVersionMax): Promise<TwoHomes> {
-    const homes = new TwoHomes(await MemberCluster.formed({ size: 3 }));
+    const homes = new TwoHomes(await SimCluster.formed({ size: 3 }));
     homes.kubernetes = await KubernetesCluster.start(homes, { size: 2, ringSize });
     for (const at of homes.raft.members) homes.openMove(at);
     const uuid = { clusterUuid: "moving", clusterName: "c", featureVersion };
@@ -72,7 +72,7 @@ export class TwoHomes implements KubernetesWorld {
     return homes;
   }
 
-  get clock(): MemberCluster["clock"] {
+  get clock(): SimCluster["clock"] {
     return this.raft.clock;
   }
 

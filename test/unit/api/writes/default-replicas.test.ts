@@ -6,7 +6,7 @@ import type { IndexObject } from "../../../../src/kubernetes/objects/index-objec
 import { newIndexSettings } from "../../../../src/state/requested-settings.js";
 import { HttpWrites } from "../../../support/api/http-writes.js";
 import { nodeRegister } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const now = "?wait_for_active_shards=0";
 const warning = "the index gets no replicas";
@@ -156,7 +156,7 @@ describe("the default number of replicas of a QuidditchIndex", () => {
     [{ shards: 1, settings: { "index.number_of_replicas": "2" } }, 2],
   ])("with spec %j is %i", (spec, replicas) => {
     const object = { metadata: { name: "a" }, name: "a", spec } as unknown as IndexObject;
-    const { command } = creationOf(object, new TestCluster().state);
+    const { command } = creationOf(object, new StateFixture().state);
     expect(command.settings.numberOfReplicas).toBe(replicas);
   });
 });

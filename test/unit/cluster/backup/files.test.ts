@@ -30,14 +30,14 @@ import type { ReadBackupResponse__Output } from "../../../../src/net/protocol/ge
 import { RecordedTerminal } from "../../../support/cli/recorded-terminal.js";
 import { ManualClock } from "../../../support/api/manual-clock.js";
 import { indexCreate } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 import { MemoryDisk } from "../../../support/storage/memory-disk.js";
 import { memoryKeyValue } from "../../../support/storage/memory-key-value.js";
 
 const folder = "/backups";
 
 function stateOf(clusterUuid: string, indicesCount = 3): ClusterState {
-  const cluster = TestCluster.withNodes(2);
+  const cluster = StateFixture.withNodes(2);
   cluster.isThorough = false;
   for (let n = 0; n < indicesCount; n += 1) cluster.ok(indexCreate(`index-${String(n)}`));
   return { ...cluster.state, clusterUuid, clusterName: "library" };
@@ -302,7 +302,7 @@ describe("backup restore", () => {
 
 describe("state export", () => {
   it("prints each record under its name, without the hashes of secrets", async () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     const hash = "0123456789abcdef".repeat(4);
     cluster.upgrade();
     cluster.ok({

@@ -27,7 +27,7 @@ import { openLevel } from "../../../../src/storage/level-key-value.js";
 import { acquireProcessLock } from "../../../../src/storage/process-lock.js";
 import { RecordedTerminal } from "../../../support/cli/recorded-terminal.js";
 import { untilAllVote, votersAt, write } from "../../../support/cluster/at-a-member.js";
-import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { greetAsOlderRelease } from "../../../support/cluster/older-release.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
 import { ModelWorld } from "../../../support/kubernetes/worlds.js";
@@ -36,7 +36,7 @@ import { indexCreate } from "../../../support/state/commands.js";
 
 const timeout = 60_000;
 let folder = "";
-let cluster: MemberCluster | undefined;
+let cluster: SimCluster | undefined;
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), "quidditch-restore-"));
@@ -49,8 +49,8 @@ afterEach(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-async function formed(size = 3): Promise<MemberCluster> {
-  cluster = await MemberCluster.formed({ size });
+async function formed(size = 3): Promise<SimCluster> {
+  cluster = await SimCluster.formed({ size });
   const { clusterUuid } = cluster.member(0);
   const commands: readonly Command[] = [
     { kind: "cluster.init", clusterUuid, clusterName: "library" },
@@ -79,7 +79,7 @@ async function save({ pieces }: RunningBackup): Promise<string> {
 }
 
 /** Takes a backup of what the member has. */
-async function backUp(members: MemberCluster, at: number): Promise<string> {
+async function backUp(members: SimCluster, at: number): Promise<string> {
   const deadlineMs = members.clock.monotonicMs() + 8000;
   return save(await members.settle(members.member(at).backups.backup({ deadlineMs })));
 }
@@ -89,7 +89,7 @@ let nextId = 5_000_000;
 
 /** What an operator does on the machine of a stopped master; gives what it said. */
 async function restore(
-  members: MemberCluster,
+  members: SimCluster,
   at: number,
   command: Partial<RestoreOptions> = {},
   { timeoutMs, ...deps }: Partial<RestoreDeps> & { readonly timeoutMs?: number } = {},
@@ -125,7 +125,7 @@ function hashOf(state: ClusterState): string {
   );
 }
 
-function names(members: MemberCluster, at: number): string[] {
+function names(members: SimCluster, at: number): string[] {
   return [...members.plane(at).local().state.indices.keys()].sort();
 }
 
@@ -246,7 +246,7 @@ describe("a cluster whose masters all lost their data", { timeout }, () => {
 
 describe("a restored cluster", { timeout }, () => {
   /** Restores the backup on a new machine at place 5, under the name of the first master. */
-  async function restoreElsewhere(members: MemberCluster): Promise<void> {
+  async function restoreElsewhere(members: SimCluster): Promise<void> {
     const master = { dataDir: members.paths(5).directory, nodeId: "m1" };
     await restore(members, 5, {}, { master });
     await members.restart(5, { nodeId: "m1", peers: [] });
@@ -372,7 +372,7 @@ describe("a backup of a cluster on the Kubernetes API", { timeout }, () => {
     } finally {
       await there.close();
     }
-    const members = MemberCluster.prepared({ size: 1 });
+    const members = SimCluster.prepared({ size: 1 });
     cluster = members;
     await restore(members, 0);
     await members.restart(0);

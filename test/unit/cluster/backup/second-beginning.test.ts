@@ -6,10 +6,10 @@ import { describe, expect, it } from "vitest";
 
 import { limits } from "../../../../src/data-nodes/limits.js";
 import { writeDocument } from "../../../support/devnode/documents.js";
-import { SimulatedCluster } from "../../../support/devnode/simulated-cluster.js";
+import { DevNodeCluster } from "../../../support/devnode/dev-node-cluster.js";
 
 /** Lets time pass meanwhile. */
-async function restored<T>({ clock }: SimulatedCluster, restoring: Promise<T>): Promise<T> {
+async function restored<T>({ clock }: DevNodeCluster, restoring: Promise<T>): Promise<T> {
   const seen = { isOver: false };
   const ended = restoring.finally(() => (seen.isOver = true));
   await clock.passUntil(() => seen.isOver, 2 * limits.restoreWaitMsMax);
@@ -18,7 +18,7 @@ async function restored<T>({ clock }: SimulatedCluster, restoring: Promise<T>): 
 
 describe("a cluster that begins again twice from the same data", { timeout: 30_000 }, () => {
   it("is obeyed by data nodes, and has what was written in between", async () => {
-    const cluster = await SimulatedCluster.withNodes(1, 3);
+    const cluster = await DevNodeCluster.withNodes(1, 3);
     await cluster.createIndex("logs", 2, 1);
     expect(await cluster.untilComplete("logs")).toBe(true);
     const { state } = cluster.plane.cluster;
@@ -37,7 +37,7 @@ describe("a cluster that begins again twice from the same data", { timeout: 30_0
 
 describe("a restore that meets the data nodes of another cluster", { timeout: 30_000 }, () => {
   it("names them while it waits, and tells them from a node that is down", async () => {
-    const cluster = await SimulatedCluster.withNodes(1, 3);
+    const cluster = await DevNodeCluster.withNodes(1, 3);
     await cluster.createIndex("logs", 3, 1);
     expect(await cluster.untilComplete("logs")).toBe(true);
     cluster.node("n3").crash();

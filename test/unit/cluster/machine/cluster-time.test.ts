@@ -1,7 +1,7 @@
 /** The time that is stamped on entries after a clock ran ahead and was corrected. */
 import { afterEach, describe, expect, it } from "vitest";
 import { ClusterTime } from "../../../../src/cluster/machine/machine.js";
-import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { ManualClock } from "../../../support/api/manual-clock.js";
 import { indexCreate, intentSet } from "../../../support/state/commands.js";
 
@@ -34,11 +34,11 @@ describe("the time of the cluster", () => {
 });
 
 describe("an intent that ends by itself", () => {
-  let cluster: MemberCluster;
+  let cluster: SimCluster;
   afterEach(() => cluster.close());
 
   it("has its whole span after the leader's clock was a day ahead once", async () => {
-    cluster = await MemberCluster.formed({ size: 1 });
+    cluster = await SimCluster.formed({ size: 1 });
     const plane = cluster.plane(0);
     const options = { origin: "test", budgetMs: 8000 };
     cluster.clock.wallOffsetMs = dayMs;

@@ -25,7 +25,7 @@ import {
 const founders = [{ memberId: 1, nodeId: "m1", address: "h1:1" }];
 
 /** A machine whose items somebody stores. */
-class Scene {
+class StoredMachine {
   readonly machine: Machine;
   readonly stored: Map<string, string>;
   foldsCount = 0;
@@ -87,7 +87,7 @@ function wholeHash({ cluster }: MachineState): string {
 describe("the rolling hash", () => {
   it("is that of the whole state at every position, whenever it is read", () => {
     const random = createRandom(11);
-    const scene = new Scene();
+    const scene = new StoredMachine();
     const unread: MachineState[] = [];
     for (let n = 0; n < 300; n += 1) {
       const state = scene.apply(anyCommand(random));
@@ -108,7 +108,7 @@ describe("the rolling hash", () => {
   it.each([1, 2, 3, 4])("stores exactly one position when its slices end, with seed %i", (seed) => {
     const random = createRandom(seed);
     const slices: (() => void)[] = [];
-    const scene = new Scene({ soon: (slice) => slices.push(slice), sliceLength: 500 });
+    const scene = new StoredMachine({ soon: (slice) => slices.push(slice), sliceLength: 500 });
     const states: MachineState[] = [];
     let [askedCount, usedCount] = [0, 0];
     for (let n = 0; n < 300; n += 1) {
@@ -133,10 +133,13 @@ describe("the rolling hash", () => {
   it("hashes a change of many indices in slices of a bounded length", () => {
     const slices: (() => void)[] = [];
     let length = 0;
-    const scene = new Scene({ soon: (slice) => slices.push(slice), sliceLength: 5000 }, (text) => {
-      length += text.length;
-      return hashText(text);
-    });
+    const scene = new StoredMachine(
+      { soon: (slice) => slices.push(slice), sliceLength: 5000 },
+      (text) => {
+        length += text.length;
+        return hashText(text);
+      },
+    );
     scene.apply({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     const names = Array.from({ length: 100 }, (_, at) => `i${String(at)}`);
     for (const name of names) scene.apply({ ...indexCreate(name), mappings: keywordFields(10) });
@@ -156,7 +159,7 @@ describe("the rolling hash", () => {
   });
 
   it("costs nothing for each entry until it is read, but never has too much to catch up on", () => {
-    const scene = new Scene();
+    const scene = new StoredMachine();
     for (let n = 0; n < 20; n += 1) scene.apply(indexCreate(`a${String(n)}`));
     expect(scene.foldsCount).toBe(0);
     for (let n = 0; n < unhashedChangesMax; n += 1) scene.apply(indexCreate(`b${String(n)}`));
@@ -164,9 +167,9 @@ describe("the rolling hash", () => {
   });
 
   it("of a state that a snapshot replaced stays what it was, and is stored no more", () => {
-    const scene = new Scene();
+    const scene = new StoredMachine();
     const replaced = scene.apply(indexCreate("old"));
-    const other = new Scene();
+    const other = new StoredMachine();
     for (const name of ["a", "b", "c"]) other.apply(indexCreate(name));
     scene.machine.replace(other.machine.state);
     expect(replaced.hash).toBe(wholeHash(replaced));

@@ -8,13 +8,13 @@ import { featureVersionMax } from "../../../../src/state/versions.js";
 import type { OpenKeyValue } from "../../../../src/storage/key-value.js";
 import { openLevel } from "../../../../src/storage/level-key-value.js";
 import { copyDirectory, damageTail } from "../../../support/cluster/damage.js";
-import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 const call = { budgetMs: 20_000 } as const;
 const replaceLostAfter = "cluster.masters.replace_lost_after";
 
-let cluster: MemberCluster | undefined;
+let cluster: SimCluster | undefined;
 
 afterEach(async () => {
   const last = cluster;
@@ -23,8 +23,8 @@ afterEach(async () => {
 });
 
 /** A named cluster whose lost members are replaced after 3 s. */
-async function formed(featureVersion = featureVersionMax): Promise<MemberCluster> {
-  cluster = await MemberCluster.formed({ size: 3 });
+async function formed(featureVersion = featureVersionMax): Promise<SimCluster> {
+  cluster = await SimCluster.formed({ size: 3 });
   const members = cluster;
   const clusterUuid = members.member(0).clusterUuid;
   await propose({ kind: "cluster.init", clusterName: "c", clusterUuid, featureVersion });
@@ -41,7 +41,7 @@ async function propose(command: Command): Promise<void> {
   expect(result.ok).toBe(true);
 }
 
-function running(): MemberCluster {
+function running(): SimCluster {
   if (cluster === undefined) throw new Error("no cluster runs");
   return cluster;
 }

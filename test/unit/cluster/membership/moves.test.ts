@@ -1,13 +1,13 @@
 /** Members are who they are by id and cluster, wherever they are: moved, exchanged, or renamed. */
 import { afterEach, describe, expect, it } from "vitest";
 
-import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 const caller = { origin: "test", budgetMs: 20_000 } as const;
 const elsewhere = ["10.0.1.1:9300", "10.0.1.2:9300", "10.0.1.3:9300"];
 
-let cluster: MemberCluster | undefined;
+let cluster: SimCluster | undefined;
 
 afterEach(async () => {
   const last = cluster;
@@ -15,13 +15,13 @@ afterEach(async () => {
   await last?.close();
 });
 
-async function formed(size = 3): Promise<MemberCluster> {
-  cluster = await MemberCluster.formed({ size });
+async function formed(size = 3): Promise<SimCluster> {
+  cluster = await SimCluster.formed({ size });
   return cluster;
 }
 
 /** Stops all members and starts them with other addresses, which the new list of peers has. */
-async function move(members: MemberCluster, addresses: readonly string[]): Promise<void> {
+async function move(members: SimCluster, addresses: readonly string[]): Promise<void> {
   for (const at of members.members) await members.stop(at);
   const peers = [...addresses].sort();
   for (const at of members.members) await members.restart(at, { ...placed(addresses[at]), peers });
@@ -32,14 +32,14 @@ function placed(address = ""): { readonly peerAddress: string; readonly listenAd
 }
 
 /** Where a member's log says that all are, in the order of their places. */
-function recorded(members: MemberCluster, by: number): (string | undefined)[] {
+function recorded(members: SimCluster, by: number): (string | undefined)[] {
   const known = members.transport(by).handlers.describe().members;
   return members.members.map(
     (at) => known.find(({ nodeId }) => nodeId === `m${String(at + 1)}`)?.address,
   );
 }
 
-async function write(members: MemberCluster, name: string, at = 0): Promise<void> {
+async function write(members: SimCluster, name: string, at = 0): Promise<void> {
   const { result } = await members.settle(members.plane(at).propose(indexCreate(name), caller));
   expect(result.ok).toBe(true);
 }
@@ -137,7 +137,7 @@ describe("a member that moved", () => {
 
 describe("a name of a member", () => {
   it("that leads elsewhere now is not needed to find it, and is replaced in the log", async () => {
-    cluster = await MemberCluster.formed({ size: 3, named: true });
+    cluster = await SimCluster.formed({ size: 3, named: true });
     const members = cluster;
     const leader = await members.leader();
     const [moved = 0, other = 0] = members.others(leader);
@@ -151,7 +151,7 @@ describe("a name of a member", () => {
   });
 
   it("that leads to the member stays in the log, though the member says a number", async () => {
-    cluster = await MemberCluster.formed({ size: 3, named: true });
+    cluster = await SimCluster.formed({ size: 3, named: true });
     const members = cluster;
     const leader = await members.leader();
     const names = members.members.map((at) => members.nameOf(at));

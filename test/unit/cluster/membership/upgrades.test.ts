@@ -8,11 +8,11 @@ import { LeaderAdmin } from "../../../../src/cluster/raft/membership/leader-admi
 import { Upgrades } from "../../../../src/cluster/raft/membership/upgrades.js";
 import { nameCluster } from "../../../../src/cluster/name-cluster.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
-import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
-let cluster: MemberCluster | undefined;
+let cluster: SimCluster | undefined;
 
 afterEach(async () => {
   const last = cluster;
@@ -21,8 +21,8 @@ afterEach(async () => {
 });
 
 /** Three members; those at `older` say that they know feature version 1 only. */
-async function formed(older: readonly number[] = []): Promise<MemberCluster> {
-  const members = MemberCluster.prepared({ size: 3 });
+async function formed(older: readonly number[] = []): Promise<SimCluster> {
+  const members = SimCluster.prepared({ size: 3 });
   cluster = members;
   for (const at of members.members) {
     await members.restart(at, older.includes(at) ? { featureVersion: 1 } : {});
@@ -32,7 +32,7 @@ async function formed(older: readonly number[] = []): Promise<MemberCluster> {
 }
 
 /** The same with a name, which a founder of the first release gave it. */
-async function named(older: readonly number[] = []): Promise<MemberCluster> {
+async function named(older: readonly number[] = []): Promise<SimCluster> {
   const members = await formed(older);
   const leader = await members.leader();
   const { clusterUuid } = members.member(leader);
@@ -42,7 +42,7 @@ async function named(older: readonly number[] = []): Promise<MemberCluster> {
   return members;
 }
 
-function finish(members: MemberCluster, at: number): Promise<UpgradeView> {
+function finish(members: SimCluster, at: number): Promise<UpgradeView> {
   const deadlineMs = members.clock.monotonicMs() + 8000;
   return members.settle(members.member(at).upgrade.finishUpgrade({ deadlineMs, origin: "test" }));
 }
@@ -53,18 +53,14 @@ async function refusal(outcome: Promise<unknown>): Promise<string> {
 }
 
 /** Waits until `at` sees as much of the others as there is. */
-async function sees(
-  members: MemberCluster,
-  at: number,
-  waitsFor: readonly string[],
-): Promise<void> {
+async function sees(members: SimCluster, at: number, waitsFor: readonly string[]): Promise<void> {
   await members.until("the others are known", () => {
     const view = members.member(at).upgrade.upgrade();
     return view?.waitsFor.map(({ nodeId }) => nodeId).join() === waitsFor.join();
   });
 }
 
-function versions(members: MemberCluster): number[] {
+function versions(members: SimCluster): number[] {
   return members.members.map((at) => members.plane(at).local().state.featureVersion);
 }
 

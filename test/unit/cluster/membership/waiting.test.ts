@@ -3,14 +3,14 @@ import { afterEach, describe, expect, it } from "vitest";
 
 import { createDisk } from "../../../../src/storage/disk.js";
 import { writeSuspicion } from "../../../../src/storage/set-aside.js";
-import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 /** Far more than a member needs that does not wait for anything. */
 const budgetMs = 60_000;
 const atOnceMs = 2000;
 
-let cluster: MemberCluster | undefined;
+let cluster: SimCluster | undefined;
 
 afterEach(async () => {
   const last = cluster;
@@ -19,7 +19,7 @@ afterEach(async () => {
 });
 
 /** Why a member does not list the members; "none" when it does. */
-async function refusalOf(members: MemberCluster, at: number): Promise<string> {
+async function refusalOf(members: SimCluster, at: number): Promise<string> {
   const startMs = members.clock.monotonicMs();
   const asked = members.admin(at).members({ budgetMs });
   const said = await members.settle(
@@ -34,7 +34,7 @@ async function refusalOf(members: MemberCluster, at: number): Promise<string> {
 
 describe("a member that cannot list the members", () => {
   it("because it waits to be added names the command that adds it", async () => {
-    cluster = await MemberCluster.formed({ size: 3 });
+    cluster = await SimCluster.formed({ size: 3 });
     await cluster.startJoining(3);
     expect(await refusalOf(cluster, 3)).toContain(
       "has not added this member; add it with `quidditch-admin member add 10.0.0.4:9300`",
@@ -42,7 +42,7 @@ describe("a member that cannot list the members", () => {
   });
 
   it("because founders are missing names them", async () => {
-    cluster = MemberCluster.prepared({ size: 3 });
+    cluster = SimCluster.prepared({ size: 3 });
     await cluster.restart(0);
     await cluster.restart(2);
     await cluster.pass(1000);
@@ -51,7 +51,7 @@ describe("a member that cannot list the members", () => {
   });
 
   it("because its data is not trusted says that, and whom it waits for", async () => {
-    cluster = await MemberCluster.formed({ size: 3 });
+    cluster = await SimCluster.formed({ size: 3 });
     for (const at of cluster.members) await cluster.stop(at);
     const suspicion = { reason: "state-diverged", detail: "for a test" } as const;
     writeSuspicion(createDisk(), cluster.paths(0).directory, suspicion);
@@ -63,7 +63,7 @@ describe("a member that cannot list the members", () => {
   });
 
   it("because it was removed says that", async () => {
-    cluster = await MemberCluster.formed({ size: 3 });
+    cluster = await SimCluster.formed({ size: 3 });
     const members = cluster;
     const leader = await members.leader();
     const [gone = 0] = members.others(leader);
@@ -75,7 +75,7 @@ describe("a member that cannot list the members", () => {
 });
 
 it("a member in no cluster tells whoever reads or writes why, once their time is over", async () => {
-  cluster = MemberCluster.prepared({ size: 3 });
+  cluster = SimCluster.prepared({ size: 3 });
   await cluster.restart(0);
   const reason = "this member is in no cluster yet: no response from 10.0.0.2:9300, 10.0.0.3:9300";
   const plane = cluster.plane(0);
@@ -86,7 +86,7 @@ it("a member in no cluster tells whoever reads or writes why, once their time is
 });
 
 it("a member without room on its disk lists the members all the same", async () => {
-  cluster = await MemberCluster.formed({ size: 3 });
+  cluster = await SimCluster.formed({ size: 3 });
   const leader = await cluster.leader();
   const [full = 0] = cluster.others(leader);
   cluster.freeBytes.set(full, 1000);

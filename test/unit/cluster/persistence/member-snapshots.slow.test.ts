@@ -10,13 +10,13 @@ import { assertDefined } from "../../../../src/base/assert.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import { SnapshotStore } from "../../../../src/storage/snapshot/snapshot-store.js";
 import { RecordingSink, codeOf } from "../../../contract/control-plane.suite.js";
-import { MemberCluster, type ClusterOptions } from "../../../support/cluster/member-cluster.js";
+import { SimCluster, type ClusterOptions } from "../../../support/cluster/sim-cluster.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 const caller = { origin: "test", budgetMs: 8000 } as const;
 const often = { entriesCount: 20, logBytes: 2 ** 30, trailingEntries: 5 };
 
-let cluster: MemberCluster | undefined;
+let cluster: SimCluster | undefined;
 
 afterEach(async () => {
   const last = cluster;
@@ -24,12 +24,12 @@ afterEach(async () => {
   await last?.close();
 });
 
-async function formed(options: Partial<ClusterOptions> = {}): Promise<MemberCluster> {
-  cluster = await MemberCluster.formed({ size: 3, snapshot: often, ...options });
+async function formed(options: Partial<ClusterOptions> = {}): Promise<SimCluster> {
+  cluster = await SimCluster.formed({ size: 3, snapshot: often, ...options });
   return cluster;
 }
 
-async function write(members: MemberCluster, at: number, names: readonly string[]): Promise<void> {
+async function write(members: SimCluster, at: number, names: readonly string[]): Promise<void> {
   for (const name of names) {
     const call = members.plane(at).propose(indexCreate(name), caller);
     expect((await members.settle(call)).result.ok).toBe(true);
@@ -40,12 +40,12 @@ function names(prefix: string, count: number): string[] {
   return Array.from({ length: count }, (_, n) => `${prefix}-${String(n)}`);
 }
 
-function taken(members: MemberCluster): number {
+function taken(members: SimCluster): number {
   return members.events.filter(({ event }) => event === "snapshot-taken").length;
 }
 
 /** Writes with `cut` away until its log alone cannot be brought up to date. */
-async function leaveBehind(members: MemberCluster, cut: number): Promise<number> {
+async function leaveBehind(members: SimCluster, cut: number): Promise<number> {
   members.isolate(cut);
   const leader = await members.leader(members.others(cut));
   const before = taken(members);
@@ -55,7 +55,7 @@ async function leaveBehind(members: MemberCluster, cut: number): Promise<number>
   return leader;
 }
 
-async function pickFollower(members: MemberCluster): Promise<number> {
+async function pickFollower(members: SimCluster): Promise<number> {
   return assertDefined(members.others(await members.leader())[0], "there is a follower");
 }
 
@@ -209,7 +209,7 @@ describe("a member left behind", () => {
 });
 
 describe("a member started again", () => {
-  async function stopped(): Promise<{ members: MemberCluster; at: number; leader: number }> {
+  async function stopped(): Promise<{ members: SimCluster; at: number; leader: number }> {
     const members = await formed();
     const at = await pickFollower(members);
     for (let batch = 0; taken(members) < 12; batch += 1) {
@@ -298,7 +298,7 @@ describe("a member started again", () => {
   });
 });
 
-async function leaveBehindStopped(members: MemberCluster, cut: number): Promise<number> {
+async function leaveBehindStopped(members: SimCluster, cut: number): Promise<number> {
   const leader = await members.leader(members.others(cut));
   const before = taken(members);
   for (let batch = 0; taken(members) < before + 4; batch += 1) {
@@ -309,7 +309,7 @@ async function leaveBehindStopped(members: MemberCluster, cut: number): Promise<
 
 /** Puts the newest snapshot of one member onto the disk of another, as a finished pull does. */
 async function copySnapshot(
-  members: MemberCluster,
+  members: SimCluster,
   between: { readonly from: number; readonly to: number },
 ): Promise<void> {
   const clusterUuid = members.member(between.from).clusterUuid;

@@ -14,7 +14,7 @@ import { MemoryDisk } from "../../../support/storage/memory-disk.js";
 const founders = [{ memberId: 1, nodeId: "m1", address: "10.0.0.1:9300" }];
 
 /** A member with ten entries more in each batch; its store never gets anything done. */
-class Scene {
+class PersistingMember {
   readonly disk = new MemoryDisk();
   readonly clock = new ManualClock();
   readonly snapshots: SnapshotStore;
@@ -105,7 +105,7 @@ async function settled(): Promise<void> {
 
 describe("snapshots", () => {
   it("shorten the log as soon as they are durable, whatever the store does", async () => {
-    const scene = new Scene();
+    const scene = new PersistingMember();
     await scene.applyTen();
     await scene.applyTen();
     expect(scene).toMatchObject({ compacted: [10, 20], truncated: [10], errors: [] });
@@ -115,14 +115,14 @@ describe("snapshots", () => {
     { bytes: 100, compactedTo: 5 },
     { bytes: 2 ** 20, compactedTo: 13 },
   ])("keep only some megabytes of entries with $bytes bytes", async ({ bytes, compactedTo }) => {
-    const scene = new Scene(15);
+    const scene = new PersistingMember(15);
     await scene.applyTen(bytes);
     await scene.applyTen(bytes);
     expect(scene.compactedTo.at(-1)).toBe(compactedTo);
   });
 
   it("that do not fit the disk are tried again later; the process goes on", async () => {
-    const scene = new Scene();
+    const scene = new PersistingMember();
     scene.disk.capacityBytes = 100;
     await scene.applyTen();
     await scene.applyTen();
@@ -138,7 +138,7 @@ describe("snapshots", () => {
   });
 
   it("that rotted are not sent to a peer but replaced, even when nothing was applied", async () => {
-    const scene = new Scene();
+    const scene = new PersistingMember();
     await scene.applyTen();
     await scene.applyTen();
     const whole = await scene.fetch();
@@ -152,7 +152,7 @@ describe("snapshots", () => {
   });
 
   it("are begun no more once all is closed, whatever a peer still finds damaged", async () => {
-    const scene = new Scene();
+    const scene = new PersistingMember();
     await scene.applyTen();
     scene.damageNewest();
     const { mutations } = scene.disk;

@@ -7,9 +7,9 @@ import { exitCode, FatalError } from "../../../../src/base/errors.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import { writeSuspicion } from "../../../../src/storage/set-aside.js";
 import { write } from "../../../support/cluster/at-a-member.js";
-import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 
-let cluster: MemberCluster | undefined;
+let cluster: SimCluster | undefined;
 
 afterEach(async () => {
   await cluster?.close();
@@ -18,7 +18,7 @@ afterEach(async () => {
 
 /** Starts a copy of m2 (10.0.0.2) at `at`, and returns the error that ends it. */
 async function copyOf(
-  members: MemberCluster,
+  members: SimCluster,
   at: number,
   prepare: (directory: string) => void = () => undefined,
 ): Promise<unknown> {
@@ -41,7 +41,7 @@ it.each([
   { name: "made while the member was stopped", isOld: false },
   { name: "that is older than the last start of the member", isOld: true },
 ])("does not take part: a copy $name", async ({ isOld }) => {
-  cluster = await MemberCluster.formed({ size: 3 });
+  cluster = await SimCluster.formed({ size: 3 });
   const members = cluster;
   await write(members, 0, "first");
   await members.stop(1);
@@ -61,7 +61,7 @@ it.each([
 });
 
 it("does not take the place of the member after its data was found to be an old copy", async () => {
-  cluster = await MemberCluster.formed({ size: 3 });
+  cluster = await SimCluster.formed({ size: 3 });
   const members = cluster;
   await members.stop(1);
   cpSync(members.paths(1).directory, members.paths(3).directory, { recursive: true });
@@ -76,7 +76,7 @@ it("does not take the place of the member after its data was found to be an old 
 });
 
 it("can be used if the member is stopped: it has moved", async () => {
-  cluster = await MemberCluster.formed({ size: 3 });
+  cluster = await SimCluster.formed({ size: 3 });
   const members = cluster;
   await members.stop(1);
   cpSync(members.paths(1).directory, members.paths(3).directory, { recursive: true });

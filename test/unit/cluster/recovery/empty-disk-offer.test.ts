@@ -1,7 +1,7 @@
 /** A master with an empty disk waits for its old place, even if no member has applied any entry. */
 import { expect, it, onTestFinished } from "vitest";
 
-import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 
 it.each([
   [11, true],
@@ -9,7 +9,7 @@ it.each([
 ])(
   "offers the place by the feature version of the founders: %i",
   async (featureVersion, isOffered) => {
-    const members = MemberCluster.prepared({ size: 3 });
+    const members = SimCluster.prepared({ size: 3 });
     onTestFinished(() => members.close());
     for (const at of members.members) await members.restart(at, { featureVersion });
     const leader = await members.leader();

@@ -7,11 +7,11 @@ import { createDisk } from "../../../../src/storage/disk.js";
 import { planRevival, readOfflineMemberData } from "../../../../src/storage/set-aside.js";
 import { nameWithoutSpares } from "../../../support/cluster/at-a-member.js";
 import { damageTail } from "../../../support/cluster/damage.js";
-import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 
 const call = { budgetMs: 20_000 } as const;
 
-let cluster: MemberCluster | undefined;
+let cluster: SimCluster | undefined;
 
 afterEach(async () => {
   const last = cluster;
@@ -20,8 +20,8 @@ afterEach(async () => {
 });
 
 /** Three founders, and two more voters. */
-async function fiveVoters(): Promise<MemberCluster> {
-  cluster = await MemberCluster.formed({ size: 3 });
+async function fiveVoters(): Promise<SimCluster> {
+  cluster = await SimCluster.formed({ size: 3 });
   const members = cluster;
   await nameWithoutSpares(members);
   for (const at of [3, 4]) {
@@ -37,13 +37,13 @@ async function fiveVoters(): Promise<MemberCluster> {
   return members;
 }
 
-function votersOf(members: MemberCluster): readonly number[] {
+function votersOf(members: SimCluster): readonly number[] {
   const known = members.knows(members.running().at(-1) ?? 0)?.members ?? [];
   return known.filter((one) => one.suffrage === "voter").map((one) => one.memberId);
 }
 
 /** Starts all founders with empty disks. Returns the exit code of each process. */
-async function reinstallFounders(members: MemberCluster): Promise<(number | undefined)[]> {
+async function reinstallFounders(members: SimCluster): Promise<(number | undefined)[]> {
   for (const at of members.members) members.wipe(at);
   for (const at of members.members) await members.restart(at);
   const exits: (number | undefined)[] = [];
@@ -76,7 +76,7 @@ describe("founders with empty disks", () => {
 });
 
 /** Starts the first member so that it does not take part for 20 s. */
-const slowStarts: Readonly<Record<string, (members: MemberCluster) => Promise<void>>> = {
+const slowStarts: Readonly<Record<string, (members: SimCluster) => Promise<void>>> = {
   "restores its state": async (members) => {
     const openWal = async (): Promise<never> => {
       await passed(members, 20_000);
@@ -101,7 +101,7 @@ const slowStarts: Readonly<Record<string, (members: MemberCluster) => Promise<vo
   },
 };
 
-function passed({ clock }: MemberCluster, ms: number): Promise<void> {
+function passed({ clock }: SimCluster, ms: number): Promise<void> {
   return new Promise((resolve) => {
     clock.after(ms, resolve);
   });
@@ -109,7 +109,7 @@ function passed({ clock }: MemberCluster, ms: number): Promise<void> {
 
 describe("founders with empty disks that do not list the remaining member", () => {
   it.each(Object.entries(slowStarts))("found no cluster while it %s", async (_, start) => {
-    cluster = await MemberCluster.formed({ size: 3 });
+    cluster = await SimCluster.formed({ size: 3 });
     const members = cluster;
     for (const at of members.members) await members.stop(at);
     await start(members);
@@ -125,7 +125,7 @@ describe("founders with empty disks that do not list the remaining member", () =
 
 describe("a master with an empty disk and without peers", () => {
   it("founds no cluster if it belonged to one", async () => {
-    cluster = await MemberCluster.formed({ size: 3 });
+    cluster = await SimCluster.formed({ size: 3 });
     const members = cluster;
     await nameWithoutSpares(members);
     await members.stop(2);
@@ -141,7 +141,7 @@ describe("a master with an empty disk and without peers", () => {
 
 describe("a new cluster", () => {
   it("has a leader before an election timeout has passed", async () => {
-    cluster = MemberCluster.prepared({ size: 3 });
+    cluster = SimCluster.prepared({ size: 3 });
     // Ten minutes. The test fails after one.
     const electionTimeoutTicks = 6000;
     for (const at of cluster.members) await cluster.restart(at, { electionTimeoutTicks });

@@ -12,7 +12,7 @@ import { createDisk } from "../../../../src/storage/disk.js";
 import { readFormation } from "../../../../src/storage/data-directory.js";
 import type { FormationRecord, ProbeAnswer } from "../../../../src/net/peers/types.js";
 import { formationProbeIntervalMs, foundingDelayMs } from "../../../../src/cluster/limits.js";
-import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
 import { ManualClock } from "../../../support/api/manual-clock.js";
 
@@ -402,7 +402,7 @@ describe("one round of probes", () => {
 });
 
 describe("a configured cluster uuid", () => {
-  let cluster: MemberCluster | undefined;
+  let cluster: SimCluster | undefined;
 
   afterEach(async () => {
     await cluster?.close();
@@ -410,14 +410,14 @@ describe("a configured cluster uuid", () => {
   });
 
   it("is that of the cluster that a single member founds", async () => {
-    cluster = MemberCluster.prepared({ size: 1 });
+    cluster = SimCluster.prepared({ size: 1 });
     await cluster.restart(0, { clusterUuid: "ours" });
     await cluster.settle(cluster.joined(0));
     expect(cluster.member(0).clusterUuid).toBe("ours");
   });
 
   it("is that of the cluster that several found, and nothing is recorded before", async () => {
-    cluster = MemberCluster.prepared({ size: 3 });
+    cluster = SimCluster.prepared({ size: 3 });
     for (const [at, clusterUuid] of ["ours", "ours", "theirs"].entries())
       await cluster.restart(at, { clusterUuid });
     await cluster.pass(3000);

@@ -6,12 +6,12 @@
 import { readdirSync } from "node:fs";
 import { afterEach, describe, expect, it } from "vitest";
 
-import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 const caller = { origin: "test", budgetMs: 20_000 } as const;
 
-let cluster: MemberCluster | undefined;
+let cluster: SimCluster | undefined;
 
 afterEach(async () => {
   const last = cluster;
@@ -19,26 +19,26 @@ afterEach(async () => {
   await last?.close();
 });
 
-function prepared(): MemberCluster {
-  cluster = MemberCluster.prepared({ size: 3 });
+function prepared(): SimCluster {
+  cluster = SimCluster.prepared({ size: 3 });
   return cluster;
 }
 
 /** Starts a member without peers, which founds a cluster of its own, and gives its id. */
-async function foundsAlone(members: MemberCluster, at: number): Promise<number> {
+async function foundsAlone(members: SimCluster, at: number): Promise<number> {
   await members.restart(at, { peers: [] });
   await members.settle(members.joined(at));
   await members.leader([at]);
   return members.idOf(at);
 }
 
-async function write(members: MemberCluster, name: string, at = 0): Promise<void> {
+async function write(members: SimCluster, name: string, at = 0): Promise<void> {
   const { result } = await members.settle(members.plane(at).propose(indexCreate(name), caller));
   expect(result.ok).toBe(true);
 }
 
 /** All three are in one cluster, and each gave way as often as `gaveWay` says. */
-async function areOne(members: MemberCluster, gaveWay: readonly number[]): Promise<void> {
+async function areOne(members: SimCluster, gaveWay: readonly number[]): Promise<void> {
   await members.until("they are one cluster", () =>
     members.members.every((at) => members.knows(at)?.members.length === 3),
   );

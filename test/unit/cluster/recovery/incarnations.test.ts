@@ -7,17 +7,17 @@ import type { PeerAddress } from "../../../../src/net/peers/types.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import { planRevival, readOfflineMemberData } from "../../../../src/storage/set-aside.js";
 import { indexNamesAt, untilAllVote, write } from "../../../support/cluster/at-a-member.js";
-import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { greetAsOlderRelease } from "../../../support/cluster/older-release.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
-let members: MemberCluster;
+let members: SimCluster;
 let nextId = 1_000_000;
 
 afterEach(() => members.close());
 
 async function formAndStop(size = 3): Promise<void> {
-  members = await MemberCluster.formed({ size });
+  members = await SimCluster.formed({ size });
   await write(members, 0, "first");
   await members.agreement();
   for (const at of members.members) await members.stop(at);
@@ -143,7 +143,7 @@ describe("an old majority that runs during a revival", { timeout: 60_000 }, () =
 
 describe("a revival during the replacement of its member", { timeout: 60_000 }, () => {
   it("drops the learner that has the same name", async () => {
-    members = await MemberCluster.formed({ size: 1 });
+    members = await SimCluster.formed({ size: 1 });
     await write(members, 0, "first");
     await members.startJoining(1, { nodeId: "m1" });
     const route = { memberId: members.idOf(0), peerAddress: members.addressOf(1) };
@@ -158,7 +158,7 @@ describe("a revival during the replacement of its member", { timeout: 60_000 }, 
 
 describe("a survivor of a revival", { timeout: 60_000 }, () => {
   it("is superseded even if it was added and has received no entry", async () => {
-    members = await MemberCluster.formed({ size: 1 });
+    members = await SimCluster.formed({ size: 1 });
     await write(members, 0, "first");
     members.network.drops = () => true;
     await members.startJoining(1);
@@ -218,7 +218,7 @@ describe("a removed master of release 0.5", { timeout: 60_000 }, () => {
   });
 
   it("is not reported by a cluster that was never revived", async () => {
-    members = await MemberCluster.formed({ size: 3 });
+    members = await SimCluster.formed({ size: 3 });
     const old = { memberId: members.idOf(2), nodeId: "m3", address: members.addressOf(2) };
     await members.stop(2);
     await remove(old, await members.leader([0, 1]));

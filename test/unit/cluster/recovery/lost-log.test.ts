@@ -4,10 +4,10 @@ import { afterEach, describe, expect, it } from "vitest";
 
 import { createDisk } from "../../../../src/storage/disk.js";
 import { readFormation } from "../../../../src/storage/data-directory.js";
-import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
-let cluster: MemberCluster | undefined;
+let cluster: SimCluster | undefined;
 
 afterEach(async () => {
   const last = cluster;
@@ -20,7 +20,7 @@ describe("a member without its log", () => {
     ["emptied, with all that would tell", ["wal", "state", "snapshots"] as const],
     ["gone alone", ["wal"] as const],
   ])("%s: it is refused with 79, and nothing is made anew", async (_, parts) => {
-    const members = await MemberCluster.formed({ size: 3 });
+    const members = await SimCluster.formed({ size: 3 });
     cluster = members;
     const leader = await members.leader();
     const caller = { origin: "test", budgetMs: 8000 };

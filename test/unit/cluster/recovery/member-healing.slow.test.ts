@@ -17,12 +17,12 @@ import {
   flip,
 } from "../../../support/cluster/damage.js";
 import { votersAt, write } from "../../../support/cluster/at-a-member.js";
-import { MemberCluster, type ClusterOptions } from "../../../support/cluster/member-cluster.js";
+import { SimCluster, type ClusterOptions } from "../../../support/cluster/sim-cluster.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 const caller = { origin: "test", budgetMs: 8000 } as const;
 
-let cluster: MemberCluster | undefined;
+let cluster: SimCluster | undefined;
 
 afterEach(async () => {
   const last = cluster;
@@ -30,18 +30,18 @@ afterEach(async () => {
   await last?.close();
 });
 
-async function formed(options: Partial<ClusterOptions> = {}): Promise<MemberCluster> {
-  cluster = await MemberCluster.formed({ size: 3, ...options });
+async function formed(options: Partial<ClusterOptions> = {}): Promise<SimCluster> {
+  cluster = await SimCluster.formed({ size: 3, ...options });
   await write(cluster, 0, "first");
   return cluster;
 }
 
-function eventsNamed(members: MemberCluster, event: string): Record<string, unknown>[] {
+function eventsNamed(members: SimCluster, event: string): Record<string, unknown>[] {
   return members.events.filter((fields) => fields["event"] === event);
 }
 
 /** Waits until the member at `at` votes under a new id, and nobody knows the old one. */
-async function comesBack(members: MemberCluster, at: number, oldId: number): Promise<number> {
+async function comesBack(members: SimCluster, at: number, oldId: number): Promise<number> {
   await members.settle(members.joined(at));
   const newId = members.idOf(at);
   expect(newId).not.toBe(oldId);
@@ -56,7 +56,7 @@ async function comesBack(members: MemberCluster, at: number, oldId: number): Pro
 }
 
 /** The same while others let time pass. */
-async function comesBackQuietly(members: MemberCluster, at: number, oldId: number): Promise<void> {
+async function comesBackQuietly(members: SimCluster, at: number, oldId: number): Promise<void> {
   await members.joined(at);
   const newId = members.idOf(at);
   expect(newId).not.toBe(oldId);
@@ -73,7 +73,7 @@ async function comesBackQuietly(members: MemberCluster, at: number, oldId: numbe
 }
 
 /** Every other voter is away: what is written now needs the reborn one's vote. */
-async function votesAgain(members: MemberCluster, at: number): Promise<void> {
+async function votesAgain(members: SimCluster, at: number): Promise<void> {
   const [away, rest] = members.others(at);
   await members.stop(away ?? 0);
   await members.leader([at, rest ?? 0]);
@@ -82,7 +82,7 @@ async function votesAgain(members: MemberCluster, at: number): Promise<void> {
   await members.agreement();
 }
 
-function setAside(members: MemberCluster, at: number): string[] {
+function setAside(members: SimCluster, at: number): string[] {
   const { setAside: place } = members.paths(at);
   return existsSync(place) ? readdirSync(place) : [];
 }
@@ -332,7 +332,7 @@ describe("a data directory that is an older copy of itself", () => {
 });
 
 describe("a state that is not what the entries made", () => {
-  async function alter(members: MemberCluster, at: number): Promise<void> {
+  async function alter(members: SimCluster, at: number): Promise<void> {
     await members.stop(at);
     await alterStoredState(members.paths(at), indexCreate("from-nowhere"));
     await members.restart(at);

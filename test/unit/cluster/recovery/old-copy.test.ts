@@ -10,7 +10,7 @@ import { prepareDataDirectory } from "../../../../src/storage/data-directory.js"
 import { ManualClock } from "../../../support/api/manual-clock.js";
 import { indexNamesAt, untilAllVote, write } from "../../../support/cluster/at-a-member.js";
 import { copyDirectory } from "../../../support/cluster/damage.js";
-import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { MemoryDisk } from "../../../support/storage/memory-disk.js";
 
 function at(term: number, logIndex: number, more: Partial<DurablePosition> = {}): DurablePosition {
@@ -93,8 +93,8 @@ describe("the recorded position of a peer", () => {
 });
 
 describe("a follower", { timeout: 60_000 }, () => {
-  async function formed(): Promise<{ members: MemberCluster; a: number; b: number; c: number }> {
-    const members = await MemberCluster.formed({ size: 3 });
+  async function formed(): Promise<{ members: SimCluster; a: number; b: number; c: number }> {
+    const members = await SimCluster.formed({ size: 3 });
     onTestFinished(() => members.close());
     const a = await members.leader();
     await write(members, a, "first");

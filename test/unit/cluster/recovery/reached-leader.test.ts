@@ -4,9 +4,9 @@ import { afterEach, expect, it } from "vitest";
 import { createDisk } from "../../../../src/storage/disk.js";
 import { planRevival, readOfflineMemberData } from "../../../../src/storage/set-aside.js";
 import { write } from "../../../support/cluster/at-a-member.js";
-import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 
-let members: MemberCluster;
+let members: SimCluster;
 
 afterEach(() => members.close());
 
@@ -20,7 +20,7 @@ async function add(at: number): Promise<void> {
 }
 
 it("forgets the leader when it is added, even if no state arrives", async () => {
-  members = await MemberCluster.formed({ size: 1 });
+  members = await SimCluster.formed({ size: 1 });
   await write(members, 0, "first");
   members.network.drops = () => true;
   await add(1);
@@ -28,7 +28,7 @@ it("forgets the leader when it is added, even if no state arrives", async () => 
 });
 
 it("does not name the leader that added it after a revival has superseded it", async () => {
-  members = await MemberCluster.formed({ size: 1 });
+  members = await SimCluster.formed({ size: 1 });
   await write(members, 0, "first");
   await add(1);
   await members.pass(5000);

@@ -37,7 +37,7 @@ import type { ProbeAnswer } from "../../../../src/net/peers/types.js";
 import { RecordedTerminal } from "../../../support/cli/recorded-terminal.js";
 import { damageTail, endedInAnotherBoot, flip, logEnd } from "../../../support/cluster/damage.js";
 import { nameWithoutSpares, votersAt, write } from "../../../support/cluster/at-a-member.js";
-import { MemberCluster, type ClusterOptions } from "../../../support/cluster/member-cluster.js";
+import { SimCluster, type ClusterOptions } from "../../../support/cluster/sim-cluster.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
 import { ManualClock } from "../../../support/api/manual-clock.js";
 import { crashStyles, type MemoryDisk } from "../../../support/storage/memory-disk.js";
@@ -45,7 +45,7 @@ import { memoryKeyValue } from "../../../support/storage/memory-key-value.js";
 import { bootedDisk } from "../../../support/storage/storage-workload.js";
 import { openHeld } from "../../../support/storage/wal-fixtures.js";
 
-let cluster: MemberCluster | undefined;
+let cluster: SimCluster | undefined;
 
 afterEach(async () => {
   const last = cluster;
@@ -53,13 +53,13 @@ afterEach(async () => {
   await last?.close();
 });
 
-async function formed(options: Partial<ClusterOptions> = {}): Promise<MemberCluster> {
-  cluster = await MemberCluster.formed({ size: 3, ...options });
+async function formed(options: Partial<ClusterOptions> = {}): Promise<SimCluster> {
+  cluster = await SimCluster.formed({ size: 3, ...options });
   await write(cluster, 0, "first");
   return cluster;
 }
 
-function namesAt(members: MemberCluster, at: number): string[] {
+function namesAt(members: SimCluster, at: number): string[] {
   return [...members.plane(at).local().state.indices.keys()].sort();
 }
 
@@ -67,7 +67,7 @@ let nextId = 1_000_000;
 
 /** What an operator does on the machine of a stopped member. */
 async function revive(
-  members: MemberCluster,
+  members: SimCluster,
   at: number,
   acceptDataLoss = true,
   owner?: string,
@@ -97,7 +97,7 @@ function filesBelow(directory: string): string[] {
     });
 }
 
-async function allVoteAgain(members: MemberCluster, those = members.members): Promise<void> {
+async function allVoteAgain(members: SimCluster, those = members.members): Promise<void> {
   for (const at of those) await members.settle(members.joined(at));
   await members.until("all vote", () =>
     those.every((at) => {
@@ -112,7 +112,7 @@ const timeout = 60_000;
 
 describe("a revival of a path without data", () => {
   it("says that the directory does not exist, and does not create it", async () => {
-    cluster = MemberCluster.prepared({ size: 1 });
+    cluster = SimCluster.prepared({ size: 1 });
     const { directory } = cluster.paths(0);
     expect(await revive(cluster, 0)).toEqual({
       code: 1,
@@ -122,7 +122,7 @@ describe("a revival of a path without data", () => {
   });
 
   it("mentions Kubernetes mode if the directory exists", async () => {
-    cluster = MemberCluster.prepared({ size: 1 });
+    cluster = SimCluster.prepared({ size: 1 });
     mkdirSync(cluster.paths(0).directory);
     const { code, said } = await revive(cluster, 0);
     expect(code).toBe(1);
@@ -312,7 +312,7 @@ describe("a single member whose tail is suspect", { timeout }, () => {
 });
 
 /** Starts the member and checks that it restored what the command had told. */
-async function restartAsTold(members: MemberCluster, said: string): Promise<void> {
+async function restartAsTold(members: SimCluster, said: string): Promise<void> {
   await members.restart(0);
   await allVoteAgain(members);
   const revived = members.events.find((fields) => fields["event"] === "revived");

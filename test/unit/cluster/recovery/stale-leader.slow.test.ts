@@ -17,7 +17,7 @@ import {
   damageTail,
   flip,
 } from "../../../support/cluster/damage.js";
-import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 
 /** Kinds of damage after which a member needs the data of the others. */
 const damages: readonly ((paths: DataPaths) => void)[] = [
@@ -34,7 +34,7 @@ const damages: readonly ((paths: DataPaths) => void)[] = [
   },
 ];
 
-let cluster: MemberCluster | undefined;
+let cluster: SimCluster | undefined;
 
 afterEach(async () => {
   const last = cluster;
@@ -42,7 +42,7 @@ afterEach(async () => {
   await last?.close();
 });
 
-function setAsideCount(members: MemberCluster, at: number): number {
+function setAsideCount(members: SimCluster, at: number): number {
   const { setAside } = members.paths(at);
   return existsSync(setAside) ? readdirSync(setAside).length : 0;
 }
@@ -51,7 +51,7 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])(
   "two damaged members keep their data, and one copy restores the cluster (seed %i)",
   async (seed) => {
     const random = createRandom(seed);
-    cluster = await MemberCluster.formed({ size: 3, seed });
+    cluster = await SimCluster.formed({ size: 3, seed });
     const members = cluster;
     await write(members, 0, "first");
     await members.agreement();

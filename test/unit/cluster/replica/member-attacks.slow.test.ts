@@ -8,13 +8,13 @@ import type { CallOptions } from "../../../../src/cluster/control-plane.js";
 import type { Budgeted } from "../../../support/cluster/budgeted.js";
 import type { Message } from "../../../../src/raft/types.js";
 import { codeOf } from "../../../contract/control-plane.suite.js";
-import { MemberCluster, type ClusterOptions } from "../../../support/cluster/member-cluster.js";
+import { SimCluster, type ClusterOptions } from "../../../support/cluster/sim-cluster.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 const caller = { origin: "test", budgetMs: 8000 } as const;
 const often = { entriesCount: 20, logBytes: 2 ** 30, trailingEntries: 5 };
 
-let cluster: MemberCluster | undefined;
+let cluster: SimCluster | undefined;
 
 afterEach(async () => {
   const last = cluster;
@@ -22,12 +22,12 @@ afterEach(async () => {
   await last?.close();
 });
 
-async function formed(options: Partial<ClusterOptions> = {}): Promise<MemberCluster> {
-  cluster = await MemberCluster.formed({ size: 3, ...options });
+async function formed(options: Partial<ClusterOptions> = {}): Promise<SimCluster> {
+  cluster = await SimCluster.formed({ size: 3, ...options });
   return cluster;
 }
 
-async function pickFollower(members: MemberCluster): Promise<number> {
+async function pickFollower(members: SimCluster): Promise<number> {
   return assertDefined(members.others(await members.leader())[0], "there is a follower");
 }
 
@@ -228,7 +228,7 @@ function strangeMessage(random: Random, to: number): Message {
 describe("stopping", () => {
   it("at any moment of anything: every call ends, nothing is thrown into the void", async () => {
     for (let seed = 1; seed <= 12; seed += 1) {
-      const members = await MemberCluster.start({ size: 3, seed, snapshot: often });
+      const members = await SimCluster.start({ size: 3, seed, snapshot: often });
       cluster = members;
       const random = createRandom(seed);
       const calls: Promise<unknown>[] = [];
@@ -254,7 +254,7 @@ describe("stopping", () => {
   });
 
   it("while a cluster is still being formed", async () => {
-    const members = await MemberCluster.start({ size: 3 });
+    const members = await SimCluster.start({ size: 3 });
     cluster = members;
     await members.stop(0);
     const joined = codeOf(members.joined(1));
@@ -307,7 +307,7 @@ describe("at random", () => {
 });
 
 /** One thing goes wrong for a while. */
-async function disturb(members: MemberCluster, random: Random): Promise<void> {
+async function disturb(members: SimCluster, random: Random): Promise<void> {
   const below = (bound: number): number => random.below(bound);
   const at = below(3);
   switch (below(4)) {

@@ -5,13 +5,13 @@ import { assertDefined } from "../../../../src/base/assert.js";
 import { MasterError } from "../../../../src/base/errors.js";
 import type { Proposed } from "../../../../src/cluster/control-plane.js";
 import { codeOf, RecordingSink } from "../../../contract/control-plane.suite.js";
-import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 const caller = { origin: "test", budgetMs: 8000 } as const;
 const lowBytes = 512 * 1024;
 
-let cluster: MemberCluster | undefined;
+let cluster: SimCluster | undefined;
 
 afterEach(async () => {
   const last = cluster;
@@ -19,28 +19,28 @@ afterEach(async () => {
   await last?.close();
 });
 
-async function formed(size = 3): Promise<MemberCluster> {
-  cluster = await MemberCluster.formed({ size });
+async function formed(size = 3): Promise<SimCluster> {
+  cluster = await SimCluster.formed({ size });
   // The first report of everybody has come.
   await cluster.pass(2500);
   return cluster;
 }
 
-function write(members: MemberCluster, at: number, name: string): Promise<Proposed> {
+function write(members: SimCluster, at: number, name: string): Promise<Proposed> {
   return members.settle(members.plane(at).propose(indexCreate(name), caller));
 }
 
-async function refusalOf(members: MemberCluster, at: number, name: string): Promise<MasterError> {
+async function refusalOf(members: SimCluster, at: number, name: string): Promise<MasterError> {
   const thrown: unknown = await write(members, at, name).catch((error: unknown) => error);
   if (thrown instanceof MasterError) return thrown;
   throw new Error("the write was not refused");
 }
 
-function read(members: MemberCluster, at: number): Promise<unknown> {
+function read(members: SimCluster, at: number): Promise<unknown> {
   return members.settle(members.plane(at).read("linearizable", { budgetMs: 8000 }));
 }
 
-function followersOf(members: MemberCluster, leader: number): [number, number] {
+function followersOf(members: SimCluster, leader: number): [number, number] {
   const [a, b] = members.others(leader);
   return [assertDefined(a, "a follower"), assertDefined(b, "another follower")];
 }

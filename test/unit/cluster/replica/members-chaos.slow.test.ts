@@ -5,14 +5,14 @@ import { FatalError } from "../../../../src/base/errors.js";
 import { createRandom, type Random } from "../../../../src/base/random.js";
 import type { MemberOperation } from "../../../../src/cluster/member.js";
 import type { CurrentMember } from "../../../../src/net/peers/types.js";
-import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 const caller = { origin: "test", budgetMs: 8000 } as const;
 const often = { entriesCount: 20, logBytes: 2 ** 30, trailingEntries: 5 };
 const places = [0, 1, 2, 3, 4];
 
-let cluster: MemberCluster | undefined;
+let cluster: SimCluster | undefined;
 
 afterEach(async () => {
   const last = cluster;
@@ -22,7 +22,7 @@ afterEach(async () => {
 
 /** What happens to a cluster of three and two more places, one thing after the other. */
 class Story {
-  readonly members: MemberCluster;
+  readonly members: SimCluster;
   readonly acknowledged: string[] = [];
   /** Operations that were carried out. */
   readonly done: string[] = [];
@@ -31,7 +31,7 @@ class Story {
   readonly #calls: Promise<void>[] = [];
   #writtenCount = 0;
 
-  constructor(members: MemberCluster, random: Random) {
+  constructor(members: SimCluster, random: Random) {
     this.members = members;
     this.#random = random;
   }
@@ -196,7 +196,7 @@ describe("members at random", () => {
   it.each([1, 2, 3, 4, 5, 6])(
     "nothing acknowledged is lost, and who is left agrees on everything (%d)",
     async (seed) => {
-      const members = await MemberCluster.formed({ size: 3, seed, snapshot: often });
+      const members = await SimCluster.formed({ size: 3, seed, snapshot: often });
       cluster = members;
       const story = new Story(members, createRandom(seed * 7919));
       for (let step = 0; step < 14; step += 1) await story.step();

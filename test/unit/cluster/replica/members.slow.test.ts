@@ -8,14 +8,14 @@ import type {
   MembersView,
 } from "../../../../src/cluster/member.js";
 import { codeOf } from "../../../contract/control-plane.suite.js";
-import { MemberCluster, type ClusterOptions } from "../../../support/cluster/member-cluster.js";
+import { SimCluster, type ClusterOptions } from "../../../support/cluster/sim-cluster.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 const call = { budgetMs: 20_000 } as const;
 const caller = { origin: "test", budgetMs: 8000 } as const;
 const often = { entriesCount: 20, logBytes: 2 ** 30, trailingEntries: 5 };
 
-let cluster: MemberCluster | undefined;
+let cluster: SimCluster | undefined;
 
 afterEach(async () => {
   const last = cluster;
@@ -23,20 +23,20 @@ afterEach(async () => {
   await last?.close();
 });
 
-async function formed(options: Partial<ClusterOptions> = {}): Promise<MemberCluster> {
-  cluster = await MemberCluster.formed({ size: 3, ...options });
+async function formed(options: Partial<ClusterOptions> = {}): Promise<SimCluster> {
+  cluster = await SimCluster.formed({ size: 3, ...options });
   return cluster;
 }
 
 function administer(
-  members: MemberCluster,
+  members: SimCluster,
   at: number,
   operation: MemberOperation,
 ): Promise<MemberOutcome> {
   return members.settle(members.admin(at).administer(operation, call));
 }
 
-function list(members: MemberCluster, at: number): Promise<MembersView> {
+function list(members: SimCluster, at: number): Promise<MembersView> {
   return members.settle(members.admin(at).members(call));
 }
 
@@ -55,7 +55,7 @@ async function messageOf(outcome: Promise<unknown>): Promise<string> {
 }
 
 /** Starts a member at `at`, adds it, and waits until it votes. */
-async function grow(members: MemberCluster, at: number, ask = 0): Promise<void> {
+async function grow(members: SimCluster, at: number, ask = 0): Promise<void> {
   await members.startJoining(at);
   const peerAddress = members.addressOf(at);
   await administer(members, ask, { kind: "add", peerAddress, suffrage: "voter" });
@@ -63,12 +63,12 @@ async function grow(members: MemberCluster, at: number, ask = 0): Promise<void> 
   await becomesVoter(members, at);
 }
 
-async function becomesVoter(members: MemberCluster, at: number): Promise<void> {
+async function becomesVoter(members: SimCluster, at: number): Promise<void> {
   const id = members.idOf(at);
   await members.until("it votes", () => votersAt(members, at).includes(id));
 }
 
-function votersAt(members: MemberCluster, at: number): readonly number[] {
+function votersAt(members: SimCluster, at: number): readonly number[] {
   const known = members.transport(at).handlers.describe().members;
   return known.filter((one) => one.suffrage === "voter").map((one) => one.memberId);
 }
@@ -225,7 +225,7 @@ describe("a member that joins", () => {
 });
 
 /** Creates indices, one after the other. */
-async function write(members: MemberCluster, count: number, at = 0): Promise<void> {
+async function write(members: SimCluster, count: number, at = 0): Promise<void> {
   for (let n = 0; n < count; n += 1) {
     const name = `i-${String(members.clock.monotonicMs())}-${String(n)}`;
     await members.settle(members.plane(at).propose(indexCreate(name), caller));
@@ -233,13 +233,13 @@ async function write(members: MemberCluster, count: number, at = 0): Promise<voi
 }
 
 /** Callers that write all the time, each through one member. */
-class Writers {
+class MemberWriters {
   readonly failures: string[] = [];
   writtenCount = 0;
   readonly #loops: Promise<void>[] = [];
   #going = true;
 
-  constructor(members: MemberCluster, through: readonly number[]) {
+  constructor(members: SimCluster, through: readonly number[]) {
     for (const [writer, at] of through.entries()) {
       const plane = members.plane(at);
       const loop = async (): Promise<void> => {
@@ -262,14 +262,14 @@ class Writers {
     }
   }
 
-  async stop(members: MemberCluster): Promise<void> {
+  async stop(members: SimCluster): Promise<void> {
     this.#going = false;
     await members.settle(Promise.all(this.#loops));
   }
 }
 
 /** Stops the member that was removed, once it has been told to end with 79. */
-async function endsRemoved(members: MemberCluster, at: number): Promise<void> {
+async function endsRemoved(members: SimCluster, at: number): Promise<void> {
   await members.until("it ends", () => members.fatal.length > 0);
   const [ended, ...more] = members.takeFatal();
   expect(more).toEqual([]);
@@ -282,7 +282,7 @@ async function endsRemoved(members: MemberCluster, at: number): Promise<void> {
 describe("a cluster", () => {
   it("grows from three to five and shrinks again, under writes", { timeout: 30_000 }, async () => {
     const members = await formed();
-    const writers = new Writers(members, [0, 1, 2]);
+    const writers = new MemberWriters(members, [0, 1, 2]);
     await grow(members, 3, 1);
     await grow(members, 4, 3);
     expect(shortly(await list(members, 4))).toEqual(["m1*", "m2*", "m3*", "m4*", "m5*"]);
@@ -324,7 +324,7 @@ describe("a cluster", () => {
   });
 
   it("of one that was tried out on loopback grows once it is known where that one is", async () => {
-    cluster = MemberCluster.prepared({ size: 1 });
+    cluster = SimCluster.prepared({ size: 1 });
     const members = cluster;
     await members.restart(0, { peerAddress: "127.0.0.1:9300" });
     await members.leader();
@@ -365,7 +365,7 @@ describe("a cluster", () => {
     const members = await formed();
     const leader = await members.leader();
     const [old = 0, other = 0] = members.others(leader);
-    const writers = new Writers(members, [leader, leader, other, other]);
+    const writers = new MemberWriters(members, [leader, leader, other, other]);
     await members.startJoining(3);
     const memberId = members.idOf(old);
     const peerAddress = members.addressOf(3);
@@ -409,7 +409,7 @@ describe("a cluster", () => {
     const members = await formed();
     const old = await members.leader();
     const rest = members.others(old);
-    const writers = new Writers(members, rest);
+    const writers = new MemberWriters(members, rest);
     await members.startJoining(3);
     const memberId = members.idOf(old);
     const peerAddress = members.addressOf(3);
@@ -699,7 +699,7 @@ describe("a member that was away", () => {
   });
 });
 
-function transferTo(members: MemberCluster, to: number): MemberOperation {
+function transferTo(members: SimCluster, to: number): MemberOperation {
   return { kind: "transfer", memberId: members.idOf(to) };
 }
 

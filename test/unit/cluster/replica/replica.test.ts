@@ -2,10 +2,10 @@
 import { afterEach, describe, expect, it } from "vitest";
 
 import { assertDefined } from "../../../../src/base/assert.js";
-import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
-let cluster: MemberCluster | undefined;
+let cluster: SimCluster | undefined;
 
 afterEach(async () => {
   await cluster?.close();
@@ -14,7 +14,7 @@ afterEach(async () => {
 
 describe("the members as the log durably knows them", () => {
   it("are kept without the state that they come from, which may be large", async () => {
-    const members = await MemberCluster.formed({ size: 1 });
+    const members = await SimCluster.formed({ size: 1 });
     cluster = members;
     const call = { origin: "test", budgetMs: 8000 };
     await members.settle(members.plane(0).propose(indexCreate("logs"), call));

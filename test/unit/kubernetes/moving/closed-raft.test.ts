@@ -4,11 +4,11 @@ import { afterEach, describe, expect, it } from "vitest";
 import type { Command } from "../../../../src/state/commands.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import type { Proposed } from "../../../../src/cluster/control-plane.js";
-import { MemberCluster } from "../../../support/cluster/member-cluster.js";
+import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 const options = { budgetMs: 8000, origin: "test" };
-let members: MemberCluster;
+let members: SimCluster;
 
 afterEach(async () => {
   await members.close();
@@ -19,7 +19,7 @@ function propose(at: number, command: Command): Promise<Proposed> {
 }
 
 async function founded(featureVersion: number): Promise<number> {
-  members = await MemberCluster.formed({ size: 3 });
+  members = await SimCluster.formed({ size: 3 });
   const leader = await members.leader();
   const uuid = { clusterUuid: "c", clusterName: "c", featureVersion };
   expect((await propose(leader, { kind: "cluster.init", ...uuid })).result.ok).toBe(true);

@@ -25,7 +25,7 @@ afterEach(async () => {
   await homes.close();
 });
 
-class Client {
+class WatchClient {
   readonly versions: number[] = [];
   readonly indices: string[] = [];
 
@@ -57,7 +57,7 @@ class Client {
 describe("a watch", () => {
   it("gets the first change in Kubernetes mode", async () => {
     const { raft, kubernetes } = homes;
-    const client = new Client(raft.plane(0));
+    const client = new WatchClient(raft.plane(0));
     await homes.moveOut();
     await homes.pass(2000);
     await homes.change(kubernetes.plane(0), indexCreate("first"));
@@ -73,7 +73,7 @@ describe("a watch", () => {
       kind: "cluster.init",
       ...identity,
     });
-    const client = new Client(kubernetes.plane(0));
+    const client = new WatchClient(kubernetes.plane(0));
     await homes.startArriving(4);
     await raft.settle(kubernetes.member(0).move.move("raft", noDeadline));
     await homes.change(raft.plane(await raft.leader([4])), indexCreate("first"));
@@ -97,7 +97,7 @@ describe("a watch", () => {
 
   it("gets every version if the move is cancelled", async () => {
     const { raft } = homes;
-    const client = new Client(raft.plane(0));
+    const client = new WatchClient(raft.plane(0));
     await closeWithoutLeader(homes);
     await raft.settle((await leaderMove(homes)).cancel(noDeadline));
     await homes.change(raft.plane(0), indexCreate("first"));

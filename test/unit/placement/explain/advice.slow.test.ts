@@ -4,7 +4,7 @@ import { type Advice, adviseInSteps } from "../../../../src/placement/explain/ad
 import type { Change } from "../../../../src/placement/explain/changes.js";
 import { adviseShard } from "../../../support/placement/at-once.js";
 import { stuckIndex, stuckWorld } from "../../../support/placement/stuck-situations.js";
-import { World } from "../../../support/placement/world.js";
+import { PlacementCluster } from "../../../support/placement/placement-cluster.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 
 const situationsCount = 200;
@@ -20,7 +20,7 @@ interface Stuck {
   readonly slot: number;
 }
 
-function unassigned(world: World): Stuck[] {
+function unassigned(world: PlacementCluster): Stuck[] {
   return world.cluster
     .index(stuckIndex)
     .shards.flatMap((shard) =>
@@ -30,13 +30,17 @@ function unassigned(world: World): Stuck[] {
     );
 }
 
-function isWaiting(world: World, { shard, slot }: Stuck): boolean {
+function isWaiting(world: PlacementCluster, { shard, slot }: Stuck): boolean {
   const { copies } = world.cluster.shard(stuckIndex, shard);
   return copies.find((copy) => copy.slot === slot)?.state === "UNASSIGNED";
 }
 
 /** Follows the advice in the world that it was given for; what came of it, in a word. */
-function outcomeOf(world: World, stuck: Stuck, advice: Advice): "placed" | "waits" | "gone" {
+function outcomeOf(
+  world: PlacementCluster,
+  stuck: Stuck,
+  advice: Advice,
+): "placed" | "waits" | "gone" {
   const ref = { indexName: stuckIndex, shard: stuck.shard };
   for (const nodeId of [...world.silent]) world.silent.delete(nodeId);
   world.view.touchAllUnassigned();
@@ -48,7 +52,7 @@ function outcomeOf(world: World, stuck: Stuck, advice: Advice): "placed" | "wait
 }
 
 /** All that can be done without giving up documents is done: no rule is left, no room is short. */
-function doEverything(world: World): void {
+function doEverything(world: PlacementCluster): void {
   const { cluster } = world;
   const { settings, intents } = cluster.state;
   const none = (of: Readonly<Record<string, string>>): Record<string, null> =>
@@ -108,13 +112,13 @@ describe("advice in random situations", () => {
 });
 
 describe("advice in chosen situations", () => {
-  function advise(world: World, slot?: number): Advice | undefined {
+  function advise(world: PlacementCluster, slot?: number): Advice | undefined {
     const query = { indexName: stuckIndex, shard: 0, ...(slot === undefined ? {} : { slot }) };
     return adviseShard(world.view, world.leaderStats, query);
   }
 
-  function worldOf(nodes: number, replicas: number): World {
-    const world = new World();
+  function worldOf(nodes: number, replicas: number): PlacementCluster {
+    const world = new PlacementCluster();
     for (let n = 1; n <= nodes; n += 1) world.ok(nodeRegister(`n${String(n)}`));
     world.ok(indexCreate(stuckIndex, { numberOfReplicas: replicas }));
     world.settle();

@@ -3,10 +3,10 @@ import { describe, expect, it } from "vitest";
 import type { DrainProgress } from "../../../../src/placement/explain/drain-progress.js";
 import { intentKey, type NodeIntent } from "../../../../src/state/model.js";
 import { drainProgress } from "../../../support/placement/at-once.js";
-import { World } from "../../../support/placement/world.js";
+import { PlacementCluster } from "../../../support/placement/placement-cluster.js";
 import { indexCreate, nodeRegister } from "../../../support/state/commands.js";
 
-function drain(world: World, nodeId: string): void {
+function drain(world: PlacementCluster, nodeId: string): void {
   world.ok({
     kind: "node.intent",
     nodeId,
@@ -18,19 +18,23 @@ function drain(world: World, nodeId: string): void {
   });
 }
 
-function intentOf(world: World, nodeId: string, more: Partial<NodeIntent> = {}): NodeIntent {
+function intentOf(
+  world: PlacementCluster,
+  nodeId: string,
+  more: Partial<NodeIntent> = {},
+): NodeIntent {
   const intent = world.cluster.state.intents.get(intentKey("drain", nodeId));
   if (intent === undefined) throw new Error("no drain");
   return { ...intent, ...more };
 }
 
-function progress(world: World, more: Partial<NodeIntent> = {}): DrainProgress {
+function progress(world: PlacementCluster, more: Partial<NodeIntent> = {}): DrainProgress {
   return drainProgress(world.view, world.leaderStats, intentOf(world, "n1", more));
 }
 
 /** All copies of an index of `shards` shards on n1, then further nodes, then the drain of n1. */
-function drainedWorld(shards: number, nodes: number): World {
-  const world = new World();
+function drainedWorld(shards: number, nodes: number): PlacementCluster {
+  const world = new PlacementCluster();
   world.ok(nodeRegister("n1"));
   world.ok(indexCreate("logs", { numberOfShards: shards }));
   world.settle();
@@ -39,7 +43,7 @@ function drainedWorld(shards: number, nodes: number): World {
   return world;
 }
 
-function relocate(world: World, shard: number, nodeId: string): void {
+function relocate(world: PlacementCluster, shard: number, nodeId: string): void {
   const allocationId = world.cluster.freshId();
   const move = { action: "relocate", slot: 0, nodeId, allocationId } as const;
   world.ok(world.cluster.decide("logs", move, shard));
@@ -95,7 +99,7 @@ describe("the progress of a drain", () => {
   });
 
   it("does not advise to end the drain, even when nothing else helps", () => {
-    const world = new World();
+    const world = new PlacementCluster();
     world.ok(nodeRegister("n1", { capabilities: [] }));
     world.ok(nodeRegister("n2"));
     world.ok({ kind: "node.unregister", nodeId: "n2" });

@@ -11,9 +11,9 @@ import { createRandom } from "../../../../src/base/random.js";
 import { explainShard } from "../../../support/placement/at-once.js";
 import { AllocationLife } from "../../../support/data-nodes/allocation-life.js";
 import { stuckIndex, stuckWorld } from "../../../support/placement/stuck-situations.js";
-import type { World } from "../../../support/placement/world.js";
+import type { PlacementCluster } from "../../../support/placement/placement-cluster.js";
 import { indexCreate, nodeRegister } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 import {
   createIndex,
   goCluster,
@@ -24,7 +24,7 @@ import {
 const newId = (): string => "fresh";
 
 describe("explaining a shard", () => {
-  function explain(cluster: TestCluster, slot?: number): ShardExplanation | undefined {
+  function explain(cluster: StateFixture, slot?: number): ShardExplanation | undefined {
     const query = { indexName: "logs", shard: 0, ...(slot === undefined ? {} : { slot }) };
     return explainShard(new ClusterView(cluster.state, 0), noLeaderStats, query);
   }
@@ -53,7 +53,7 @@ describe("explaining a shard", () => {
   });
 
   it("tells how nodes compare, the emptiest first", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     startedOn(cluster, "other", "n1");
     createIndex(cluster, "logs");
     const nodes = explain(cluster)?.copies[0]?.nodes ?? [];
@@ -65,7 +65,7 @@ describe("explaining a shard", () => {
   });
 
   it("says of an assigned copy whether it may stay, and where it would go if not", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     startedOn(cluster, "logs", "n1");
     expect(explain(cluster)?.copies[0]).toMatchObject({
       remain: { verdict: "yes" },
@@ -108,7 +108,7 @@ describe("explaining a shard", () => {
 });
 
 function explainIndex(
-  world: World,
+  world: PlacementCluster,
 ): { readonly ref: { readonly shard: number; readonly slot: number }; readonly step: NextStep }[] {
   return world.cluster.index(stuckIndex).shards.flatMap(({ number: shard }) => {
     const query = { indexName: stuckIndex, shard };
@@ -120,13 +120,13 @@ function explainIndex(
 }
 
 describe("an operator's placement", () => {
-  const leaderQueriesOf = ({ state }: TestCluster): Parameters<typeof planPlacement>[0] => ({
+  const leaderQueriesOf = ({ state }: StateFixture): Parameters<typeof planPlacement>[0] => ({
     view: new ClusterView(state, 0),
     leaderStats: noLeaderStats,
   });
 
   it("assigns an unassigned copy to the preferred node, or to the best", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
     const request = { indexName: "logs", shard: 0, primary: true };
     const preferred = planPlacement(
@@ -150,7 +150,7 @@ describe("an operator's placement", () => {
   });
 
   it("moves a started copy only where it may go, and never makes a lost primary anew", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.ok(nodeRegister("g1", { capabilities: [] }));
     startedOn(cluster, "logs", "n1");
     const request = { indexName: "logs", shard: 0, primary: true };
@@ -187,7 +187,7 @@ describe("what is said of moves for balance", () => {
     let said = 0;
     for (let seed = 1; seed <= 10; seed += 1) {
       const random = createRandom(seed);
-      const life = new AllocationLife(new TestCluster());
+      const life = new AllocationLife(new StateFixture());
       const nodes = 3 + random.below(3);
       for (let n = 1; n <= nodes; n += 1) life.apply(nodeRegister(`n${String(n)}`));
       for (const name of ["a", "b", "c"]) {
@@ -227,7 +227,7 @@ describe("what is said of moves for balance", () => {
 
 describe("a dry run of rebalancing", () => {
   it("lists moves of the named indices, none when balanced", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfShards: 4, numberOfReplicas: 1 });
     runPlans(cluster);
     expect(planRebalance(cluster.state, [])).toEqual([]);

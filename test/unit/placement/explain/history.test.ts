@@ -11,7 +11,7 @@ import {
 } from "../../../../src/state/model.js";
 import { limits as stateLimits } from "../../../../src/state/limits.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const ringSize = stateLimits.moveRecordsCountMax;
 
@@ -47,7 +47,7 @@ function afterSteps(count: number): ClusterState {
 
 describe("steps of one shard", () => {
   it("are told newest first, with why and where", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     createIndex(cluster, "other");
     cluster.assign("logs", 0, "n1");
@@ -70,7 +70,7 @@ describe("steps of one shard", () => {
   });
 
   it("end where the ring was overwritten, and say so", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "n1");
     const { lastMoveSeq } = cluster.shard("logs");

@@ -11,11 +11,11 @@ import {
 import { safeToRestart } from "../../../support/placement/at-once.js";
 import { isActive, type ClusterState } from "../../../../src/state/model.js";
 import { nodeOffline, nodeRegister } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
 
 function ask(
-  cluster: TestCluster,
+  cluster: StateFixture,
   candidates?: readonly string[],
   leaderStats: Partial<LeaderStats> = {},
 ): RestartAdvice {
@@ -24,7 +24,7 @@ function ask(
 }
 
 /** Puts copies of a new index of one shard on the nodes, all started, the first as primary. */
-function put(cluster: TestCluster, name: string, nodes: readonly string[]): void {
+function put(cluster: StateFixture, name: string, nodes: readonly string[]): void {
   createIndex(cluster, name, { numberOfReplicas: nodes.length - 1 });
   for (const [slot, nodeId] of nodes.entries()) {
     cluster.assign(name, slot, nodeId);
@@ -34,7 +34,7 @@ function put(cluster: TestCluster, name: string, nodes: readonly string[]): void
 
 describe("a node that is left out", () => {
   it("is said to be safe alone, with the shard that the others would take down with it", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     put(cluster, "logs", ["n1", "n2"]);
     put(cluster, "other", ["n2", "n3"]);
     const { together, nodes } = ask(cluster);
@@ -50,8 +50,8 @@ describe("a node that is left out", () => {
 describe("a deleted index", () => {
   const note = "; a restore of deleted indices would need 1 shard from this node";
 
-  function withDeleted(nodes: readonly string[]): TestCluster {
-    const cluster = TestCluster.withNodes(2);
+  function withDeleted(nodes: readonly string[]): StateFixture {
+    const cluster = StateFixture.withNodes(2);
     cluster.upgrade();
     put(cluster, "logs", nodes);
     cluster.ok({ kind: "index.delete", name: "logs" });
@@ -83,7 +83,7 @@ describe("a deleted index", () => {
 
 describe("a copy that is moving", () => {
   it("counts on both nodes, because the move can end before the restart", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     put(cluster, "logs", ["n1", "n2"]);
     const move = { action: "relocate", slot: 1, nodeId: "n3", allocationId: "moved" } as const;
     cluster.ok(cluster.decide("logs", move));
@@ -135,9 +135,9 @@ function bitsOf(mask: number): number {
   return mask === 0 ? 0 : (mask & 1) + bitsOf(mask >>> 1);
 }
 
-function randomCluster(random: Random): TestCluster {
+function randomCluster(random: Random): StateFixture {
   const nodesCount = 2 + random.below(9);
-  const cluster = TestCluster.withNodes(nodesCount);
+  const cluster = StateFixture.withNodes(nodesCount);
   const names = Array.from({ length: nodesCount }, (_, n) => `n${String(n + 1)}`);
   const indicesCount = 1 + random.below(8);
   for (let i = 0; i < indicesCount; i += 1) {
@@ -184,7 +184,7 @@ describe("the largest set to restart together", () => {
   }, 30_000);
 
   it("is nearly as large as can be where copies form a ring of many nodes", () => {
-    const cluster = TestCluster.withNodes(40);
+    const cluster = StateFixture.withNodes(40);
     for (let n = 1; n <= 40; n += 1) {
       put(cluster, `i${String(n)}`, [`n${String(n)}`, `n${String((n % 40) + 1)}`]);
     }
@@ -196,7 +196,7 @@ describe("the largest set to restart together", () => {
 
 describe("one node", () => {
   it("that has the last copy is not safe, and says of which shards and why", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     put(cluster, "a", ["n1", "n2"]);
     put(cluster, "b", ["n3"]);
     createIndex(cluster, "c", { numberOfReplicas: 1 });
@@ -232,7 +232,7 @@ describe("one node", () => {
   });
 
   it("that is empty or unknown is told apart, and shards that are down already are listed", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     put(cluster, "a", ["n1"]);
     cluster.ok(nodeOffline("n1"));
     createIndex(cluster, "new");
@@ -250,7 +250,7 @@ describe("one node", () => {
   });
 
   it("is not covered by a copy whose node is silent, or about to restart by somebody's order", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     put(cluster, "a", ["n1", "n2"]);
     expect(ask(cluster, ["n1"]).together).toEqual(["n1"]);
     expect(ask(cluster, ["n1"], { isReady: (id) => id !== "n2" }).together).toEqual([]);
@@ -268,7 +268,7 @@ describe("one node", () => {
   });
 
   it("lists a bounded number of shards and counts the rest", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "a", { numberOfShards: 30 });
     for (let shard = 0; shard < 30; shard += 1) {
       cluster.assign("a", 0, "n1", shard);

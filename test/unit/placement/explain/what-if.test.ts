@@ -4,7 +4,7 @@ import { Planner } from "../../../../src/placement/balancer/planner.js";
 import { applyPlan, planWhatIf } from "../../../../src/placement/explain/what-if.js";
 import type { Hypothetical, WhatIfPlan } from "../../../../src/placement/explain/what-if-types.js";
 import { leavingPlanner } from "../../../support/placement/leaving-planner.js";
-import { World } from "../../../support/placement/world.js";
+import { PlacementCluster } from "../../../support/placement/placement-cluster.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 
 const nothing: Hypothetical = {
@@ -16,8 +16,8 @@ const nothing: Hypothetical = {
 };
 
 /** Four nodes in zones a and b, an index of 6 shards with a replica each, 100 bytes a copy. */
-function settledWorld(settings: Readonly<Record<string, string>> = {}): World {
-  const world = new World();
+function settledWorld(settings: Readonly<Record<string, string>> = {}): PlacementCluster {
+  const world = new PlacementCluster();
   world.ok({ kind: "cluster.settings", changes: { ...settings, seen: "1" } });
   for (let n = 1; n <= 4; n += 1) {
     const nodeId = `n${String(n)}`;
@@ -34,14 +34,14 @@ function settledWorld(settings: Readonly<Record<string, string>> = {}): World {
   return world;
 }
 
-function ask(world: World, hypothetical: Partial<Hypothetical>): WhatIfPlan {
+function ask(world: PlacementCluster, hypothetical: Partial<Hypothetical>): WhatIfPlan {
   const { view, leaderStats } = world;
   const answer = planWhatIf(view, leaderStats, { ...nothing, ...hypothetical }, leavingPlanner);
   if (!answer.ok) throw new Error(answer.problem);
   return answer.plan;
 }
 
-function heldBy(world: World, nodeId: string): number {
+function heldBy(world: PlacementCluster, nodeId: string): number {
   return world.view.load(nodeId).held.size;
 }
 

@@ -10,11 +10,11 @@ import {
   nodeOffline,
   nodeRegister,
 } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 /** Four nodes; shard s of `docs` has its primary on n1 and its replica on n2. */
 function life(shards = 6): AllocationLife {
-  const cluster = TestCluster.withNodes(4);
+  const cluster = StateFixture.withNodes(4);
   createIndex(cluster, "docs", { numberOfShards: shards, numberOfReplicas: 1 });
   for (let shard = 0; shard < shards; shard += 1) {
     for (const [slot, node] of ["n1", "n2"].entries()) {
@@ -261,7 +261,7 @@ describe("primary roles", () => {
 
 describe("places for copies that are nowhere", () => {
   it("are taken from the plan", () => {
-    const cluster = TestCluster.withNodes(4);
+    const cluster = StateFixture.withNodes(4);
     createIndex(cluster, "docs", { numberOfReplicas: 1 });
     const fresh = new AllocationLife(cluster);
     fresh.desire([
@@ -274,7 +274,7 @@ describe("places for copies that are nowhere", () => {
   });
 
   it("are void once the nodes are others", () => {
-    const cluster = TestCluster.withNodes(4);
+    const cluster = StateFixture.withNodes(4);
     createIndex(cluster, "docs");
     const fresh = new AllocationLife(cluster);
     fresh.desire([move(0, { slot: 0, fromNode: "", toNode: "n4", kind: "place", cause: "place" })]);

@@ -7,7 +7,7 @@ import { createRandom, type Random } from "../../../../src/base/random.js";
 import type { IndexCreate } from "../../../../src/state/commands/indices.js";
 import type { Capability, NodeIntentKind } from "../../../../src/state/model.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
-import { World } from "../../../support/placement/world.js";
+import { PlacementCluster } from "../../../support/placement/placement-cluster.js";
 import { indexCreate, nodeRegister } from "../../../support/state/commands.js";
 
 const recovers = ["fencing", "peer_recovery"] as const;
@@ -19,8 +19,8 @@ function pick<T>(random: Random, values: readonly [T, ...T[]]): T {
 }
 
 /** Nodes and settings of all kinds, and some indices whose copies are placed. */
-function randomWorld(random: Random): World {
-  const world = new World();
+function randomWorld(random: Random): PlacementCluster {
+  const world = new PlacementCluster();
   world.cluster.isThorough = false;
   const nodesCount = 2 + random.below(7);
   for (let n = 1; n <= nodesCount; n += 1) {
@@ -46,7 +46,7 @@ function randomWorld(random: Random): World {
   return world;
 }
 
-function restrict(world: World, random: Random, nodesCount: number): void {
+function restrict(world: PlacementCluster, random: Random, nodesCount: number): void {
   const routing = "cluster.routing.allocation";
   const changes: Record<string, string> = {};
   const sometimes = (name: string, value: string): void => {
@@ -81,7 +81,7 @@ function randomIndex(random: Random): IndexCreate {
   });
 }
 
-function placesNow(world: World, command: IndexCreate): string[] {
+function placesNow(world: PlacementCluster, command: IndexCreate): string[] {
   const inputs = { leaderStats: world.leaderStats, newId: () => "id", underWay: [] };
   const { places } = placeNewIndex(world.view, command, inputs);
   return places
@@ -120,7 +120,7 @@ describe("the places of a new index", () => {
   });
 
   it("count as taken for the next index", () => {
-    const world = new World();
+    const world = new PlacementCluster();
     for (const nodeId of ["n1", "n2", "n3"]) {
       world.ok(nodeRegister(nodeId, { bindAddr: nodeId, capabilities: all }));
     }
@@ -138,7 +138,7 @@ describe("the places of a new index", () => {
   });
 
   it("are left to the allocation loop if the index is large", () => {
-    const world = new World();
+    const world = new PlacementCluster();
     world.ok(nodeRegister("n1", { capabilities: all }));
     expect(placesNow(world, indexCreate("new", { numberOfShards: 201 }))).toEqual([]);
   });

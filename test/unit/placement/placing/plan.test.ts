@@ -7,7 +7,7 @@ import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { indexAllocationSettings } from "../../../../src/state/allocation-settings.js";
 import { AllocationLife } from "../../../support/data-nodes/allocation-life.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 import {
   createIndex,
   goCluster,
@@ -19,7 +19,7 @@ import {
 
 describe("placing a new index", () => {
   it("gives 5 copies to each of 4 nodes, primaries 2 or 3, without a single move", () => {
-    const cluster = TestCluster.withNodes(4);
+    const cluster = StateFixture.withNodes(4);
     createIndex(cluster, "logs", { numberOfShards: 10, numberOfReplicas: 1 });
     runPlans(cluster);
     for (const [copies, primaries] of Object.values(spread(cluster, "logs"))) {
@@ -49,7 +49,7 @@ describe("placing a new index", () => {
   });
 
   it("orders primaries before replicas and decides about a shard once", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     startedOn(cluster, "old", "n1");
     cluster.ok({
       kind: "index.settings",
@@ -66,13 +66,13 @@ describe("placing a new index", () => {
 
   it("balances over indices and gives equal plans for equal states", () => {
     const place = (): unknown => {
-      const cluster = TestCluster.withNodes(3);
+      const cluster = StateFixture.withNodes(3);
       for (const name of ["a", "b", "c"]) createIndex(cluster, name, { numberOfReplicas: 1 });
       runPlans(cluster);
       return ["a", "b", "c"].map((name) => spread(cluster, name));
     };
     expect(place()).toEqual(place());
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     for (const name of ["a", "b", "c"]) createIndex(cluster, name, { numberOfReplicas: 1 });
     runPlans(cluster);
     const totals = ["n1", "n2", "n3"].map((id) =>
@@ -83,8 +83,8 @@ describe("placing a new index", () => {
 });
 
 describe("after a node left", () => {
-  function withLostReplica(delayedTimeoutMs = 60_000): TestCluster {
-    const cluster = TestCluster.withNodes(3);
+  function withLostReplica(delayedTimeoutMs = 60_000): StateFixture {
+    const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "logs", { numberOfReplicas: 1, delayedTimeoutMs });
     cluster.assign("logs", 0, "n1");
     cluster.start("logs", 0);
@@ -116,7 +116,7 @@ describe("after a node left", () => {
   });
 
   it("resumes an in-sync copy only when a report confirms it, and creates it nowhere", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     startedOn(cluster, "logs", "n1");
     cluster.ok(nodeOffline("n1"));
     expect(planOnce(cluster, { nowMs: 999_999 }).batches).toEqual([]);
@@ -130,14 +130,14 @@ describe("after a node left", () => {
 });
 
 describe("after failures", () => {
-  function failOnce(cluster: TestCluster): void {
+  function failOnce(cluster: StateFixture): void {
     const item = { ...cluster.ref("logs"), reason: "allocation_failed" as const, detail: "no" };
     const { allocationId } = cluster.copy("logs", 0);
     cluster.ok({ kind: "shard.failed", epoch: 1, items: [{ ...item, allocationId }] });
   }
 
   it("backs off, prefers another node, and gives up after some tries until something changes", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "n1");
     failOnce(cluster);
@@ -168,7 +168,7 @@ describe("after failures", () => {
 
 describe("balancing", () => {
   it("does nothing in a balanced cluster, nor between nodes without capabilities", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "logs", { numberOfShards: 6, numberOfReplicas: 1 });
     runPlans(cluster);
     expect(planOnce(cluster, { nowMs: 1_000 }).batches).toEqual([]);
@@ -213,7 +213,7 @@ describe("balancing", () => {
   });
 
   it("hands over primary roles in place before it moves anything", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfShards: 4, numberOfReplicas: 1 });
     for (let shard = 0; shard < 4; shard += 1) place(cluster, shard, ["n1", "n2"]);
     const life = new AllocationLife(cluster);
@@ -227,7 +227,7 @@ describe("balancing", () => {
   });
 
   it("hands roles on along a chain of nodes that share no shard", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "logs", { numberOfShards: 3, numberOfReplicas: 1 });
     place(cluster, 0, ["n1", "n2"]);
     place(cluster, 1, ["n1", "n2"]);
@@ -241,7 +241,7 @@ describe("balancing", () => {
 
 /** Nodes with an index that is placed, started and balanced. */
 function grown(nodes: number, shards: number): AllocationLife {
-  const life = new AllocationLife(TestCluster.withNodes(nodes));
+  const life = new AllocationLife(StateFixture.withNodes(nodes));
   const tiering = { defaultTier: "", tierRules: {} };
   life.apply(indexCreate("logs", { numberOfShards: shards, numberOfReplicas: 1, tiering }));
   life.converge();
@@ -249,7 +249,7 @@ function grown(nodes: number, shards: number): AllocationLife {
 }
 
 /** Starts the copies of a shard on the nodes, the primary on the first. */
-function place(cluster: TestCluster, shard: number, nodes: readonly string[]): void {
+function place(cluster: StateFixture, shard: number, nodes: readonly string[]): void {
   for (const [slot, node] of nodes.entries()) {
     cluster.assign("logs", slot, node, shard);
     cluster.start("logs", slot, shard);

@@ -10,7 +10,7 @@ import { type ClusterState, initialState } from "../../../../src/state/model.js"
 import { AllocationLife } from "../../../support/data-nodes/allocation-life.js";
 import { createIndex, spread } from "../../../support/data-nodes/pictures.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const anyTier = { defaultTier: "", tierRules: {} };
 
@@ -28,7 +28,7 @@ function growUp(life: AllocationLife, seed: number): void {
 describe("first placement", () => {
   it("is even at the end however the starts of copies fall, without a move", () => {
     for (let seed = 1; seed <= 20; seed += 1) {
-      const life = new AllocationLife(TestCluster.withNodes(4));
+      const life = new AllocationLife(StateFixture.withNodes(4));
       life.apply(
         indexCreate("docs", { numberOfShards: 10, numberOfReplicas: 1, tiering: anyTier }),
       );
@@ -43,7 +43,7 @@ describe("first placement", () => {
 
   it("stays even with several indices and with replicas that are added later", () => {
     for (let seed = 1; seed <= 10; seed += 1) {
-      const life = new AllocationLife(TestCluster.withNodes(5));
+      const life = new AllocationLife(StateFixture.withNodes(5));
       for (const name of ["a", "b", "c"]) {
         life.apply(indexCreate(name, { numberOfShards: 5, numberOfReplicas: 1, tiering: anyTier }));
       }
@@ -59,7 +59,7 @@ describe("first placement", () => {
 
   it("has another copy make way when the only good node is taken by the shard itself", () => {
     // Primaries lie so that the last replica finds its primary on the one node with room.
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "docs", { numberOfShards: 3, numberOfReplicas: 1 });
     for (const [shard, node] of ["n1", "n2", "n3"].entries()) {
       cluster.assign("docs", 0, node, shard);
@@ -72,7 +72,7 @@ describe("first placement", () => {
   });
 
   it("goes on when the node that a copy was meant for goes away", () => {
-    const life = new AllocationLife(TestCluster.withNodes(3));
+    const life = new AllocationLife(StateFixture.withNodes(3));
     life.apply(indexCreate("docs", { numberOfReplicas: 1, tiering: anyTier }));
     life.act();
     const primary = life.cluster.copy("docs", 0).nodeId;
@@ -88,7 +88,7 @@ describe("first placement", () => {
   });
 
   it("forgets what was meant for copies that are placed otherwise or deleted", () => {
-    const life = new AllocationLife(TestCluster.withNodes(3));
+    const life = new AllocationLife(StateFixture.withNodes(3));
     for (const name of ["a", "b"]) {
       life.apply(indexCreate(name, { numberOfReplicas: 1, tiering: anyTier }));
     }
@@ -109,7 +109,7 @@ describe("first placement", () => {
 
 describe("the order of danger", () => {
   it("places primaries first, then replicas of shards with the fewest in-sync copies", () => {
-    const cluster = TestCluster.withNodes(5);
+    const cluster = StateFixture.withNodes(5);
     createIndex(cluster, "two", { numberOfReplicas: 2 });
     for (const slot of [0, 1]) {
       cluster.assign("two", slot, `n${String(slot + 1)}`);

@@ -3,11 +3,11 @@ import { decideAllowRebalance } from "../../../../src/placement/rules/copy.js";
 import { askCopy, configure, said } from "../../../support/placement/questions.js";
 import { createIndex, startedOn } from "../../../support/data-nodes/pictures.js";
 import { nodeOffline } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const setting = "cluster.routing.allocation.allow_rebalance";
 
-type Setup = (cluster: TestCluster) => void;
+type Setup = (cluster: StateFixture) => void;
 
 const calm: Setup = () => undefined;
 const replicaMissing: Setup = (cluster) => {
@@ -34,7 +34,7 @@ const primaryMoving: Setup = (cluster) => {
 };
 
 function answer(setup: Setup, value: string): string {
-  const cluster = TestCluster.withNodes(3);
+  const cluster = StateFixture.withNodes(3);
   startedOn(cluster, "logs", "n1");
   setup(cluster);
   configure(cluster, { [setting]: value });
@@ -64,7 +64,7 @@ describe("allow_rebalance", () => {
   });
 
   it("finds out once for all copies of a plan", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     startedOn(cluster, "logs", "n1");
     configure(cluster, { [setting]: "indices_primaries_active" });
     const question = askCopy(cluster);

@@ -9,14 +9,14 @@ import {
 } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
 import { nodeOffline } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const setting = "cluster.routing.allocation.awareness.attributes";
 const forcedSetting = "cluster.routing.allocation.awareness.force.zone.values";
 
 /** Nodes a1, a2 in zone a, b1, b2 in zone b and so on; x1 has no zone. */
-function zones(...names: readonly string[]): TestCluster {
-  const cluster = new TestCluster();
+function zones(...names: readonly string[]): StateFixture {
+  const cluster = new StateFixture();
   for (const zone of names) {
     for (const n of ["1", "2"]) cluster.ok(register(`${zone}${n}`, { labels: { zone } }));
   }
@@ -26,7 +26,7 @@ function zones(...names: readonly string[]): TestCluster {
 }
 
 /** An index of one shard whose copies are started on these nodes in turn. */
-function placed(cluster: TestCluster, replicas: number, ...nodeIds: readonly string[]): void {
+function placed(cluster: StateFixture, replicas: number, ...nodeIds: readonly string[]): void {
   createIndex(cluster, "logs", { numberOfReplicas: replicas });
   for (const [slot, nodeId] of nodeIds.entries()) {
     cluster.assign("logs", slot, nodeId);
@@ -34,11 +34,11 @@ function placed(cluster: TestCluster, replicas: number, ...nodeIds: readonly str
   }
 }
 
-function comes(cluster: TestCluster, nodeId: string, slot: number): string {
+function comes(cluster: StateFixture, nodeId: string, slot: number): string {
   return said(decideAwareness(askNode(cluster, nodeId, { slot })));
 }
 
-function stays(cluster: TestCluster, nodeId: string, slot: number): string {
+function stays(cluster: StateFixture, nodeId: string, slot: number): string {
   return said(decideAwareness(askNode(cluster, nodeId, { slot })));
 }
 
@@ -166,7 +166,7 @@ describe("awareness", () => {
   });
 
   it("every attribute counts", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     for (const [nodeId, zone, rack] of [
       ["n1", "a", "r1"],
       ["n2", "a", "r2"],

@@ -3,14 +3,14 @@ import { decideCapabilities } from "../../../../src/placement/rules/node-state.j
 import { askNode, said } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
 import { nodeRegister } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const target = "no no_peer_recovery: g1 cannot copy shards from other nodes";
 const source = "no no_peer_recovery: g1 has the primary and cannot send it to other nodes";
 
 /** n1 and n2 can do everything, g1 nothing; the primary is started where told. */
-function primaryOn(nodeId: string | undefined): TestCluster {
-  const cluster = TestCluster.withNodes(2);
+function primaryOn(nodeId: string | undefined): StateFixture {
+  const cluster = StateFixture.withNodes(2);
   cluster.ok(nodeRegister("g1", { capabilities: [] }));
   createIndex(cluster, "logs", { numberOfReplicas: 1 });
   if (nodeId === undefined) return cluster;

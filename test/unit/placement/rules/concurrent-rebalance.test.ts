@@ -2,13 +2,13 @@ import { describe, expect, it } from "vitest";
 import { decideConcurrentRebalance } from "../../../../src/placement/rules/throttle.js";
 import { askCopy, configure, said } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const setting = "cluster.routing.allocation.cluster_concurrent_rebalance";
 
 /** Four started shards, so many of which are moving, and so many that the plan moves. */
 function answer(moving: number, planned: number, value?: string): string {
-  const cluster = TestCluster.withNodes(2);
+  const cluster = StateFixture.withNodes(2);
   createIndex(cluster, "logs", { numberOfShards: 4 });
   if (value !== undefined) configure(cluster, { [setting]: value });
   for (let shard = 0; shard < 4; shard += 1) {

@@ -3,7 +3,7 @@ import { OperatorOrderChecker } from "../../../../src/placement/placing/operator
 import { decideCoordinationDelay } from "../../../../src/placement/rules/coordination.js";
 import { askCopy, askNode, said } from "../../../support/placement/questions.js";
 import { indexCreate } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const leaderStats = { nowMs: 500, primaryWaitMs: (id: string) => (id === "n2" ? 19_001 : 0) };
 const wait =
@@ -11,8 +11,8 @@ const wait =
   "cluster.routing.allocation.coordination_delays=off";
 
 /** The index logs has its primary on n1, and its replicas on n2 and n3. */
-function cluster(): TestCluster {
-  const built = TestCluster.withNodes(4);
+function cluster(): StateFixture {
+  const built = StateFixture.withNodes(4);
   built.startedIndex("logs", 2);
   built.ok(indexCreate("new", { numberOfReplicas: 1 }));
   return built;

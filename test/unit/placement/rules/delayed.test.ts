@@ -3,11 +3,11 @@ import { decideDelayed } from "../../../../src/placement/rules/copy.js";
 import { askCopy, intend, said, type Asked } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
 import { failedItem, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 /** The primary on n1; the replica was on n2, which is gone. */
-function lost(): TestCluster {
-  const cluster = TestCluster.withNodes(3);
+function lost(): StateFixture {
+  const cluster = StateFixture.withNodes(3);
   createIndex(cluster, "logs", { numberOfReplicas: 1, delayedTimeoutMs: 5_000 });
   for (const [slot, nodeId] of ["n1", "n2"].entries()) {
     cluster.assign("logs", slot, nodeId);
@@ -24,7 +24,7 @@ function waits(seconds: number): string {
   return `throttle delayed: ${text} (${setting}) @5000`;
 }
 
-function answer(cluster: TestCluster, asked: Asked): string {
+function answer(cluster: StateFixture, asked: Asked): string {
   return said(decideDelayed(askCopy(cluster, { slot: 1, ...asked })));
 }
 
@@ -69,7 +69,7 @@ describe("delayed", () => {
     const items = [failedItem(cluster.ref("logs"), allocationId)];
     cluster.ok({ kind: "shard.failed", epoch: 0, items });
     expect(answer(cluster, {})).toBe("yes");
-    const alone = TestCluster.withNodes(1);
+    const alone = StateFixture.withNodes(1);
     createIndex(alone, "logs");
     alone.assign("logs", 0, "n1");
     alone.start("logs", 0);

@@ -4,7 +4,7 @@ import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js
 import { askNode, configure, register, said } from "../../../support/placement/questions.js";
 import { createIndex, goCluster } from "../../../support/data-nodes/pictures.js";
 import { nodeOffline, nodeRegister } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const prefix = "cluster.routing.allocation.disk";
 const low = `${prefix}.watermark.low`;
@@ -25,8 +25,8 @@ function disks(used: Readonly<Record<string, number>>, shardGib = 0): Partial<Le
 }
 
 /** Primaries of three shards on n1, their replicas unassigned; n2 and n3 are empty. */
-function primaries(): TestCluster {
-  const cluster = TestCluster.withNodes(3);
+function primaries(): StateFixture {
+  const cluster = StateFixture.withNodes(3);
   createIndex(cluster, "logs", { numberOfShards: 3, numberOfReplicas: 1 });
   for (const shard of [0, 1, 2]) {
     cluster.assign("logs", 0, "n1", shard);
@@ -35,11 +35,11 @@ function primaries(): TestCluster {
   return cluster;
 }
 
-function comes(cluster: TestCluster, leaderStats: Partial<LeaderStats>, slot = 1): string {
+function comes(cluster: StateFixture, leaderStats: Partial<LeaderStats>, slot = 1): string {
   return said(decideDisk(askNode(cluster, "n2", { slot, leaderStats })));
 }
 
-function stays(cluster: TestCluster, leaderStats: Partial<LeaderStats>, nodeId = "n1"): string {
+function stays(cluster: StateFixture, leaderStats: Partial<LeaderStats>, nodeId = "n1"): string {
   return said(decideDiskRemain(askNode(cluster, nodeId, { leaderStats })));
 }
 
@@ -122,7 +122,7 @@ describe("disk_watermark: what comes", () => {
   });
 
   it("the only data node is not judged", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.ok(register("n1"));
     createIndex(cluster, "logs");
     const asked = { leaderStats: disks({ n1: 99 }) };
@@ -152,7 +152,7 @@ function highNo(percent: string): string {
 }
 
 /** Begins to move the primary of a shard from n1 to n2. */
-function moving(cluster: TestCluster, shard: number): void {
+function moving(cluster: StateFixture, shard: number): void {
   const allocationId = cluster.freshId();
   const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId } as const;
   cluster.ok(cluster.decide("logs", move, shard));
@@ -160,7 +160,7 @@ function moving(cluster: TestCluster, shard: number): void {
 
 const question = { shard: 2 };
 
-function lastStays(cluster: TestCluster, leaderStats: Partial<LeaderStats>): string {
+function lastStays(cluster: StateFixture, leaderStats: Partial<LeaderStats>): string {
   return said(decideDiskRemain(askNode(cluster, "n1", { ...question, leaderStats })));
 }
 

@@ -3,14 +3,14 @@ import { decideEnable } from "../../../../src/placement/rules/copy.js";
 import { askCopy, configure, said } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
 import { nodeOffline } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const ofCluster = "cluster.routing.allocation.enable";
 const ofIndex = "index.routing.allocation.enable";
 
 /** Copies asked about: a new primary, a lost one, one that could move, and a replica. */
 function answers(clusterValue: string | null, indexValue?: string): string[] {
-  const cluster = TestCluster.withNodes(2);
+  const cluster = StateFixture.withNodes(2);
   configure(cluster, clusterValue === null ? {} : { [ofCluster]: clusterValue });
   const custom: Record<string, string> = {};
   if (indexValue !== undefined) custom[ofIndex] = indexValue;

@@ -6,29 +6,29 @@ import { decideEngineKind } from "../../../../src/placement/rules/node-selection
 import { assertDefined } from "../../../../src/base/assert.js";
 import type { IndexSettings } from "../../../../src/state/model.js";
 import { askNode, register, said } from "../../../support/placement/questions.js";
-import { World } from "../../../support/placement/world.js";
+import { PlacementCluster } from "../../../support/placement/placement-cluster.js";
 import { indexCreate, intentSet, nodeOffline } from "../../../support/state/commands.js";
 
 /** Nodes whose ID starts with "e" have an engine. */
-function worldWith(...nodeIds: string[]): World {
-  const world = new World();
+function worldWith(...nodeIds: string[]): PlacementCluster {
+  const world = new PlacementCluster();
   world.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 18 });
   for (const nodeId of nodeIds) add(world, nodeId);
   return world;
 }
 
-function add(world: World, nodeId: string, tier = "hot"): void {
+function add(world: PlacementCluster, nodeId: string, tier = "hot"): void {
   const engine = nodeId.startsWith("e") && { engineKind: "sqlite-1" };
   world.ok({ ...register(nodeId, { tier }), ...engine });
 }
 
-function nodesOfNewIndex(world: World, settings: Partial<IndexSettings> = {}): string[] {
+function nodesOfNewIndex(world: PlacementCluster, settings: Partial<IndexSettings> = {}): string[] {
   world.ok(indexCreate("logs", { numberOfShards: 4, numberOfReplicas: 1, ...settings }));
   return settledNodes(world);
 }
 
 /** An unassigned copy is listed as "-". */
-function settledNodes(world: World): string[] {
+function settledNodes(world: PlacementCluster): string[] {
   world.settle();
   const copies = world.cluster.index("logs").shards.flatMap((shard) => shard.copies);
   return [...new Set(copies.map((one) => (one.state === "UNASSIGNED" ? "-" : one.nodeId)))].sort();

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { decideFilter } from "../../../../src/placement/rules/node-selection.js";
 import { askNode, configure, register, said } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 type Settings = Readonly<Record<string, string>>;
 type Row = readonly [what: string, settings: Settings, expected: string];
@@ -12,7 +12,7 @@ const index = "index.routing.allocation";
 
 /** What is said about node `node-a1`, tier hot, host 10.0.1.7, in zone z1. */
 function answer(clusterSettings: Settings, custom: Settings = {}): string {
-  const made = new TestCluster();
+  const made = new StateFixture();
   const labels = { zone: "z1", rack: "r-12" };
   made.ok(register("node-a1", { host: "10.0.1.7", labels }));
   configure(made, clusterSettings);

@@ -3,11 +3,11 @@ import { decideIndexSpread } from "../../../../src/placement/rules/spread.js";
 import { askNode, intend, register, said } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
 import { nodeOffline } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 /** Four nodes; an index of six shards, as many of them on n1 as told. */
-function spread(onN1: number, replicas = 0): TestCluster {
-  const cluster = TestCluster.withNodes(4);
+function spread(onN1: number, replicas = 0): StateFixture {
+  const cluster = StateFixture.withNodes(4);
   createIndex(cluster, "logs", {
     numberOfShards: 6,
     numberOfReplicas: replicas,
@@ -17,7 +17,7 @@ function spread(onN1: number, replicas = 0): TestCluster {
   return cluster;
 }
 
-function answer(cluster: TestCluster): string {
+function answer(cluster: StateFixture): string {
   return said(decideIndexSpread(askNode(cluster, "n1", { shard: 5 })));
 }
 

@@ -4,11 +4,11 @@ import { decideMaxShards } from "../../../../src/placement/rules/capacity.js";
 import { askCopy, askNode, register, said } from "../../../support/placement/questions.js";
 import { createIndex, startedOn } from "../../../support/data-nodes/pictures.js";
 import { nodeOffline } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 /** What a node says that registered for so many shards and has so many. */
 function answer(maxShards: number, held: number): string {
-  const cluster = new TestCluster();
+  const cluster = new StateFixture();
   cluster.ok(register("n1", { maxShards }));
   for (let n = 0; n < held; n += 1) startedOn(cluster, `other-${String(n)}`, "n1");
   createIndex(cluster, "logs");
@@ -32,7 +32,7 @@ describe("max_shards", () => {
   });
 
   it.each(["stalePrimary", "emptyPrimary"] as const)("counts an earlier order %s", (kind) => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.ok(register("n3", { maxShards: 1 }));
     startedOn(cluster, "lost", "n1");
     startedOn(cluster, "logs", "n2");

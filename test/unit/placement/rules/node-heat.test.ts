@@ -3,7 +3,7 @@ import { decideNodeHeat } from "../../../../src/placement/rules/capacity.js";
 import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { askNode, register, said } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 /** Processor use of n1, n2, … in percent; undefined = not known. */
 function heats(...percents: readonly (number | undefined)[]): Partial<LeaderStats> {
@@ -17,7 +17,7 @@ function heats(...percents: readonly (number | undefined)[]): Partial<LeaderStat
   };
 }
 
-function answer(leaderStats: Partial<LeaderStats>, cluster = TestCluster.withNodes(3)): string {
+function answer(leaderStats: Partial<LeaderStats>, cluster = StateFixture.withNodes(3)): string {
   createIndex(cluster, "logs", { tiering: { defaultTier: "hot", tierRules: {} } });
   return said(decideNodeHeat(askNode(cluster, "n1", { leaderStats })));
 }
@@ -42,14 +42,14 @@ describe("node_heat", () => {
   });
 
   it("nodes that the index may not use do not make the others look calm", () => {
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     for (const nodeId of ["n1", "n2"]) cluster.ok(register(nodeId));
     for (const nodeId of ["n3", "n4"]) cluster.ok(register(nodeId, { tier: "cold" }));
     expect(answer(heats(95, 85, 0, 0), cluster)).toBe("yes");
   });
 
   it("the mean is taken once for all copies of a plan", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "logs");
     const asked: string[] = [];
     const { heat } = heats(95, 5, 5);

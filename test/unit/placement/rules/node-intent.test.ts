@@ -7,11 +7,11 @@ import type { NodeIntentKind } from "../../../../src/state/model.js";
 import { askNode, intend, said } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
 import { nodeOffline } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 /** The primary of `logs` on n1, its replica on n2; n3 and n4 are empty. */
-function started(): TestCluster {
-  const cluster = TestCluster.withNodes(4);
+function started(): StateFixture {
+  const cluster = StateFixture.withNodes(4);
   createIndex(cluster, "logs", { numberOfReplicas: 1 });
   for (const [slot, nodeId] of ["n1", "n2"].entries()) {
     cluster.assign("logs", slot, nodeId);

@@ -4,10 +4,10 @@ import type { NodeStatus, NodeType } from "../../../../src/state/model.js";
 import { askNode, said } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
 import { nodeOffline, nodeRegister } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 function answer(nodeType: NodeType, status: NodeStatus, isReady: boolean): string {
-  const cluster = new TestCluster();
+  const cluster = new StateFixture();
   cluster.ok(nodeRegister("n1", { nodeType }));
   if (status !== "healthy") cluster.ok(nodeOffline("n1", { status, reason: "no answer" }));
   createIndex(cluster, "logs");
@@ -34,7 +34,7 @@ describe("node_status", () => {
   });
 
   it("says nothing of a reason that nobody gave", () => {
-    const cluster = TestCluster.withNodes(1);
+    const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
     const question = askNode(cluster, "n1");
     const node = { ...question.node, status: "degraded" as const, statusReason: "" };

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { decideNodeVersion, isOlder } from "../../../../src/placement/rules/node-state.js";
 import { askNode, register, said } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 /** From old to new. */
 const inOrder = [
@@ -47,8 +47,8 @@ describe("versions", () => {
 });
 
 /** The primary, or just its assignment, on n1. */
-function versions(source: string, target: string, isStarted = true): TestCluster {
-  const cluster = new TestCluster();
+function versions(source: string, target: string, isStarted = true): StateFixture {
+  const cluster = new StateFixture();
   cluster.ok(register("n1", { version: source }));
   cluster.ok(register("n2", { version: target }));
   createIndex(cluster, "logs", { numberOfReplicas: 1 });

@@ -2,11 +2,11 @@ import { describe, expect, it } from "vitest";
 import { decideRebalanceActive } from "../../../../src/placement/rules/copy.js";
 import { askCopy, said } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 describe("rebalance_active", () => {
   it("a shard moves for balance only while all of its copies are active", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     const answer = (): string => said(decideRebalanceActive(askCopy(cluster)));
     const no = (what: string): string => `no shard_not_active: the ${what}`;

@@ -2,14 +2,14 @@ import { describe, expect, it } from "vitest";
 import { decideRebalanceEnable } from "../../../../src/placement/rules/copy.js";
 import { askCopy, configure, said } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const ofCluster = "cluster.routing.rebalance.enable";
 const ofIndex = "index.routing.rebalance.enable";
 
 /** About the primary and the replica. */
 function answers(clusterValue: string, indexValue?: string): string[] {
-  const cluster = TestCluster.withNodes(2);
+  const cluster = StateFixture.withNodes(2);
   configure(cluster, { [ofCluster]: clusterValue });
   const custom: Record<string, string> = {};
   if (indexValue !== undefined) custom[ofIndex] = indexValue;

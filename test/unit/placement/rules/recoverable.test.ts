@@ -3,13 +3,13 @@ import { decideRecoverable } from "../../../../src/placement/rules/copy.js";
 import { askCopy, said } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
 import { nodeOffline } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const inactive = "no primary_inactive: waiting for the primary to start";
 
 describe("recoverable", () => {
   it("a primary is made anew as long as it was never started", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
     const answer = (): string => said(decideRecoverable(askCopy(cluster)));
     expect(answer()).toBe("yes");
@@ -26,7 +26,7 @@ describe("recoverable", () => {
   });
 
   it("a replica waits for its primary", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     const answer = (): string => said(decideRecoverable(askCopy(cluster, { slot: 1 })));
     expect(answer()).toBe(inactive);

@@ -3,7 +3,7 @@ import { decideRefused } from "../../../../src/placement/rules/node-state.js";
 import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { askNode, said } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const refusal = "n1 rejected logs[1]; " + "allocation is retried later, or after n1 restarts";
 
@@ -13,7 +13,7 @@ describe("refused", () => {
     ["this node, another shard", "n1", 0, "yes"],
     ["another node", "n2", 1, "yes"],
   ])("%s", (_, nodeId, shard, expected) => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfShards: 2 });
     const isRefused: LeaderStats["isRefused"] = (id, ref) =>
       id === "n1" && ref.indexUuid === cluster.index("logs").uuid && ref.shard === 1;

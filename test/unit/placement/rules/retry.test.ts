@@ -7,13 +7,13 @@ import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { askCopy, said } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
 import { failedItem, nodeRegister } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const setting = "index.allocation.max_retries";
 
 /** An index whose primary failed so many times, the last of them after the view was made. */
-function failing(tries: number, custom: Record<string, string> = {}): TestCluster {
-  const cluster = TestCluster.withNodes(1);
+function failing(tries: number, custom: Record<string, string> = {}): StateFixture {
+  const cluster = StateFixture.withNodes(1);
   createIndex(cluster, "logs", { custom });
   for (let n = 0; n < tries; n += 1) {
     const allocationId = cluster.assign("logs", 0, "n1");
@@ -24,7 +24,7 @@ function failing(tries: number, custom: Record<string, string> = {}): TestCluste
 }
 
 /** The view was made at 0, so that all failures and changes of nodes are seen as of that time. */
-function answer(cluster: TestCluster, nowMs: number): string {
+function answer(cluster: StateFixture, nowMs: number): string {
   return said(decideRetry(askCopy(cluster, { leaderStats: { nowMs } })));
 }
 

@@ -2,13 +2,13 @@ import { describe, expect, it } from "vitest";
 import { decideSameShard } from "../../../../src/placement/rules/spread.js";
 import { askNode, configure, register, said } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const hostSetting = "cluster.routing.allocation.same_shard.host";
 
 /** n1 with the primary and n2 on one host, n3 and n4 on another. */
-function twoHosts(): TestCluster {
-  const cluster = new TestCluster();
+function twoHosts(): StateFixture {
+  const cluster = new StateFixture();
   for (const nodeId of ["n1", "n2"]) cluster.ok(register(nodeId, { host: "10.0.0.1" }));
   for (const nodeId of ["n3", "n4"]) cluster.ok(register(nodeId, { host: "10.0.0.2" }));
   createIndex(cluster, "logs", { numberOfReplicas: 1 });
@@ -65,6 +65,6 @@ describe("same_shard", () => {
   });
 });
 
-function nodeOf(cluster: TestCluster, nodeId: string): Pick<ReturnType<typeof askNode>, "node"> {
+function nodeOf(cluster: StateFixture, nodeId: string): Pick<ReturnType<typeof askNode>, "node"> {
   return { node: askNode(cluster, nodeId).node };
 }

@@ -5,14 +5,14 @@ import {
 } from "../../../../src/placement/rules/capacity.js";
 import { askNode, configure, said } from "../../../support/placement/questions.js";
 import { createIndex, startedOn } from "../../../support/data-nodes/pictures.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const ofCluster = "cluster.routing.allocation.total_shards_per_node";
 const ofIndex = "index.routing.allocation.total_shards_per_node";
 
 /** On n1 two shards of `logs`, which has three, and one of `other`. */
-function cluster(indexMost = "-1", clusterMost = "-1"): TestCluster {
-  const made = TestCluster.withNodes(2);
+function cluster(indexMost = "-1", clusterMost = "-1"): StateFixture {
+  const made = StateFixture.withNodes(2);
   configure(made, { [ofCluster]: clusterMost });
   createIndex(made, "logs", { numberOfShards: 3, custom: { [ofIndex]: indexMost } });
   for (const shard of [0, 1]) {
@@ -23,11 +23,11 @@ function cluster(indexMost = "-1", clusterMost = "-1"): TestCluster {
   return made;
 }
 
-function comes(made: TestCluster): string {
+function comes(made: StateFixture): string {
   return said(decideShardsPerNode(askNode(made, "n1", { shard: 2 })));
 }
 
-function stays(made: TestCluster): string {
+function stays(made: StateFixture): string {
   return said(decideShardsPerNodeRemain(askNode(made, "n1", { shard: 0 })));
 }
 

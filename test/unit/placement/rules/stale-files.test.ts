@@ -4,7 +4,7 @@ import { limits } from "../../../../src/state/limits.js";
 import { askNode, said } from "../../../support/placement/questions.js";
 import { createIndex, goCluster, startedOn } from "../../../support/data-nodes/pictures.js";
 import { nodeRegister } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 describe("stale_files", () => {
   it("dangling shards under the name of the index, and of that name only", () => {
@@ -56,7 +56,7 @@ describe("stale_files", () => {
   });
 
   it("files of an earlier copy, on a node that cannot delete them", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     startedOn(cluster, "logs", "n1");
     const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId: "m1" } as const;
     cluster.ok(cluster.decide("logs", move));

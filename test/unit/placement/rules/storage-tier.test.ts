@@ -6,13 +6,13 @@ import {
 import { askNode, register, said } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
 import { nodeOffline } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const preference = "index.routing.allocation.include._tier_preference";
 
 /** Nodes h1 (hot), w1 (warm), c1 (cold); those named are down. */
-function tiers(preferred: string, down: readonly string[] = []): TestCluster {
-  const cluster = new TestCluster();
+function tiers(preferred: string, down: readonly string[] = []): StateFixture {
+  const cluster = new StateFixture();
   for (const [nodeId, tier] of [
     ["h1", "hot"],
     ["w1", "warm"],
@@ -25,11 +25,11 @@ function tiers(preferred: string, down: readonly string[] = []): TestCluster {
   return cluster;
 }
 
-function answers(cluster: TestCluster): string[] {
+function answers(cluster: StateFixture): string[] {
   return ["h1", "w1", "c1"].map((nodeId) => said(decideStorageTier(askNode(cluster, nodeId))));
 }
 
-function remains(cluster: TestCluster): boolean[] {
+function remains(cluster: StateFixture): boolean[] {
   return ["h1", "w1", "c1"].map(
     (nodeId) => decideStorageTierRemain(askNode(cluster, nodeId)).verdict === "yes",
   );

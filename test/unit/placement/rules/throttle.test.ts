@@ -3,7 +3,7 @@ import { decideThrottle, decideThrottleBalance } from "../../../../src/placement
 import type { Loads, Placement } from "../../../../src/placement/view/loads.js";
 import { askNode, configure, said } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const prefix = "cluster.routing.allocation";
 const incoming = `${prefix}.node_concurrent_incoming_recoveries`;
@@ -13,8 +13,8 @@ const initial = `${prefix}.node_initial_primaries_recoveries`;
 const inCluster = `${prefix}.cluster_concurrent_recoveries`;
 
 /** Six shards with a replica each; the primary of shard s is started on the s-th of `on`. */
-function primaries(on: readonly string[], settings: Record<string, string> = {}): TestCluster {
-  const cluster = TestCluster.withNodes(8);
+function primaries(on: readonly string[], settings: Record<string, string> = {}): StateFixture {
+  const cluster = StateFixture.withNodes(8);
   configure(cluster, settings);
   createIndex(cluster, "logs", { numberOfShards: 6, numberOfReplicas: 1 });
   for (const [shard, nodeId] of on.entries()) {
@@ -27,7 +27,7 @@ function primaries(on: readonly string[], settings: Record<string, string> = {})
 const spread = ["n1", "n2", "n3", "n4", "n5", "n6"];
 
 /** About the replica of shard 5. */
-function replica(cluster: TestCluster, nodeId: string, planned?: (loads: Loads) => void): string {
+function replica(cluster: StateFixture, nodeId: string, planned?: (loads: Loads) => void): string {
   const asked = { shard: 5, slot: 1, ...(planned === undefined ? {} : { planned }) };
   return said(decideThrottle(askNode(cluster, nodeId, asked)));
 }

@@ -5,7 +5,7 @@ import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js
 import { askCopy, askNode, said } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
 import { nodeOffline } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 describe("held_back", () => {
   it.each([
@@ -13,7 +13,7 @@ describe("held_back", () => {
     ["at the deadline", "n1", 50],
     ["another node", "n2", 0],
   ])("%s", (_, nodeId, nowMs) => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
     const leaderStats: Partial<LeaderStats> = {
       nowMs,
@@ -25,7 +25,7 @@ describe("held_back", () => {
   });
 
   it.each(["stalePrimary", "emptyPrimary"] as const)("delays an operator's order %s", (kind) => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeOffline("n1"));
     const resultAt = (nowMs: number): ReturnType<OperatorOrderChecker["judge"]> => {
@@ -41,7 +41,7 @@ describe("held_back", () => {
   });
 
   it("asks about the place of this very copy", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "n1");
     cluster.ok(nodeOffline("n1"));

@@ -10,7 +10,7 @@ import { createRandom } from "../../../../src/base/random.js";
 import { PlannedCluster } from "../../../support/placement/planned-cluster.js";
 import { inlineWhatIf } from "../../../support/api/inline-what-if.js";
 import { indexCreate, nodeRegister } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const drain: Hypothetical = {
   drain: ["n1"],
@@ -22,7 +22,7 @@ const drain: Hypothetical = {
 
 function startedState(): ClusterState {
   const shards = 6;
-  const cluster = new TestCluster();
+  const cluster = new StateFixture();
   for (let n = 1; n <= 4; n += 1) cluster.ok(nodeRegister(`n${String(n)}`));
   const anyTier = { defaultTier: "", tierRules: {} };
   cluster.ok(indexCreate("logs", { numberOfShards: shards, tiering: anyTier }));

@@ -6,7 +6,7 @@ import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { nextDecisions } from "../../../../src/placement/placing/plan.js";
 import type { Command } from "../../../../src/state/commands.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const assign = { action: "assign", slot: 0, source: "empty" } as const;
 
@@ -38,7 +38,7 @@ function picture(view: ClusterView): unknown {
 /** Lives through a random history; the relocations seen under way, summed over its steps. */
 function live(seed: number): { readonly view: ClusterView; readonly relocations: number } {
   const random = createRandom(seed);
-  const cluster = new TestCluster();
+  const cluster = new StateFixture();
   const view = new ClusterView(cluster.state, 0);
   const follow = (command: Command): void => {
     const before = cluster.state;
@@ -144,7 +144,7 @@ describe("the cluster view", () => {
   });
 
   it("forgets a node that left when nothing names it any more", () => {
-    const cluster = TestCluster.withNodes(2);
+    const cluster = StateFixture.withNodes(2);
     const view = new ClusterView(cluster.state, 0);
     const follow = (command: Command): void => {
       const before = cluster.state;
@@ -171,7 +171,7 @@ describe("the cluster view", () => {
   });
 
   it("keeps since when a copy waits while other things about its shard change", () => {
-    const cluster = TestCluster.withNodes(3);
+    const cluster = StateFixture.withNodes(3);
     cluster.ok(indexCreate("logs", { numberOfReplicas: 2 }));
     const view = new ClusterView(cluster.state, 5);
     const follow = (nowMs: number, act: () => void): void => {

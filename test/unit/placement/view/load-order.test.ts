@@ -7,9 +7,9 @@ import { compareStrings } from "../../../../src/base/sorted.js";
 import { createRandom, type Random } from "../../../../src/base/random.js";
 import { AllocationLife } from "../../../support/data-nodes/allocation-life.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
-const nodes = TestCluster.withNodes(12).state.nodes.sortedValues();
+const nodes = StateFixture.withNodes(12).state.nodes.sortedValues();
 
 /** The plain way: all of them sorted anew. */
 function sortedIds(copiesOn: (nodeId: string) => number, of = nodes): string[] {
@@ -80,7 +80,7 @@ describe("the order that a plan begins with", () => {
   it("is that of the loads as they are, after any history", () => {
     for (let seed = 1; seed <= 15; seed += 1) {
       const random = createRandom(seed);
-      const cluster = new TestCluster();
+      const cluster = new StateFixture();
       cluster.isThorough = false;
       const life = new AllocationLife(cluster);
       for (let n = 1; n <= 6; n += 1) life.apply(nodeRegister(`n${String(n)}`));

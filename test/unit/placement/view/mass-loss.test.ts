@@ -8,12 +8,12 @@ import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { lateNodeWaitMs } from "../../../../src/placement/view/lost-nodes.js";
 import { scanMassLoss } from "../../../../src/state/mass-loss.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
-import { Harness } from "../../../support/data-nodes/harness.js";
+import { LeaderFixture } from "../../../support/data-nodes/leader-fixture.js";
 import { InlinePlanner } from "../../../support/data-nodes/inline-planner.js";
 import { AllocationLife } from "../../../support/data-nodes/allocation-life.js";
 import { askCopy, register, said } from "../../../support/placement/questions.js";
 import { intentSet, nodeOffline } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const key = "cluster.routing.allocation.mass_loss_delay";
 const minuteMs = 60_000;
@@ -28,7 +28,7 @@ interface Layout {
 }
 
 function lifeOf({ nodes, zoneOf, shards, delayedTimeoutMs = minuteMs }: Layout): AllocationLife {
-  const cluster = new TestCluster();
+  const cluster = new StateFixture();
   cluster.isThorough = false;
   for (let n = 0; n < nodes; n += 1) {
     cluster.ok(register(`n${String(n)}`, { labels: zoneOf ? { zone: zoneOf(n) } : {} }));
@@ -250,7 +250,7 @@ describe("the delay after a mass loss", () => {
       named = massLossNodeIds;
       return { cancel: () => undefined };
     };
-    const harness = await Harness.leading({ capable: 4, startPlanner: () => planner });
+    const harness = await LeaderFixture.start({ capable: 4, startPlanner: () => planner });
     await harness.createIndex("logs", { numberOfReplicas: 3 });
     await harness.clock.advance(2_000);
     for (const nodeId of ["n3", "n4"]) await harness.propose({ kind: "node.unregister", nodeId });

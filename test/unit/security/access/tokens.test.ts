@@ -5,14 +5,14 @@ import { hashOfSecret, newSecret, TokenReader } from "../../../../src/security/a
 import { tokenAt } from "../../../support/security/access/token-at.js";
 import { ManualClock } from "../../../support/api/manual-clock.js";
 import { tokenSet } from "../../../support/state/commands.js";
-import { TestCluster } from "../../../support/state/test-cluster.js";
+import { StateFixture } from "../../../support/state/state-fixture.js";
 
 function clusterWith(
   name: string,
   secret: string,
   role: "reader" | "node" = "reader",
-): TestCluster {
-  const cluster = new TestCluster();
+): StateFixture {
+  const cluster = new StateFixture();
   cluster.upgrade();
   const expiresAtMs = 10_000;
   cluster.ok(tokenSet(name, "", { hash: hashOfSecret(secret), role, expiresAtMs }));
@@ -62,7 +62,7 @@ describe("a time of day that jumps", () => {
   it.each([hourMs, -hourMs])("by %d ms ends no secret early or late", (jumpMs) => {
     const [old, young, other] = [newSecret(), newSecret(), newSecret()];
     const clock = new ManualClock();
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.upgrade();
     const reader = new TokenReader(clock);
     const kinds = (): string[] =>
@@ -91,7 +91,7 @@ describe("a time of day that jumps", () => {
   it("ends all that has expired when it jumps by more than a day: the process was suspended", () => {
     const secret = newSecret();
     const clock = new ManualClock();
-    const cluster = new TestCluster();
+    const cluster = new StateFixture();
     cluster.upgrade();
     const expiresAtMs = clock.wallMs() + hourMs;
     cluster.ok(tokenSet("ci", "", { hash: hashOfSecret(secret), expiresAtMs }));

@@ -25,7 +25,7 @@ export interface Addresses {
   readonly nodes: ReadonlyMap<string, number>;
 }
 
-export class FirstDocuments {
+export class DocumentWriters {
   readonly #masters: readonly MasterClient[];
   readonly #nodes: ReadonlyMap<string, DocumentClient>;
   /** Acknowledged documents, by index and shard. */

@@ -5,7 +5,8 @@ import type { SetFaultsRequest } from "../../src/net/protocol/gen/quidditch/devn
 import { wire } from "../../src/net/protocol/load.js";
 import { AllocationClient } from "../support/allocation-client.js";
 import { MasterClient, unary } from "../support/master-client.js";
-import { eventually, freePorts, TestCluster, type ManagedProcess } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually, freePorts, type ManagedProcess } from "../support/processes.js";
 
 /** How long programs may take to start on a busy machine. */
 const startMs = 60_000;
@@ -18,21 +19,21 @@ interface SceneIndex {
 }
 
 /** See the file comment. */
-export class Scene {
-  readonly cluster: TestCluster;
+export class DashboardScene {
+  readonly cluster: ProcessCluster;
   readonly master: MasterClient;
   readonly admin: AllocationClient;
   readonly #nodes = new Map<string, { readonly process: ManagedProcess; readonly port: number }>();
 
-  private constructor(cluster: TestCluster) {
+  private constructor(cluster: ProcessCluster) {
     this.cluster = cluster;
     this.master = new MasterClient(cluster.grpcAddress(0));
     this.admin = new AllocationClient(cluster.grpcAddress(0));
   }
 
   /** Starts three masters and waits for a leader. */
-  static async start(): Promise<Scene> {
-    const scene = new Scene(await TestCluster.create());
+  static async start(): Promise<DashboardScene> {
+    const scene = new DashboardScene(await ProcessCluster.create());
     scene.cluster.startAll();
     try {
       await eventually("a leader", () => scene.master.leaderId(2_000), startMs);

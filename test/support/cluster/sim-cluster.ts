@@ -39,7 +39,7 @@ export interface ClusterOptions {
   readonly walSegmentBytes?: number;
   /** The list of peers has names; the members know their own addresses as numbers. */
   readonly named?: boolean;
-  /** A folder of data directories that the members find; see {@link MemberCluster.keep}. */
+  /** A folder of data directories that the members find; see {@link SimCluster.keep}. */
   readonly from?: string;
 }
 
@@ -59,7 +59,7 @@ const creditMsMax = 50;
 const patienceMs = 60_000;
 
 /** See the file comment. */
-export class MemberCluster {
+export class SimCluster {
   readonly clock: ManualClock = new ManualClock();
   readonly network: MemoryNetwork = new MemoryNetwork();
   /** What the disk of a place says is free; absent = plenty. */
@@ -88,8 +88,8 @@ export class MemberCluster {
   }
 
   /** Nothing runs yet. */
-  static prepared(options: ClusterOptions): MemberCluster {
-    return new MemberCluster(options);
+  static prepared(options: ClusterOptions): SimCluster {
+    return new SimCluster(options);
   }
 
   /** Copies the data directories, while no member runs, to a folder that is to be. */
@@ -98,15 +98,15 @@ export class MemberCluster {
   }
 
   /** Starts all members; they form their cluster when time passes. */
-  static async start(options: ClusterOptions): Promise<MemberCluster> {
-    const cluster = new MemberCluster(options);
+  static async start(options: ClusterOptions): Promise<SimCluster> {
+    const cluster = new SimCluster(options);
     for (let at = 0; at < options.size; at += 1) await cluster.restart(at);
     return cluster;
   }
 
   /** A started cluster that has a leader. */
-  static async formed(options: ClusterOptions): Promise<MemberCluster> {
-    const cluster = await MemberCluster.start(options);
+  static async formed(options: ClusterOptions): Promise<SimCluster> {
+    const cluster = await SimCluster.start(options);
     await cluster.leader();
     return cluster;
   }

@@ -29,7 +29,7 @@ function jsonText(body: unknown): string {
   return body === undefined ? "" : JSON.stringify(body);
 }
 
-export class Client {
+export class SequenceClient {
   readonly exchanges: Exchange[] = [];
   readonly #urls: readonly string[];
   readonly #agent = new Agent({ keepAlive: true });

@@ -5,7 +5,8 @@ import { join } from "node:path";
 import type { ServiceError } from "@grpc/grpc-js";
 
 import { MasterClient, unary } from "../support/master-client.js";
-import { eventually, TestCluster } from "../support/processes.js";
+import { ProcessCluster } from "../support/process-cluster.js";
+import { eventually } from "../support/processes.js";
 import type { ClusterStateResponse__Output } from "../../src/net/protocol/gen/quidditch/master/ClusterStateResponse.js";
 import type { IndexMetadataResponse__Output } from "../../src/net/protocol/gen/quidditch/master/IndexMetadataResponse.js";
 import type { OutgoingSecurity } from "../../src/net/protocol/security.js";
@@ -35,12 +36,12 @@ export interface Start {
 }
 
 /** Starts three masters and keeps connections to each. */
-export class Masters implements Cluster<MasterClient> {
-  readonly cluster: TestCluster;
+export class BenchMasters implements Cluster<MasterClient> {
+  readonly cluster: ProcessCluster;
   readonly #clients = new Map<number, readonly MasterClient[]>();
   readonly #security: OutgoingSecurity | undefined;
 
-  private constructor(cluster: TestCluster, security: OutgoingSecurity | undefined) {
+  private constructor(cluster: ProcessCluster, security: OutgoingSecurity | undefined) {
     this.cluster = cluster;
     this.#security = security;
   }
@@ -49,18 +50,18 @@ export class Masters implements Cluster<MasterClient> {
     return this.cluster.masters.filter(({ isRunning }) => isRunning).map(({ pid }) => pid);
   }
 
-  /** Starts three masters and waits until they have a leader; see {@link TestCluster.create}. */
+  /** Starts three masters and waits until they have a leader; see {@link ProcessCluster.create}. */
   static async start(
     { lifetime, build }: Start,
     { membership, flags, program, security }: MastersOptions = {},
-  ): Promise<Masters> {
-    const cluster = await TestCluster.create(3, undefined, membership);
+  ): Promise<BenchMasters> {
+    const cluster = await ProcessCluster.create(3, undefined, membership);
     if (build !== undefined) {
       cluster.nodeProgram = join(build, "dist/quidditch-devnode");
       for (const master of cluster.masters) master.program = join(build, "dist/quidditch-master");
     }
     for (const master of cluster.masters) master.program = program ?? master.program;
-    const masters = new Masters(cluster, security);
+    const masters = new BenchMasters(cluster, security);
     lifetime.add({
       close: () => masters.#close(),
       killNow: () => {

@@ -27,7 +27,7 @@ import { FakeControlPlane } from "./fake-control-plane.js";
 import { FakeDataNode } from "./fake-data-node.js";
 
 /** See the file comment. */
-export class Harness {
+export class LeaderFixture {
   readonly clock: VirtualClock = new VirtualClock();
   readonly plane: FakeControlPlane = new FakeControlPlane();
   readonly controller: Controller;
@@ -81,16 +81,16 @@ export class Harness {
   }
 
   /** A harness that leads, with nodes n1, n2, … registered and probed. */
-  static async leading(options: {
+  static async start(options: {
     readonly capable?: number;
     readonly go?: number;
     /** All members run this version, and capable nodes create empty replicas. */
     readonly isUpgraded?: boolean;
     readonly startPlanner?: () => PlannerPort;
     readonly ordersQueuedCountMax?: number;
-  }): Promise<Harness> {
+  }): Promise<LeaderFixture> {
     const { startPlanner, ordersQueuedCountMax = limits.ordersQueuedCountMax } = options;
-    const harness = new Harness(startPlanner, { ordersQueuedCountMax });
+    const harness = new LeaderFixture(startPlanner, { ordersQueuedCountMax });
     await harness.propose({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
     if (options.isUpgraded === true) {
       await harness.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });

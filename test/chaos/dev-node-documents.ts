@@ -30,7 +30,7 @@ import {
 import { outcomeOfError } from "./outcome.js";
 import type { Recorder } from "./recorder.js";
 
-/** Dependencies of {@link Documents}. */
+/** Dependencies of {@link DevNodeDocuments}. */
 export interface DocumentsDeps {
   readonly nodes: ChaosDataNodes;
   readonly recorder: Recorder;
@@ -39,7 +39,7 @@ export interface DocumentsDeps {
   readonly addresses: () => readonly string[];
 }
 
-export class Documents {
+export class DevNodeDocuments {
   readonly #deps: DocumentsDeps;
   readonly #random: Random;
   readonly #masters = new Map<string, MasterClient>();

@@ -43,7 +43,7 @@ export interface DiskLog {
 }
 
 /** See the file comment. */
-export class SimCluster {
+export class RaftCoreCluster {
   readonly members: Map<MemberId, SimMember> = new Map();
   readonly checker: ClusterChecker = new ClusterChecker((id) => this.members.get(id));
   readonly answeredReads: (ReadState & { readonly member: MemberId })[] = [];

@@ -14,14 +14,14 @@ import type { Command } from "../../../src/state/commands.js";
 import type { NodeRegister } from "../../../src/state/commands/nodes.js";
 import { engineKindField } from "../../../src/state/engine-kind.js";
 import { nodeRegister } from "../state/commands.js";
-import { TestCluster } from "../state/test-cluster.js";
+import { StateFixture } from "../state/state-fixture.js";
 
 /** Long enough for every delay and back-off to be over. */
 const patienceMs = 10_000_000;
 
 /** See the file comment. */
-export class World {
-  readonly cluster: TestCluster = new TestCluster();
+export class PlacementCluster {
+  readonly cluster: StateFixture = new StateFixture();
   readonly view: ClusterView = new ClusterView(this.cluster.state, 0);
   readonly disks: Map<string, DiskFigures> = new Map<string, DiskFigures>();
   readonly sizes: Map<string, number> = new Map<string, number>();

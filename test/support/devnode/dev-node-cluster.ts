@@ -32,7 +32,7 @@ import { limitedCall } from "../limited-call.js";
 import { createDirectService, type DirectCall } from "../api/direct-service.js";
 import { unreadMetrics } from "../api/unread-metrics.js";
 import { indexCreate } from "../state/commands.js";
-import type { Decision } from "../state/test-cluster.js";
+import type { Decision } from "../state/state-fixture.js";
 import { MemoryFiles } from "./memory-files.js";
 import type { NetworkCall, NodeNetwork } from "./node-network.js";
 import { PausableClock } from "./pausable-clock.js";
@@ -70,7 +70,7 @@ export interface Beginning {
 }
 
 /** See the file comment. */
-export class SimulatedCluster {
+export class DevNodeCluster {
   readonly clock: VirtualTime = new VirtualTime();
   /** The clock of the controller. While it is paused, the leader receives no message either. */
   readonly leaderClock: PausableClock = new PausableClock(this.clock);
@@ -145,8 +145,8 @@ export class SimulatedCluster {
     seed: number,
     count: number,
     logger: Logger = silentLogger,
-  ): Promise<SimulatedCluster> {
-    const cluster = new SimulatedCluster(seed, logger);
+  ): Promise<DevNodeCluster> {
+    const cluster = new DevNodeCluster(seed, logger);
     const uuid = "cluster-uuid-----------";
     await cluster.#propose({ kind: "cluster.init", clusterUuid: uuid, clusterName: "test" });
     cluster.plane.lead(true);

@@ -36,7 +36,7 @@ type DistributiveOmit<T, K extends PropertyKey> = T extends unknown ? Omit<T, K>
 export type Decision = DistributiveOmit<Assignment, keyof ShardRef | "expectedShardVersion">;
 
 /** See the file comment. */
-export class TestCluster {
+export class StateFixture {
   state: ClusterState = initialState();
   epoch = 1;
   /** Where the leader leads that stamps the commands. */
@@ -53,15 +53,15 @@ export class TestCluster {
   readonly #primaries = new Map<string, string>();
 
   /** A cluster of capable data nodes n1, n2, … */
-  static withNodes(count: number): TestCluster {
-    const cluster = new TestCluster();
+  static withNodes(count: number): StateFixture {
+    const cluster = new StateFixture();
     for (let n = 1; n <= count; n += 1) cluster.ok(nodeRegister(`n${String(n)}`));
     return cluster;
   }
 
   /** A cluster that goes on from a state. */
-  static from(state: ClusterState, previous?: TestCluster): TestCluster {
-    const cluster = new TestCluster();
+  static from(state: ClusterState, previous?: StateFixture): StateFixture {
+    const cluster = new StateFixture();
     // A cluster that follows another one does not issue the same UUIDs again.
     if (previous !== undefined) cluster.#ids = previous.#ids;
     cluster.state = state;

@@ -143,15 +143,15 @@ type NodeChanges = Partial<Omit<DevNodeOptions, "equipment">> & {
   readonly equipment?: Partial<SimulatedHardware>;
 };
 
-/** A master, nodes and a folder, all gone after {@link Harness.close}. */
-export class Harness {
+/** A master, nodes and a folder, all gone after {@link LocalDevNodes.close}. */
+export class LocalDevNodes {
   readonly master: FakeMaster = new FakeMaster();
   readonly directory: string = mkdtempSync(join(tmpdir(), "devnode-"));
   readonly #nodes = new Set<DevNodeHandle>();
   readonly #clients: NodeClient[] = [];
 
-  static async open(): Promise<Harness> {
-    const harness = new Harness();
+  static async open(): Promise<LocalDevNodes> {
+    const harness = new LocalDevNodes();
     await harness.master.start();
     return harness;
   }

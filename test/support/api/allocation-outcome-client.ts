@@ -47,7 +47,7 @@ export interface WatchedDrain {
 }
 
 /** See the file comment. */
-export class AllocationClient {
+export class AllocationOutcomeClient {
   readonly #client: InstanceType<typeof wire.AllocationAdmin>;
 
   constructor(port: number) {
@@ -88,7 +88,7 @@ export class AllocationClient {
   async refused<M extends MethodName>(
     method: M,
     request: RequestOf<M>,
-    options: Parameters<AllocationClient["ok"]>[2] = {},
+    options: Parameters<AllocationOutcomeClient["ok"]>[2] = {},
   ): Promise<Refusal> {
     const error = await this.ok(method, request, options).then(
       () => undefined,
