@@ -12,13 +12,14 @@ import {
   filterPrefixes,
   forcePrefix,
   indexSettings as ofIndex,
-  protectiveSettings,
-  requestSettings,
+  settingValue,
+  validatedSettings,
+  valueIfSet,
   type AllocationEnable,
-  type ClusterSettings,
   type FilterAction,
   type OwnedSetting,
   type RebalanceEnable,
+  type ValidatedSettings,
 } from "./settings-table.js";
 import { featureVersionMax, isEnabled } from "./versions.js";
 
@@ -41,7 +42,7 @@ export interface NodeFilters {
   readonly exclude: readonly NodeFilter[];
 }
 
-export interface AllocationSettings extends ClusterSettings {
+export interface AllocationSettings extends ValidatedSettings {
   /**
    * Forced awareness: for each label, the values (such as zones) over which copies are spread even
    * if no node has such a value.
@@ -77,7 +78,7 @@ const specialAttributes: readonly string[] = ["_name", "_id", "_ip", "_host", "_
  */
 const addressAttributes: readonly string[] = ["_host_ip", "_publish_ip"];
 
-const clusterForms = formsByKey(Object.values(cluster));
+const clusterForms = formsByKey(Object.values(validatedSettings));
 /**
  * Parsers (forms) of the index settings whose values the state machine checks. Other index settings
  * may have any value.
@@ -98,16 +99,16 @@ const indexCache = new WeakMap<IndexSettings, IndexAllocationSettings>();
 export function allocationSettings(settings: Settings): AllocationSettings {
   const known = clusterCache.get(settings);
   if (known !== undefined) return known;
-  const values = Object.entries<OwnedSetting>(cluster).map(([name, setting]) => [
+  const values = Object.entries<OwnedSetting>(validatedSettings).map(([name, setting]) => [
     name,
-    read(settings, setting),
+    settingValue(settings, setting),
   ]);
-  const found = Object.fromEntries(values) as ClusterSettings;
+  const found = Object.fromEntries(values) as ValidatedSettings;
   const { nodeIncomingRecoveries: incoming, nodeOutgoingRecoveries: outgoing } = cluster;
   const all: AllocationSettings = {
     ...found,
-    nodeIncomingRecoveries: readIfSet(settings, incoming) ?? found.nodeRecoveries,
-    nodeOutgoingRecoveries: readIfSet(settings, outgoing) ?? found.nodeRecoveries,
+    nodeIncomingRecoveries: valueIfSet(settings, incoming) ?? found.nodeRecoveries,
+    nodeOutgoingRecoveries: valueIfSet(settings, outgoing) ?? found.nodeRecoveries,
     awarenessForced: forcedValues(settings),
     filters: filtersOf(settings, filterPrefixes.cluster),
   };
@@ -133,17 +134,17 @@ export function indexAllocationSettings(given: IndexSettings): IndexAllocationSe
   const known = indexCache.get(settings);
   if (known !== undefined) return known;
   const { custom } = settings;
-  const preferred = read(custom, ofIndex.tierPreference);
+  const preferred = settingValue(custom, ofIndex.tierPreference);
   const isPreferred = preferred.length > 0;
   const found: IndexAllocationSettings = {
-    allocationEnable: readIfSet(custom, ofIndex.allocationEnable),
-    rebalanceEnable: readIfSet(custom, ofIndex.rebalanceEnable),
-    totalShardsPerNode: read(custom, ofIndex.totalShardsPerNode),
-    maxRetries: read(custom, ofIndex.maxRetries),
+    allocationEnable: valueIfSet(custom, ofIndex.allocationEnable),
+    rebalanceEnable: valueIfSet(custom, ofIndex.rebalanceEnable),
+    totalShardsPerNode: settingValue(custom, ofIndex.totalShardsPerNode),
+    maxRetries: settingValue(custom, ofIndex.maxRetries),
     filters: filtersOf(custom, filterPrefixes.index),
     tiers: isPreferred ? preferred : listOf(settings.tiering.defaultTier),
     tiersSetting: isPreferred ? ofIndex.tierPreference.key : "tiering.default_tier",
-    readOnlyAllowDelete: read(custom, ofIndex.readOnlyAllowDelete),
+    readOnlyAllowDelete: settingValue(custom, ofIndex.readOnlyAllowDelete),
   };
   indexCache.set(settings, found);
   return found;
@@ -158,8 +159,7 @@ export interface SettingDefault {
 
 /** Returns the time without contact after which a lost master is replaced, or 0 for never. */
 export function replaceLostMastersAfterMs(settings: Settings): number {
-  const { key, form, fallback } = requestSettings.replaceLostMasters;
-  return form.parse(settings[key] ?? "") ?? fallback;
+  return settingValue(settings, cluster.replaceLostMasters);
 }
 
 /**
@@ -168,13 +168,13 @@ export function replaceLostMastersAfterMs(settings: Settings): number {
  * version (versions.ts).
  */
 export function keepDeletedMs(settings: Settings): number {
-  return read(settings, requestSettings.keepDeleted);
+  return settingValue(settings, cluster.keepDeleted);
 }
 
 export function clusterDefaults(settings: Settings): SettingDefault[] {
   const { nodeIncomingRecoveries: incoming, nodeOutgoingRecoveries: outgoing } = cluster;
-  const nodeRecoveries = String(read(settings, cluster.nodeRecoveries));
-  return Object.values(cluster).map((setting) => {
+  const nodeRecoveries = String(settingValue(settings, cluster.nodeRecoveries));
+  return Object.values(validatedSettings).map((setting) => {
     const { key, form, fallback } = setting;
     const inheritsDefault = setting === incoming || setting === outgoing;
     return {
@@ -188,10 +188,7 @@ export function clusterDefaults(settings: Settings): SettingDefault[] {
 /** True if `key` is a cluster setting that the masters interpret, and do not merely store. */
 export function isClusterSetting(key: string): boolean {
   return (
-    clusterForms.has(key) ||
-    [...Object.values(requestSettings), ...Object.values(protectiveSettings)].some(
-      (setting) => setting.key === key,
-    ) ||
+    Object.values(cluster).some((setting) => setting.key === key) ||
     forcedAttribute(key) !== undefined ||
     filterKey(filterPrefixes.cluster, key) !== undefined
   );
@@ -237,7 +234,7 @@ export function isAddressFilter(key: string): boolean {
 /** Returns a message if the three disk watermarks mix used and free space, or are out of order. */
 export function clusterSettingsConflict(settings: Settings): string | undefined {
   const marks = [cluster.diskLow, cluster.diskHigh, cluster.diskFlood] as const;
-  const named = marks.map((mark) => ({ key: mark.key, value: read(settings, mark) }));
+  const named = marks.map((mark) => ({ key: mark.key, value: settingValue(settings, mark) }));
   const all = named.map(({ key, value }) => `[${key}=${value.text}]`).join(", ");
   const isMixed = named.some(({ value }) => value.kind !== named[0]?.value.kind);
   if (isMixed) return `${all} mix used and free space; use the same kind for all three`;
@@ -251,15 +248,6 @@ export function clusterSettingsConflict(settings: Settings): string | undefined 
 /** Returns a number that increases with the used space. Compare only watermarks of one kind. */
 function fullness(mark: Watermark): number {
   return mark.kind === "used_ratio" ? mark.ratio : -mark.freeBytes;
-}
-
-function read<T>(settings: Settings, setting: OwnedSetting<T>): T {
-  return readIfSet(settings, setting) ?? setting.fallback;
-}
-
-function readIfSet<T>(settings: Settings, { key, form }: OwnedSetting<T>): T | undefined {
-  const text = Object.hasOwn(settings, key) ? settings[key] : undefined;
-  return text === undefined ? undefined : form.parse(text);
 }
 
 function forcedValues(settings: Settings): ReadonlyMap<string, readonly string[]> {

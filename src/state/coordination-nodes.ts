@@ -6,7 +6,7 @@
 import type { ClusterState, NodeRecord } from "./model.js";
 import { addressOf } from "./node-attributes.js";
 import type { AddressChange } from "./node-facts.js";
-import { requestSettings } from "./settings-table.js";
+import { clusterSettings, settingValue } from "./settings-table.js";
 import { isEnabled } from "./versions.js";
 
 export const coordinationTimes = {
@@ -25,9 +25,7 @@ const { joinDelayMs, returnDelayMsMax, activeMs, recordGapMs } = coordinationTim
 type Basis = Pick<ClusterState, "settings" | "coordinationCallAtMs">;
 
 function modeOf({ settings }: Basis): "auto" | "on" | "off" {
-  const { key, form, fallback } = requestSettings.coordinationDelays;
-  const text = settings[key];
-  return text === undefined ? fallback : (form.parse(text) ?? fallback);
+  return settingValue(settings, clusterSettings.coordinationDelays);
 }
 
 /** Returns the wall-clock time until which the delays apply, which is 0 if they are off. */

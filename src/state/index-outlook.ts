@@ -11,7 +11,7 @@ import { allocationSettings, indexAllocationSettings } from "./allocation-settin
 import { engineText } from "./engine-kind.js";
 import { engineKindFor, type KindSubject } from "./kind-choice.js";
 import { filterObjection, labelOf } from "./node-attributes.js";
-import { requestSettings, indexFields } from "./settings-table.js";
+import { clusterSettings, indexFields, indexSettings, settingValue } from "./settings-table.js";
 
 export interface NewIndex extends KindSubject {
   readonly name: string;
@@ -204,7 +204,7 @@ export function replicaWarnings(
   const capacity = nodes.length * perNode;
   const copies = shards * (replicas + 1);
   if (perNode <= 0 || capacity >= copies) return [];
-  const limit = `index.routing.allocation.total_shards_per_node=${String(perNode)}`;
+  const limit = `${indexSettings.totalShardsPerNode.key}=${String(perNode)}`;
   const excess = copies - capacity;
   const what = `${String(excess)} of ${counted(copies, "copy", "copies")} of index [${name}]`;
   const because = `${counted(nodes.length, "data node")} can hold ${String(capacity)} [${limit}]`;
@@ -250,7 +250,8 @@ function disabledBy({ settings }: ClusterState, ofIndex: IndexSettings): string 
   const own = indexAllocationSettings(ofIndex).allocationEnable;
   const enable = own ?? allocationSettings(settings).allocationEnable;
   if (enable === "all") return undefined;
-  return `${own === undefined ? "cluster" : "index"}.routing.allocation.enable=${enable}`;
+  const { key } = (own === undefined ? clusterSettings : indexSettings).allocationEnable;
+  return `${key}=${enable}`;
 }
 
 /**
@@ -339,7 +340,7 @@ function tightestBound(
   ];
   if (settings.sameShardHost) {
     const count = new Set(nodes.map((node) => node.bindAddr)).size;
-    const limit = "[cluster.routing.allocation.same_shard.host=true]";
+    const limit = `[${clusterSettings.sameShardHost.key}=true]`;
     bounds.push({ count, why: `the data nodes are on ${counted(count, "host")} ${limit}` });
   }
   for (const attribute of settings.awarenessAttributes) {
@@ -353,7 +354,7 @@ function tightestBound(
     // copies, and at most one copy for each of its nodes.
     const countMax = Math.ceil(copies / Math.max(1, perValue.size));
     const count = [...perValue.values()].reduce((sum, held) => sum + Math.min(held, countMax), 0);
-    const limit = `[cluster.routing.allocation.awareness.attributes=${attribute}]`;
+    const limit = `[${clusterSettings.awarenessAttributes.key}=${attribute}]`;
     const each = `each value of [${attribute}] can hold ${counted(countMax, "copy", "copies")}`;
     bounds.push({ count, why: `${each}, and some have too few nodes ${limit}` });
   }
@@ -370,8 +371,7 @@ export function defaultReplicas(
   state: ReplicasBasis,
   index: IndexSettings,
 ): { readonly count: number; readonly warnings: readonly string[] } {
-  const { key, form, fallback } = requestSettings.defaultReplicas;
-  const count = form.parse(state.settings[key] ?? "") ?? fallback;
+  const count = settingValue(state.settings, clusterSettings.defaultReplicas);
   if (count === 0 || canCopyShards(state, index)) return { count, warnings: [] };
   const text =
     "the index gets no replicas, because no data node can copy shards: " +

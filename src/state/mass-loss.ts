@@ -18,7 +18,7 @@ import {
   type UnassignedCopy,
 } from "./model.js";
 import { labelOf } from "./node-attributes.js";
-import { requestSettings } from "./settings-table.js";
+import { clusterSettings, settingValue } from "./settings-table.js";
 
 const windowMs = 60_000;
 const massLossDivisor = 5;
@@ -43,8 +43,7 @@ export function recordedLoss(state: ClusterState, nodeId: string): NodeLoss | un
 }
 
 export function massLossDelayMs(settings: ClusterState["settings"]): number {
-  const { key, form, fallback } = requestSettings.massLossDelay;
-  return form.parse(settings[key] ?? "") ?? fallback;
+  return settingValue(settings, clusterSettings.massLossDelay);
 }
 
 export function zoneLabels(settings: ClusterState["settings"]): readonly string[] {

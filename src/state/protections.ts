@@ -8,7 +8,7 @@ import { clusterHealth } from "./health.js";
 import type { ClusterState } from "./model.js";
 import { rejection, type Rejection } from "./outcome.js";
 import { recordPrefix } from "./rollout-record.js";
-import { type OwnedSetting, protectiveSettings } from "./settings-table.js";
+import { type OwnedSetting, protectiveSettings, settingValue } from "./settings-table.js";
 import { transientMarkOf } from "./transient-settings.js";
 import { isExclusionKey } from "./voting-exclusions.js";
 
@@ -21,22 +21,18 @@ export function isProtectiveKey(key: string): boolean {
   return rows.some((row) => row.key === key);
 }
 
-function storedValue<T>({ settings }: WithSettings, { key, form, fallback }: OwnedSetting<T>): T {
-  return form.parse(settings[key] ?? "") ?? fallback;
-}
-
 export function isEnforced({ settingsHistory }: WithSettings, key: string): boolean {
   return settingsHistory.enforced?.includes(key) === true;
 }
 
 function enforcedValue<T>(state: WithSettings, row: OwnedSetting<T>): T {
-  return isEnforced(state, row.key) ? storedValue(state, row) : row.fallback;
+  return isEnforced(state, row.key) ? settingValue(state.settings, row) : row.fallback;
 }
 
 /** Names of the settings that promise a protection, but were stored without an effect. */
 export function unenforcedKeys(state: WithSettings): string[] {
   return rows
-    .filter((row) => storedValue(state, row) !== enforcedValue(state, row))
+    .filter((row) => settingValue(state.settings, row) !== enforcedValue(state, row))
     .map(({ key }) => key);
 }
 

@@ -11,8 +11,6 @@ import {
   indexFields,
   indexSettings,
   ownedNamespaces,
-  protectiveSettings,
-  requestSettings,
   settingFamilies,
   type OwnedSetting,
 } from "./settings-table.js";
@@ -22,11 +20,7 @@ export type SettingScope = "cluster" | "index";
 const typoLettersMax = 2;
 
 export const rows: Readonly<Record<SettingScope, ReadonlyMap<string, OwnedSetting>>> = {
-  cluster: byKey([
-    ...Object.values(clusterSettings),
-    ...Object.values(requestSettings),
-    ...Object.values(protectiveSettings),
-  ]),
+  cluster: byKey(Object.values(clusterSettings)),
   index: byKey([...Object.values(indexFields), ...Object.values(indexSettings)]),
 };
 

@@ -3,6 +3,7 @@
  * not always its defaults. Code reads a setting through its row (an {@link OwnedSetting}), and
  * requests are checked against the rows (requested-settings.ts). docs/settings.md shows the table.
  */
+import { ownValue } from "../base/own-value.js";
 import { limits } from "./limits.js";
 import {
   countForm,
@@ -38,6 +39,18 @@ export interface OwnedSetting<T = unknown> {
   readonly warning?: string;
 }
 
+type Stored = Readonly<Record<string, string>>;
+
+/** Returns the default if the setting is not set, or if its stored text is invalid. */
+export function settingValue<T>(settings: Stored, setting: OwnedSetting<T>): T {
+  return valueIfSet(settings, setting) ?? setting.fallback;
+}
+
+export function valueIfSet<T>(settings: Stored, { key, form }: OwnedSetting<T>): T | undefined {
+  const text = ownValue(settings, key);
+  return text === undefined ? undefined : form.parse(text);
+}
+
 type SettingsTable<Values> = { readonly [Name in keyof Values]: OwnedSetting<Values[Name]> };
 
 export type AllocationEnable = "all" | "primaries" | "new_primaries" | "none";
@@ -47,10 +60,11 @@ export type RebalanceEnable = "all" | "primaries" | "replicas" | "none";
 export type AllowRebalance = "always" | "indices_primaries_active" | "indices_all_active";
 
 /**
- * Cluster settings whose values the state machine (`apply` in commands.ts) checks. A limit below 0
- * means no limit.
+ * Cluster settings whose values the state machine (`apply` in commands.ts) checks. This list is
+ * frozen, because members of two releases must accept the same commands. A limit below 0 means no
+ * limit.
  */
-export interface ClusterSettings {
+export interface ValidatedSettings {
   readonly allocationEnable: AllocationEnable;
   readonly rebalanceEnable: RebalanceEnable;
   readonly allowRebalance: AllowRebalance;
@@ -84,7 +98,7 @@ function usedRatio(text: string, ratio: number): Watermark {
   return { kind: "used_ratio", ratio, text };
 }
 
-export const clusterSettings: SettingsTable<ClusterSettings> = {
+export const validatedSettings: SettingsTable<ValidatedSettings> = {
   allocationEnable: row<AllocationEnable>(
     `${allocation}.enable`,
     allocationEnableForm,
@@ -183,18 +197,60 @@ export const clusterSettings: SettingsTable<ClusterSettings> = {
   ),
 };
 
+interface ProtectiveSettings {
+  readonly readOnly: boolean;
+  readonly readOnlyAllowDelete: boolean;
+  readonly createIndexBlock: boolean;
+  readonly shardsPerNodeMax: number;
+}
+
 /**
- * Cluster settings whose values are checked only before a request is proposed. The state machine
- * accepts any value, as in older releases.
+ * Cluster settings that protect the cluster. Older releases stored them without an effect, so a
+ * value counts only if it was set with the feature `protections` (protections.ts). The state machine
+ * records these names, so a new one needs a feature version (versions.ts).
  */
-export const requestSettings: SettingsTable<{
+export const protectiveSettings: SettingsTable<ProtectiveSettings> = {
+  readOnly: row(
+    "cluster.blocks.read_only",
+    switchForm,
+    false,
+    "if true, clients cannot change documents, indices, templates and other settings",
+  ),
+  readOnlyAllowDelete: row(
+    "cluster.blocks.read_only_allow_delete",
+    switchForm,
+    false,
+    "like `read_only`, but clients can delete indices",
+  ),
+  createIndexBlock: row(
+    "cluster.blocks.create_index",
+    switchForm,
+    false,
+    "if true, clients cannot create indices",
+  ),
+  shardsPerNodeMax: row(
+    "cluster.max_shards_per_node",
+    countForm(1, int32Max),
+    -1,
+    "maximum number of copies of open indices, divided by the number of running data nodes",
+  ),
+};
+
+interface ClusterSettings extends ValidatedSettings, ProtectiveSettings {
   readonly namesRequired: boolean;
   readonly defaultReplicas: number;
   readonly replaceLostMasters: number;
   readonly keepDeleted: number;
   readonly massLossDelay: number;
   readonly coordinationDelays: "auto" | "on" | "off";
-}> = {
+}
+
+/**
+ * All cluster settings. Add new rows here. Their values are checked before a request is proposed,
+ * and the state machine accepts any value, as in older releases.
+ */
+export const clusterSettings: SettingsTable<ClusterSettings> = {
+  ...validatedSettings,
   coordinationDelays: row<"auto" | "on" | "off">(
     `${allocation}.coordination_delays`,
     wordForm("auto", "on", "off"),
@@ -231,42 +287,7 @@ export const requestSettings: SettingsTable<{
     1_800_000,
     "delay before rebuilding copies if a fifth of the data nodes, or a zone, is lost within a minute",
   ),
-};
-
-/**
- * Cluster settings that protect the cluster. Older releases stored them without an effect, so a
- * value counts only if it was set with the feature `protections` (protections.ts).
- */
-export const protectiveSettings: SettingsTable<{
-  readonly readOnly: boolean;
-  readonly readOnlyAllowDelete: boolean;
-  readonly createIndexBlock: boolean;
-  readonly shardsPerNodeMax: number;
-}> = {
-  readOnly: row(
-    "cluster.blocks.read_only",
-    switchForm,
-    false,
-    "if true, clients cannot change documents, indices, templates and other settings",
-  ),
-  readOnlyAllowDelete: row(
-    "cluster.blocks.read_only_allow_delete",
-    switchForm,
-    false,
-    "like `read_only`, but clients can delete indices",
-  ),
-  createIndexBlock: row(
-    "cluster.blocks.create_index",
-    switchForm,
-    false,
-    "if true, clients cannot create indices",
-  ),
-  shardsPerNodeMax: row(
-    "cluster.max_shards_per_node",
-    countForm(1, int32Max),
-    -1,
-    "maximum number of copies of open indices, divided by the number of running data nodes",
-  ),
+  ...protectiveSettings,
 };
 
 /**

@@ -8,11 +8,12 @@ import type { Finding } from "../../base/finding.js";
 import { compareStrings } from "../../base/sorted.js";
 import { durationText } from "../../base/text.js";
 import { allocationSettings } from "../../state/allocation-settings.js";
+import { clusterSettings } from "../../state/settings-table.js";
 import type { ClusterFacts } from "./facts.js";
 import type { Cause, CauseGroup, MissingOfIndex, OtherIndices } from "./missing-copies.js";
 import { counted, listed } from "./words.js";
 
-const enableKey = "cluster.routing.allocation.enable";
+const enableKey = clusterSettings.allocationEnable.key;
 
 /**
  * Describes the effects of missing copies, the worst first: unusable indices, partly usable

@@ -16,7 +16,7 @@ import {
   type NodeRecord,
 } from "../../state/model.js";
 import { type Watermark, watermarkBytes } from "../../state/setting-values.js";
-import { requestSettings } from "../../state/settings-table.js";
+import { clusterSettings } from "../../state/settings-table.js";
 import { isEnabled } from "../../state/versions.js";
 import { addressFindings } from "./address-findings.js";
 import { consequencesOf, explainCommand, isAnyUnusable } from "./copy-findings.js";
@@ -92,7 +92,7 @@ function massLossFindings({ state, missing, massLossEndsMs, nowMs }: ClusterFact
 }
 
 function adviceToEndDelay(state: ClusterState): Pick<Finding, "advice" | "commands"> {
-  const { key } = requestSettings.massLossDelay;
+  const { key } = clusterSettings.massLossDelay;
   const advice = "If the nodes will not return, end the delay now";
   // `--expires` is not available until an upgrade has enabled the history of settings.
   if (!isEnabled(state, "settingsHistory")) {

@@ -10,6 +10,7 @@ import { optionsOf } from "../../state/commands/aliases.js";
 import { writeIndexOf } from "../../state/commands/rollover.js";
 import { aliasNames, indexNamesOfAlias } from "../../state/health.js";
 import type { ClusterState, IndexRecord } from "../../state/model.js";
+import { clusterSettings, settingValue } from "../../state/settings-table.js";
 import { nextIteration } from "../grpc/slicer.js";
 import { indexChangesCountMax, longValidationMs } from "../limits.js";
 import { RestError } from "./errors.js";
@@ -147,12 +148,13 @@ export function writeIndexNameOf(name: string, state: ClusterState): string {
 
 /** Rejects patterns and `_all` if `action.destructive_requires_name` is set. @throws MasterError */
 export function requireExplicitIndexNames(expression: string, { settings }: ClusterState): void {
-  if (settings["action.destructive_requires_name"] !== "true") return;
+  const { namesRequired } = clusterSettings;
+  if (!settingValue(settings, namesRequired)) return;
   if (!expression.split(",").includes("_all") && !expression.includes("*")) return;
   const text =
     "Wildcard expressions or all indices are not allowed: " +
-    "[action.destructive_requires_name] is true, so name each index";
-  throw new MasterError("invalid_argument", text, { setting: "action.destructive_requires_name" });
+    `[${namesRequired.key}] is true, so name each index`;
+  throw new MasterError("invalid_argument", text, { setting: namesRequired.key });
 }
 
 /** An alias is hidden on all of its indices or on none. */

@@ -17,9 +17,9 @@ import {
 import { type Change, hypotheticalNodePrefix } from "./changes.js";
 import type { CopyQuestion, DeciderCode, Decision, NodeQuestion } from "../rules/decision.js";
 import { attributeOf, labelOf } from "../../state/node-attributes.js";
+import { clusterSettings, forcePrefix, indexSettings } from "../../state/settings-table.js";
 
-const prefix = "cluster.routing.allocation.";
-const tierSetting = "index.routing.allocation.include._tier_preference";
+const tierSetting = indexSettings.tierPreference.key;
 
 type Remedy = (question: NodeQuestion, objection: Decision) => readonly Change[];
 
@@ -196,13 +196,13 @@ function awarenessRemedies(question: NodeQuestion): readonly Change[] {
   const { awarenessAttributes } = allocationSettings(view.state.settings);
   const changes: Change[] = [];
   for (const attribute of awarenessAttributes) {
-    const key = `${prefix}awareness.force.${attribute}.values`;
+    const key = `${forcePrefix}${attribute}.values`;
     if (view.state.settings[key] !== undefined) changes.push(setting(question, key, null));
   }
   for (const attribute of awarenessAttributes) {
     const others = awarenessAttributes.filter((one) => one !== attribute);
     const to = others.length === 0 ? null : others.join(",");
-    changes.push(setting(question, `${prefix}awareness.attributes`, to));
+    changes.push(setting(question, clusterSettings.awarenessAttributes.key, to));
   }
   return changes;
 }

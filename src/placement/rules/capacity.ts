@@ -10,17 +10,13 @@ import {
   type AllocationSettings,
 } from "../../state/allocation-settings.js";
 import { watermarkBytes } from "../../state/setting-values.js";
+import { clusterSettings, indexSettings } from "../../state/settings-table.js";
 import { limits } from "../limits.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import type { DiskFigures, LeaderStats, NodeHeat } from "../view/leader-stats.js";
 import type { Loads } from "../view/loads.js";
 import { yes, type Decision, type NodeQuestion } from "./decision.js";
 import { eligibleNodes, type EligibleNodes } from "./node-selection.js";
-
-const lowSetting = "cluster.routing.allocation.disk.watermark.low";
-const highSetting = "cluster.routing.allocation.disk.watermark.high";
-const clusterTotalSetting = "cluster.routing.allocation.total_shards_per_node";
-const indexTotalSetting = "index.routing.allocation.total_shards_per_node";
 
 export function isFull(count: number, limit: number): boolean {
   return limit > 0 && count >= limit;
@@ -71,7 +67,8 @@ function tooManyShards(
   count: number,
   { limit, indexName }: { readonly limit: number; readonly indexName?: string },
 ): Decision {
-  const setting = indexName === undefined ? clusterTotalSetting : indexTotalSetting;
+  const setting = (indexName === undefined ? clusterSettings : indexSettings).totalShardsPerNode
+    .key;
   const shards = `${counted(count, "shard")}${indexName === undefined ? "" : ` of index ${indexName}`}`;
   const maximum = count > limit ? "more than the maximum" : "the maximum";
   const text = `${nodeId} holds ${shards}, ${maximum} [${setting}=${String(limit)}]`;
@@ -199,8 +196,9 @@ function tooFull(
   },
 ): Decision {
   const { disk, usedBytes, mark, uses } = details;
-  const { diskLow, diskHigh } = allocationSettings(view.state.settings);
-  const [setting, value] = mark === "low" ? [lowSetting, diskLow] : [highSetting, diskHigh];
+  const name = mark === "low" ? "diskLow" : "diskHigh";
+  const setting = clusterSettings[name].key;
+  const value = allocationSettings(view.state.settings)[name];
   const percent = ((100 * usedBytes) / disk.totalBytes).toFixed(1);
   const usage = `${uses} ${percent} % of its ${bytesText(disk.totalBytes)} disk`;
   const text = `${node.nodeId} ${usage}, above the ${mark} watermark [${setting}=${value.text}]`;

@@ -2,7 +2,7 @@
  * Keeps primaries off a node that Go coordination nodes may not reach yet
  * (state/coordination-nodes.ts). Replicas and promotions after a loss do not pass through this rule.
  */
-import { requestSettings } from "../../state/settings-table.js";
+import { clusterSettings } from "../../state/settings-table.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { type CopyQuestion, type Decision, type NodeQuestion, yes } from "./decision.js";
 
@@ -21,7 +21,7 @@ export function decidePrimaryOn(leaderStats: LeaderStats, nodeId: string): Decis
   if (waitMs <= 0) return yes;
   const text =
     `waiting ${String(Math.ceil(waitMs / 1_000))} s until Go coordination nodes reach ${nodeId}; ` +
-    `to end such waits, set ${requestSettings.coordinationDelays.key}=off`;
+    `to end such waits, set ${clusterSettings.coordinationDelays.key}=off`;
   return {
     verdict: "throttle",
     code: "coordination_delay",

@@ -17,17 +17,15 @@ import {
   type CopyRole,
   type UnassignedCopy,
 } from "../../state/model.js";
-import { requestSettings } from "../../state/settings-table.js";
+import { clusterSettings, indexSettings } from "../../state/settings-table.js";
 import { limits } from "../limits.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import type { Loads } from "../view/loads.js";
 import { yes, type CopyQuestion, type Decision } from "./decision.js";
 
-const allocationEnable = "routing.allocation.enable";
-const rebalanceEnable = "routing.rebalance.enable";
-const allowRebalance = "cluster.routing.allocation.allow_rebalance";
-const maxRetries = "index.allocation.max_retries";
-const delayedTimeout = "index.unassigned.node_left.delayed_timeout";
+const allowRebalance = clusterSettings.allowRebalance.key;
+const maxRetries = indexSettings.maxRetries.key;
+const delayedTimeout = indexSettings.delayedTimeout.key;
 
 /**
  * A replica waits for an active primary, from which it is copied. A primary that was started before
@@ -49,7 +47,7 @@ export function decideEnable({ view, index, copy, shard }: CopyQuestion): Decisi
   const enable = ofIndex ?? allocationSettings(view.state.settings).allocationEnable;
   const isNew = copy.state === "UNASSIGNED" && !shard.everStarted;
   if (isAllocationEnabled(enable, copy.role, isNew)) return yes;
-  const setting = `${ofIndex === undefined ? "cluster" : "index"}.${allocationEnable}`;
+  const setting = (ofIndex === undefined ? clusterSettings : indexSettings).allocationEnable.key;
   const text = `${disabledTexts[enable]} [${setting}=${enable}]`;
   return { verdict: "no", code: "allocation_disabled", text, setting };
 }
@@ -156,7 +154,7 @@ function awaitNode(question: CopyQuestion): Decision {
   return waitFor(question, {
     atMs: massLossEndMs,
     why: ", because many nodes were lost at once",
-    setting: requestSettings.massLossDelay.key,
+    setting: clusterSettings.massLossDelay.key,
     ms: massLossDelayMs(view.state.settings),
   });
 }
@@ -203,7 +201,7 @@ export function decideRebalanceEnable({ view, index, copy }: CopyQuestion): Deci
   const ofIndex = indexAllocationSettings(index.settings).rebalanceEnable;
   const enable = ofIndex ?? allocationSettings(view.state.settings).rebalanceEnable;
   if (isRebalanceEnabled(enable, copy.role)) return yes;
-  const setting = `${ofIndex === undefined ? "cluster" : "index"}.${rebalanceEnable}`;
+  const setting = (ofIndex === undefined ? clusterSettings : indexSettings).rebalanceEnable.key;
   const copies = copy.role === "primary" ? "primaries" : "replicas";
   const text = `${copies} are not rebalanced [${setting}=${enable}]`;
   return { verdict: "no", code: "rebalance_disabled", text, setting };

@@ -19,10 +19,11 @@ import type {
   NodeRecord,
 } from "../../state/model.js";
 import { filterObjection, labelOf } from "../../state/node-attributes.js";
+import { clusterSettings } from "../../state/settings-table.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import { yes, type Decision, type IndexNodeQuestion } from "./decision.js";
 
-export const awarenessSetting = "cluster.routing.allocation.awareness.attributes";
+export const awarenessSetting: string = clusterSettings.awarenessAttributes.key;
 
 /** All copies of an index stay on one kind of node (state/engine-kind.ts). */
 export function decideEngineKind({ view, index, node }: IndexNodeQuestion): Decision {

@@ -6,10 +6,11 @@ import { counted } from "../../base/counted.js";
 import { allocationSettings } from "../../state/allocation-settings.js";
 import type { IndexSettings } from "../../state/model.js";
 import { labelOf } from "../../state/node-attributes.js";
+import { clusterSettings, forcePrefix } from "../../state/settings-table.js";
 import { yes, type Decision, type NodeQuestion } from "./decision.js";
 import { awarenessSetting, decideLabels, eligibleNodes } from "./node-selection.js";
 
-const hostSetting = "cluster.routing.allocation.same_shard.host";
+const hostSetting = clusterSettings.sameShardHost.key;
 
 /**
  * A node never has two copies of a shard. With the setting `same_shard.host`, the same applies to a
@@ -118,9 +119,7 @@ function tooManyCopies(
   const { awarenessAttributes, awarenessForced } = allocationSettings(view.state.settings);
   const present = eligibleNodes(question).valuesOf(attribute);
   const hasAbsentForcedValue = absentForcedCount(question, attribute, present) > 0;
-  const setting = hasAbsentForcedValue
-    ? `cluster.routing.allocation.awareness.force.${attribute}.values`
-    : awarenessSetting;
+  const setting = hasAbsentForcedValue ? `${forcePrefix}${attribute}.values` : awarenessSetting;
   const values = hasAbsentForcedValue
     ? (awarenessForced.get(attribute) ?? [])
     : awarenessAttributes;

@@ -6,13 +6,14 @@
 import { counted } from "../../base/counted.js";
 import { allocationSettings } from "../../state/allocation-settings.js";
 import { hasCapability, primaryOf, type ShardRecord } from "../../state/model.js";
+import { clusterSettings } from "../../state/settings-table.js";
 import { yes, type CopyQuestion, type Decision, type NodeQuestion } from "./decision.js";
 
-const incomingSetting = "cluster.routing.allocation.node_concurrent_incoming_recoveries";
-const outgoingSetting = "cluster.routing.allocation.node_concurrent_outgoing_recoveries";
-const initialSetting = "cluster.routing.allocation.node_initial_primaries_recoveries";
-const clusterSetting = "cluster.routing.allocation.cluster_concurrent_recoveries";
-const rebalanceSetting = "cluster.routing.allocation.cluster_concurrent_rebalance";
+const incomingSetting = clusterSettings.nodeIncomingRecoveries.key;
+const outgoingSetting = clusterSettings.nodeOutgoingRecoveries.key;
+const initialSetting = clusterSettings.nodeInitialPrimaries.key;
+const clusterSetting = clusterSettings.clusterConcurrentRecoveries.key;
+const rebalanceSetting = clusterSettings.clusterConcurrentRebalance.key;
 
 /**
  * Limits the copies that a node receives, the copies that it sends, and all recoveries in the

@@ -8,7 +8,7 @@ import { MasterError } from "../../../base/errors.js";
 import { allocationSettings } from "../../../state/allocation-settings.js";
 import { massLossDelayMs } from "../../../state/mass-loss.js";
 import type { ClusterState } from "../../../state/model.js";
-import { requestSettings } from "../../../state/settings-table.js";
+import { clusterSettings } from "../../../state/settings-table.js";
 import type { AllocationDecision__Output } from "../../../net/protocol/gen/quidditch/master/AllocationDecision.js";
 import type { CopyExplanation__Output } from "../../../net/protocol/gen/quidditch/master/CopyExplanation.js";
 import type { ExplainShardResponse__Output } from "../../../net/protocol/gen/quidditch/master/ExplainShardResponse.js";
@@ -263,7 +263,7 @@ function unassignedBody(copy: CopyExplanation__Output, explainContext: ExplainCo
     ...targetBody(copy, nodes),
     ...(isDelayed && {
       configured_delay_in_millis:
-        copyDecision?.setting === requestSettings.massLossDelay.key
+        copyDecision?.setting === clusterSettings.massLossDelay.key
           ? massLossDelayMs(state.settings)
           : (index?.settings.delayedTimeoutMs ?? 0),
       remaining_delay_in_millis: waiting?.next_try_in_ms ?? 0,
