@@ -4,31 +4,25 @@
  * appears only if its decision is NO or THROTTLE.
  */
 import type { AllocationDecision__Output } from "../../net/protocol/gen/quidditch/master/AllocationDecision.js";
+import { rules } from "../../placement/rules/rule-table.js";
+import { openSearchDeciders } from "../../placement/rules/rule.js";
 
 type Decision = AllocationDecision__Output;
 
 /**
- * OpenSearch's deciders in its order, each with the rules that correspond to it (none if it always
- * decides YES). A decision that names no rule is matched by its reason code, such as `retry_limit`.
+ * OpenSearch's deciders, each with the names of its rules (none if it always decides YES). A
+ * decision about all nodes names no rule, and is matched by its code, such as `retry_limit`.
  */
-const deciders: readonly (readonly [name: string, rulesAndCodes: readonly string[]])[] = [
-  ["max_retry", ["retry", "retry_limit", "retry_backoff", "refused"]],
-  ["replica_after_primary_active", ["primary_inactive"]],
-  ["cluster_concurrent_recoveries", []],
-  ["enable", ["enable", "allocation_disabled", "rebalance_disabled"]],
-  ["node_version", ["node_version"]],
-  ["snapshot_in_progress", []],
-  ["restore_in_progress", []],
-  ["filter", ["filter", "storage_tier"]],
-  ["same_shard", ["same_shard"]],
-  ["disk_threshold", ["disk_watermark"]],
-  ["throttling", ["throttle", "held_back", "primary_inactive"]],
-  ["shards_limit", ["shards_per_node", "max_shards"]],
-  ["awareness", ["awareness"]],
-  ["load_awareness", ["index_spread", "node_heat"]],
-  ["target_pool", []],
-  ["remote_store_migration", []],
-];
+const deciders = openSearchDeciders.map((decider) => {
+  const names = Object.entries(rules).flatMap(([name, rule]) => {
+    if (rule.openSearchName !== decider) return [];
+    const isAboutAllNodes = (rule.canAllocate ?? rule.canRebalance) !== undefined;
+    return isAboutAllNodes ? [name, ...Object.keys(rule.reasons)] : [name];
+  });
+  // OpenSearch reports an inactive primary twice.
+  const needsPrimary = decider === "replica_after_primary_active" || decider === "throttling";
+  return [decider, needsPrimary ? [...names, "primary_inactive"] : names] as const;
+});
 
 const knownNames = new Set(deciders.flatMap(([, names]) => names));
 
@@ -52,6 +46,14 @@ export function shownDeciders(decisions: readonly Decision[], withYes: boolean):
     ...found.filter(({ decision }) => withYes || decision !== "YES"),
     ...others.map((one) => shownAs(nameOf(one), one)),
   ];
+}
+
+/** Returns OpenSearch's name for the rule that forbids rebalancing with this code. */
+export function rebalanceDeciderOf(code: string): string {
+  const rule = Object.values(rules).find(
+    ({ canRebalance, reasons }) => canRebalance !== undefined && Object.hasOwn(reasons, code),
+  );
+  return rule?.openSearchName ?? code;
 }
 
 export function decisionWordOf(decision: Decision | null | undefined): ShownDecision["decision"] {

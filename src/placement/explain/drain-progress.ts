@@ -12,6 +12,7 @@ import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import { isEmptying } from "../rules/node-selection.js";
 import { type LastCopy, lostWithout } from "./last-copies.js";
 import { decideNode } from "../rules/decider.js";
+import { reasonOf } from "../rules/rule-table.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
 import { Loads } from "../view/loads.js";
@@ -218,7 +219,10 @@ class DrainCheck {
       const decision = decideNode(nodeQuestion);
       if (decision.verdict === "yes" || decision.verdict === "not_preferred") return decision;
       if (decision.verdict === "throttle") best = decision;
-      else if (best.verdict === "no" && isTemporary(nodeQuestion, decision)) {
+      else if (
+        best.verdict === "no" &&
+        reasonOf(decision.code).isTemporary?.(nodeQuestion, decision) === true
+      ) {
         best = { ...decision, verdict: "throttle" };
       } else if (best.verdict === "no") {
         best = best === initial ? decision : clearer(best, decision);
@@ -237,30 +241,6 @@ const noOtherNode: Decision = {
 function noReplacement({ replacementId }: NodeIntent): Decision {
   const text = `the replacement ${replacementId} is not registered`;
   return { verdict: "no", code: "node_replace", text };
-}
-
-/**
- * Returns true if the reason for a `no` will soon end, because copies are leaving the target node
- * or that node has not reported its shards yet.
- */
-function isTemporary(question: NodeQuestion, decision: Decision): boolean {
-  const { view, node, key, index } = question;
-  const { leaving } = view.load(node.nodeId);
-  switch (decision.code) {
-    case "node_not_reported":
-      return true;
-    case "same_shard":
-      return leaving.has(key);
-    case "max_shards":
-      return leaving.size > 0;
-    case "total_shards_per_node": {
-      if (decision.setting?.startsWith("index.") !== true) return leaving.size > 0;
-      const indexLoad = view.load(node.nodeId).indices.get(index.name);
-      return indexLoad !== undefined && indexLoad.held > indexLoad.copies;
-    }
-    default:
-      return false;
-  }
 }
 
 function leavingOf({ index, shard, copy, key, leaderStats }: CopyQuestion): LeavingCopy {

@@ -14,8 +14,9 @@ import { labelOf } from "../../state/node-attributes.js";
 import { loseCopy } from "../../state/shard-copies.js";
 import { checkedDisk, diskRoom } from "../rules/capacity.js";
 import { allAnswers, decideNode } from "../rules/decider.js";
-import { type CopyQuestion, type DeciderCode, yes } from "../rules/decision.js";
+import { type CopyQuestion, yes } from "../rules/decision.js";
 import { eligibleNodes } from "../rules/node-selection.js";
+import { reasonOf } from "../rules/rule-table.js";
 import { decideAwareness } from "../rules/spread.js";
 import { ClusterView, type IndexAndShard, shardKey } from "../view/cluster-view.js";
 import { type DiskFigures, type LeaderStats, noLeaderStats } from "../view/leader-stats.js";
@@ -40,16 +41,6 @@ const searchChecksCountMax = 20_000_000;
  * and mix the zones even if the nodes of a zone have similar IDs.
  */
 const nodeStride = 2_654_435_761;
-
-/**
- * Rejections that mean a lack of capacity. Other rejections follow from the layout of the cluster,
- * for example if each remaining node already has a copy of the shard.
- */
-const capacityCodes: ReadonlySet<DeciderCode> = new Set([
-  "disk_low_watermark",
-  "max_shards",
-  "total_shards_per_node",
-]);
 
 export interface Loss {
   /** Name of the node label that defines the zone, or empty for the loss of a single node. */
@@ -421,7 +412,8 @@ class Trial {
       this.#inputs.budget.checksCount -= 1;
       const answers = allAnswers({ ...question, node }).map(({ decision }) => decision);
       const refusals = answers.filter(({ verdict }) => verdict === "no");
-      if (refusals.every(({ code }) => capacityCodes.has(code))) reason = refusals[0]?.text;
+      if (refusals.every(({ code }) => reasonOf(code).kind === "capacity"))
+        reason = refusals[0]?.text;
       return reason !== undefined;
     });
     if (reason === undefined) return undefined;

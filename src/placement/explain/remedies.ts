@@ -15,7 +15,9 @@ import {
   primaryOf,
 } from "../../state/model.js";
 import { type Change, hypotheticalNodePrefix } from "./changes.js";
-import type { CopyQuestion, DeciderCode, Decision, NodeQuestion } from "../rules/decision.js";
+import type { CopyQuestion, Decision, NodeQuestion } from "../rules/decision.js";
+import { reasonOf } from "../rules/rule-table.js";
+import type { RemedyName } from "../rules/rule.js";
 import { attributeOf, labelOf } from "../../state/node-attributes.js";
 import { clusterSettings, forcePrefix, indexSettings } from "../../state/settings-table.js";
 
@@ -25,54 +27,35 @@ type Remedy = (question: NodeQuestion, objection: Decision) => readonly Change[]
 
 /** Returns changes of which any one may remove the rejection, or none if no change helps. */
 export function remediesFor(question: NodeQuestion, objection: Decision): readonly Change[] {
-  return remedies[objection.code]?.(question, objection) ?? [];
+  return remedies[reasonOf(objection.code).remedy](question, objection);
 }
 
-const retry: Remedy = () => [{ kind: "retry" }];
-const clearIntents: Remedy = (question) =>
-  blockingIntents(question).map(({ nodeId, kind }) => ({
-    kind: "clear_intent",
-    nodeId,
-    intent: kind,
-  }));
-const returnNode: Remedy = ({ node }) => [{ kind: "return_node", nodeId: node.nodeId }];
-const returnHolder: Remedy = (question) =>
-  lostHolders(question).map((nodeId) => ({ kind: "return_node", nodeId }));
-const switchOn: Remedy = (question, { setting: key }) =>
-  key === undefined ? [] : enableRemedies(question, key);
-
-/**
- * Rejections whose code is not listed, such as those for an existing copy or a missing capability,
- * have no remedy.
- */
-const remedies: Readonly<Partial<Record<DeciderCode, Remedy>>> = {
-  retry_limit: retry,
-  retry_backoff: retry,
-  node_drain: clearIntents,
-  node_exclude: clearIntents,
-  node_restart: clearIntents,
-  node_replace: clearIntents,
-  delayed: clearIntents,
-  max_shards: ({ node, loads }) => {
+const remedies: Readonly<Record<RemedyName, Remedy>> = {
+  none: () => [],
+  retry: () => [{ kind: "retry" }],
+  clearIntents: (question) =>
+    blockingIntents(question).map(({ nodeId, kind }) => ({
+      kind: "clear_intent",
+      nodeId,
+      intent: kind,
+    })),
+  returnNode: ({ node }) => [{ kind: "return_node", nodeId: node.nodeId }],
+  returnHolder: (question) =>
+    lostHolders(question).map((nodeId) => ({ kind: "return_node", nodeId })),
+  switchOn: (question, { setting: key }) =>
+    key === undefined ? [] : enableRemedies(question, key),
+  changeTier: (question) => [setting(question, tierSetting, question.node.attributes.storageTier)],
+  changeFilter: (question, objection) => filterRemedies(question, objection.setting ?? ""),
+  relaxAwareness: awarenessRemedies,
+  relieveDisk: diskRemedies,
+  raiseMaxShards: ({ node, loads }) => {
     const from = node.attributes.maxShards;
     const to = Math.max(from, loads.held(node.nodeId)) + 1;
     return [{ kind: "raise_max_shards", nodeId: node.nodeId, from, to }];
   },
-  node_status: returnNode,
-  refused: returnNode,
-  total_shards_per_node: raiseShardLimit,
-  storage_tier: (question) => [
-    setting(question, tierSetting, question.node.attributes.storageTier),
-  ],
-  filter: (question, objection) => filterRemedies(question, objection.setting ?? ""),
-  awareness: awarenessRemedies,
-  disk_low_watermark: diskRemedies,
-  disk_high_watermark: diskRemedies,
+  raiseShardLimit,
   // Only a limit of 0 throttles a copy permanently, so 1 is enough.
-  throttled: (question, objection) => [setting(question, objection.setting ?? "", "1")],
-  same_host: switchOn,
-  allocation_disabled: switchOn,
-  no_valid_copy: returnHolder,
+  raiseThrottle: (question, objection) => [setting(question, objection.setting ?? "", "1")],
 };
 
 /** Returns a new node that passes the rules for kinds, tiers, filters and zones. */

@@ -16,6 +16,7 @@ import {
   type Decision,
   yes,
 } from "../rules/decision.js";
+import { reasonOf } from "../rules/rule-table.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { Loads } from "../view/loads.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";
@@ -162,7 +163,7 @@ export class OperatorOrderChecker {
     const copyDecision = decideCopy(question);
     const onNode = { ...question, node };
     const answers = allAnswers(onNode);
-    if (copyDecision.verdict === "no" && !overridableDelays.includes(copyDecision.code)) {
+    if (copyDecision.verdict === "no" && reasonOf(copyDecision.code).kind !== "delay") {
       return refused(order, copyDecision.text, answers);
     }
     const decision = decideNode(onNode);
@@ -228,28 +229,14 @@ export class OperatorOrderChecker {
   }
 }
 
-const overridableDelays: readonly DeciderCode[] = ["delayed", "retry_backoff", "retry_limit"];
-
-/**
- * Rules that an order for a lost primary cannot override. If the order overrides another rule, the
- * allocator may move the copy later.
- */
-const mandatoryRules: readonly DeciderCode[] = [
-  "node_status",
-  "node_not_reported",
-  "same_shard",
-  "engine_kind",
-  "held_back",
-  "refused",
-];
-
+/** If an order for a lost primary overrides another rule, the allocator may move the copy later. */
 function mandatoryRejection(
   answers: readonly Answer[],
   kind: "stalePrimary" | "emptyPrimary",
 ): Decision | undefined {
   const isMandatory = (code: DeciderCode): boolean =>
     // Old files on the node block an empty primary, but not a stale primary, which uses them.
-    mandatoryRules.includes(code) || (kind === "emptyPrimary" && code === "stale_files");
+    reasonOf(code).kind === "mandatory" || (kind === "emptyPrimary" && code === "stale_files");
   return answers.find(({ decision }) => decision.verdict !== "yes" && isMandatory(decision.code))
     ?.decision;
 }

@@ -10,6 +10,7 @@ import { isLastResort } from "../rules/coordination.js";
 import { decideCopy, decideNode } from "../rules/decider.js";
 import { eligibleNodes } from "../rules/node-selection.js";
 import type { CopyQuestion, Decision } from "../rules/decision.js";
+import { reasonOf } from "../rules/rule-table.js";
 import { type Overload, overloadFor } from "../rules/workload.js";
 import { limits } from "../limits.js";
 import { copyCost, primaryCost } from "../view/loads.js";
@@ -205,20 +206,14 @@ function noteObjection(search: NodeSearch, decision: Decision): void {
 
 /**
  * Returns the more helpful of two reasons for a rejection. A reason that soon ends automatically is
- * the most helpful. `same_shard` is the least helpful, and next to it `engine_kind`, because no
- * setting changes them. A missing capability ranks before a lack of capacity.
+ * the most helpful.
  */
 export function clearer(one: Decision | undefined, other: Decision): Decision {
   return one === undefined || rank(other) < rank(one) ? other : one;
 }
 
 function rank({ code, isBrief }: Decision): number {
-  if (isBrief === true) return -1;
-  if (code === "same_shard") return Infinity;
-  if (code === "engine_kind") return Number.MAX_SAFE_INTEGER;
-  const order = ["no_peer_recovery", "stale_files", "refused", "max_shards", "storage_tier"];
-  const at = order.indexOf(code);
-  return at < 0 ? order.length : at;
+  return isBrief === true ? -1 : reasonOf(code).rank;
 }
 
 const noReservations: ReadonlyMap<number, string> = new Map();

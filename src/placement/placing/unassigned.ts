@@ -22,6 +22,7 @@ import { type ClusterView, shardKey, type IndexAndShard } from "../view/cluster-
 import { decideRetry } from "../rules/copy.js";
 import { type Effort, findPlace, type PlaceFound, reservePlace } from "./placement.js";
 import { decideNode } from "../rules/decider.js";
+import { rules } from "../rules/rule-table.js";
 import type { CopyQuestion } from "../rules/decision.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
@@ -271,12 +272,11 @@ function lacksCapacity({ decision }: Extract<PlaceFound, { kind: "none" }>): boo
  * Reasons for a `no` that more capacity on a node cannot remove. A shard with such a reason is
  * checked again when its record changes.
  */
-const nodeIndependentCodes: ReadonlySet<string> = new Set([
-  "no_valid_copy",
-  "primary_inactive",
-  "retry_limit",
-  "allocation_disabled",
-]);
+const nodeIndependentCodes: ReadonlySet<string> = new Set(
+  Object.values(rules).flatMap(({ canAllocate, reasons }) =>
+    canAllocate === undefined ? [] : Object.keys(reasons),
+  ),
+);
 
 function assignTo(
   { scope, key }: ShardTask,

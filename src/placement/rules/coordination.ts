@@ -4,10 +4,10 @@
  */
 import { clusterSettings } from "../../state/settings-table.js";
 import type { LeaderStats } from "../view/leader-stats.js";
-import { type CopyQuestion, type Decision, type NodeQuestion, yes } from "./decision.js";
+import { type CopyQuestion, type NodeQuestion, type SoftDecision, yes } from "./decision.js";
 
 /** A started primary waits before it moves to such a node. A new one prefers any other node. */
-export function decideCoordinationDelay({ copy, node, leaderStats }: NodeQuestion): Decision {
+export function decideCoordinationDelay({ copy, node, leaderStats }: NodeQuestion): SoftDecision {
   if (copy.role !== "primary") return yes;
   const delay = decidePrimaryOn(leaderStats, node.nodeId);
   if (delay === yes || copy.state !== "UNASSIGNED") return delay;
@@ -16,7 +16,7 @@ export function decideCoordinationDelay({ copy, node, leaderStats }: NodeQuestio
 }
 
 /** Decides whether the primary of a started shard may move to the node, or swap with its replica. */
-export function decidePrimaryOn(leaderStats: LeaderStats, nodeId: string): Decision {
+export function decidePrimaryOn(leaderStats: LeaderStats, nodeId: string): SoftDecision {
   const waitMs = leaderStats.primaryWaitMs?.(nodeId) ?? 0;
   if (waitMs <= 0) return yes;
   const text =

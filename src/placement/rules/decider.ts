@@ -1,27 +1,9 @@
 /**
- * The placement rules in the order in which they are checked. The result of a list of rules is the
- * worst of their verdicts, which are from worst to best: `no`, `throttle` (yes, but later),
- * `not_preferred` and `yes`. The allocator and the commands `shard explain` and `plan` of
- * quidditch-admin all use these lists. The costs in view/loads.ts decide between the allowed nodes.
+ * Checks the placement rules in the order of rule-table.ts. The result is the worst of their
+ * verdicts, which are from worst to best: `no`, `throttle` (yes, but later), `not_preferred` and
+ * `yes`. The allocator and the commands `shard explain` and `plan` of quidditch-admin all use these
+ * functions. The costs in view/loads.ts decide between the allowed nodes.
  */
-import {
-  decideAllowRebalance,
-  decideDelayed,
-  decideEnable,
-  decideRebalanceActive,
-  decideRebalanceEnable,
-  decideRecoverable,
-  decideRetry,
-} from "./copy.js";
-import { decideCoordinationDelay } from "./coordination.js";
-import {
-  decideDisk,
-  decideDiskRemain,
-  decideMaxShards,
-  decideNodeHeat,
-  decideShardsPerNode,
-  decideShardsPerNodeRemain,
-} from "./capacity.js";
 import {
   yes,
   type Answer,
@@ -30,82 +12,24 @@ import {
   type NodeQuestion,
   type Verdict,
 } from "./decision.js";
-import {
-  decideEngineKind,
-  decideFilter,
-  decideStorageTier,
-  decideStorageTierRemain,
-} from "./node-selection.js";
-import {
-  decideCapabilities,
-  decideNodeIntent,
-  decideNodeIntentRemain,
-  decideNodeStatus,
-  decideNodeVersion,
-  decideRefused,
-  decideStaleFiles,
-} from "./node-state.js";
-import { decideAwareness, decideIndexSpread, decideSameShard } from "./spread.js";
-import {
-  decideConcurrentRebalance,
-  decideThrottle,
-  decideThrottleBalance,
-  decideUnfencedNodeDelay,
-} from "./throttle.js";
+import { rules as table } from "./rule-table.js";
+import type { Checks } from "./rule.js";
 
-type Rule<Question> = (question: Question) => Decision;
+/** Each check with the name of its rule. */
+type Rules<Question> = readonly (readonly [name: string, rule: (question: Question) => Decision])[];
 
-/** Each rule with the name that `shard explain` shows. */
-type Rules<Question> = readonly (readonly [name: string, rule: Rule<Question>])[];
+function rulesWith<Name extends keyof Checks>(check: Name): [string, NonNullable<Checks[Name]>][] {
+  return Object.entries<Checks>(table).flatMap(([name, rule]) => {
+    const decide = rule[check];
+    return decide === undefined ? [] : [[name, decide]];
+  });
+}
 
-const copyRules: Rules<CopyQuestion> = [
-  ["recoverable", decideRecoverable],
-  ["enable", decideEnable],
-  ["retry", decideRetry],
-  ["delayed", decideDelayed],
-];
-
-/** The fastest rules come first, because the check stops at the first `no`. */
-const nodeRules: Rules<NodeQuestion> = [
-  ["node_status", decideNodeStatus],
-  ["same_shard", decideSameShard],
-  ["engine_kind", decideEngineKind],
-  ["enable", decideEnable],
-  ["node_intent", decideNodeIntent],
-  ["capabilities", decideCapabilities],
-  ["node_version", decideNodeVersion],
-  ["storage_tier", decideStorageTier],
-  ["filter", decideFilter],
-  ["max_shards", decideMaxShards],
-  ["shards_per_node", decideShardsPerNode],
-  ["stale_files", decideStaleFiles],
-  ["refused", decideRefused],
-  ["awareness", decideAwareness],
-  ["disk_watermark", decideDisk],
-  ["coordination_delay", decideCoordinationDelay],
-  ["held_back", decideUnfencedNodeDelay],
-  ["throttle", decideThrottle],
-  ["index_spread", decideIndexSpread],
-  ["node_heat", decideNodeHeat],
-];
-
-const balanceRules: Rules<NodeQuestion> = [...nodeRules, ["throttle", decideThrottleBalance]];
-
-const remainRules: Rules<NodeQuestion> = [
-  ["node_intent", decideNodeIntentRemain],
-  ["storage_tier", decideStorageTierRemain],
-  ["filter", decideFilter],
-  ["shards_per_node", decideShardsPerNodeRemain],
-  ["awareness", decideAwareness],
-  ["disk_watermark", decideDiskRemain],
-];
-
-const rebalanceRules: Rules<CopyQuestion> = [
-  ["rebalance_enable", decideRebalanceEnable],
-  ["rebalance_active", decideRebalanceActive],
-  ["allow_rebalance", decideAllowRebalance],
-  ["concurrent_rebalance", decideConcurrentRebalance],
-];
+const copyRules = rulesWith("canAllocate");
+const nodeRules = rulesWith("canPlace");
+const balanceRules = [...nodeRules, ...rulesWith("canBalanceTo")];
+const remainRules = rulesWith("canRemain");
+const rebalanceRules = rulesWith("canRebalance");
 
 /** Decides whether an unassigned copy may be placed now, regardless of the node. */
 export function decideCopy(question: CopyQuestion): Decision {
@@ -157,13 +81,13 @@ function answersOf<Question>(rules: Rules<Question>, question: Question): Answer
 }
 
 export function decisionOf(answers: readonly Answer[]): Decision {
-  let worst = yes;
+  let worst: Decision = yes;
   for (const { decision } of answers) worst = worseOf(worst, decision);
   return worst;
 }
 
 function worstOf<Question>(rules: Rules<Question>, question: Question): Decision {
-  let worst = yes;
+  let worst: Decision = yes;
   for (const [, rule] of rules) {
     worst = worseOf(worst, rule(question));
     if (worst.verdict === "no") return worst;

@@ -7,44 +7,44 @@ import type { ClusterView } from "../view/cluster-view.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import type { Loads } from "../view/loads.js";
 
-/** Reason for a decision. Metrics, health checks and scripts rely on these names. */
-export type DeciderCode =
-  | "ok"
-  | "same_shard"
-  | "same_host"
-  | "max_shards"
-  | "total_shards_per_node"
-  | "storage_tier"
-  | "filter"
-  | "awareness"
-  | "disk_low_watermark"
-  | "disk_high_watermark"
-  | "node_drain"
-  | "node_exclude"
-  | "node_restart"
-  | "node_replace"
-  | "node_version"
-  | "node_status"
-  | "node_not_reported"
-  | "no_peer_recovery"
-  | "engine_kind"
-  | "stale_files"
-  | "refused"
-  | "held_back"
-  | "coordination_delay"
-  | "throttled"
-  | "allocation_disabled"
-  | "rebalance_disabled"
-  | "rebalance_not_allowed"
-  | "shard_not_active"
-  | "moved_recently"
-  | "index_spread"
-  | "node_heat"
-  | "no_valid_copy"
-  | "primary_inactive"
-  | "retry_backoff"
-  | "retry_limit"
-  | "delayed";
+/**
+ * The codes of each rule (rule-table.ts), by the name that `shard explain` shows. Metrics, health
+ * checks and scripts rely on these names.
+ */
+export interface RuleCodes {
+  recoverable: "no_valid_copy" | "primary_inactive";
+  node_status: "node_status" | "node_not_reported";
+  same_shard: "same_shard" | "same_host";
+  engine_kind: "engine_kind";
+  enable: "allocation_disabled";
+  retry: "retry_backoff" | "retry_limit";
+  delayed: "delayed";
+  node_intent: "node_drain" | "node_exclude" | "node_restart" | "node_replace";
+  capabilities: "no_peer_recovery";
+  node_version: "node_version";
+  storage_tier: "storage_tier";
+  filter: "filter";
+  max_shards: "max_shards";
+  shards_per_node: "total_shards_per_node";
+  stale_files: "stale_files";
+  refused: "refused";
+  awareness: "awareness";
+  disk_watermark: "disk_low_watermark" | "disk_high_watermark";
+  coordination_delay: "coordination_delay";
+  held_back: "held_back";
+  throttle: "throttled";
+  index_spread: "index_spread";
+  node_heat: "node_heat";
+  rebalance_enable: "rebalance_disabled";
+  rebalance_active: "shard_not_active";
+  allow_rebalance: "rebalance_not_allowed";
+  concurrent_rebalance: "throttled";
+}
+
+export type RuleName = keyof RuleCodes;
+
+/** Reason for a decision. `moved_recently` applies only to planned moves (workload.ts). */
+export type DeciderCode = "ok" | "moved_recently" | RuleCodes[RuleName];
 
 /**
  * From best to worst. `not_preferred`: yes, if no other node is better. `throttle`: yes, but later.
@@ -52,8 +52,8 @@ export type DeciderCode =
  */
 export type Verdict = "yes" | "not_preferred" | "throttle" | "no";
 
-export interface Decision {
-  readonly verdict: Verdict;
+export interface Decision<V extends Verdict = Verdict> {
+  readonly verdict: V;
   readonly code: DeciderCode;
   /** Explanation for operators, or empty for `yes`. */
   readonly text: string;
@@ -65,8 +65,11 @@ export interface Decision {
   readonly isBrief?: true;
 }
 
+/** Decision of a rule that never rejects a copy. */
+export type SoftDecision = Decision<Exclude<Verdict, "no">>;
+
 /** The only decision object with the verdict `yes`, so that callers can test for it with `===`. */
-export const yes: Decision = { verdict: "yes", code: "ok", text: "" };
+export const yes: Decision<"yes"> = { verdict: "yes", code: "ok", text: "" };
 
 export interface Answer {
   readonly decider: string;

@@ -7,7 +7,7 @@ import { counted } from "../../base/counted.js";
 import { allocationSettings } from "../../state/allocation-settings.js";
 import { hasCapability, primaryOf, type ShardRecord } from "../../state/model.js";
 import { clusterSettings } from "../../state/settings-table.js";
-import { yes, type CopyQuestion, type Decision, type NodeQuestion } from "./decision.js";
+import { yes, type CopyQuestion, type NodeQuestion, type SoftDecision } from "./decision.js";
 
 const incomingSetting = clusterSettings.nodeIncomingRecoveries.key;
 const outgoingSetting = clusterSettings.nodeOutgoingRecoveries.key;
@@ -20,7 +20,7 @@ const rebalanceSetting = clusterSettings.clusterConcurrentRebalance.key;
  * cluster. New primaries have a separate limit, because no data is copied for them. Replicas of a
  * new shard that are created empty have no limit.
  */
-export function decideThrottle(question: NodeQuestion): Decision {
+export function decideThrottle(question: NodeQuestion): SoftDecision {
   const { loads, copy, view, shard } = question;
   const { nodeId } = question.node;
   const limits = allocationSettings(view.state.settings);
@@ -60,7 +60,7 @@ function isEmptyReplica({ copy, shard, node }: NodeQuestion): boolean {
  * receiving node and on the sending node: a large copy can take hours to move, and an unassigned
  * copy must not wait for it. If a node has only one slot, moves may use it.
  */
-export function decideThrottleBalance({ node, loads, view, shard }: NodeQuestion): Decision {
+export function decideThrottleBalance({ node, loads, view, shard }: NodeQuestion): SoftDecision {
   const limits = allocationSettings(view.state.settings);
   const incomingLimit = limits.nodeIncomingRecoveries;
   if (needsLastSlot(loads.incoming(node.nodeId), incomingLimit)) {
@@ -74,7 +74,7 @@ export function decideThrottleBalance({ node, loads, view, shard }: NodeQuestion
   return yes;
 }
 
-export function decideConcurrentRebalance({ view, loads }: CopyQuestion): Decision {
+export function decideConcurrentRebalance({ view, loads }: CopyQuestion): SoftDecision {
   const limit = allocationSettings(view.state.settings).clusterConcurrentRebalance;
   const isUnlimited = limit < 0;
   const movesCount = loads.relocations();
@@ -94,7 +94,7 @@ export function decideUnfencedNodeDelay({
   index,
   copy,
   leaderStats,
-}: NodeQuestion): Decision {
+}: NodeQuestion): SoftDecision {
   const { nodeId } = node;
   const place = { nodeId, indexName: index.name, allocationId: copy.allocationId };
   const atMs = leaderStats.unfencedUntilMs(place);
@@ -119,12 +119,12 @@ function copies(count: number): string {
   return counted(count, "copy", "copies");
 }
 
-function reserveSlot(nodeId: string, setting: string, limit: number): Decision {
+function reserveSlot(nodeId: string, setting: string, limit: number): SoftDecision {
   const reason = `${nodeId} reserves its last recovery slot for unassigned copies`;
   return throttle(reason, setting, limit);
 }
 
-function throttle(reason: string, setting: string, limit: number): Decision {
+function throttle(reason: string, setting: string, limit: number): SoftDecision {
   const text = `${reason} [${setting}=${String(limit)}]`;
   return { verdict: "throttle", code: "throttled", text, setting };
 }

@@ -62,6 +62,8 @@ export class PlannedCluster {
   readonly heat: Map<string, NodeHeat> = new Map<string, NodeHeat>();
   readonly sizes: Map<string, number> = new Map<string, number>();
   readonly silent: Set<string> = new Set<string>();
+  /** Nodes that have rejected the first shard of the index i0. */
+  readonly refusing: Set<string> = new Set<string>();
   settings: Readonly<Record<string, string>> = {};
   nowMs = 0;
   #ids = 0;
@@ -290,6 +292,8 @@ export class PlannedCluster {
       ...noLeaderStats,
       nowMs: this.nowMs,
       isReady: (nodeId) => this.nodes.has(nodeId) && !this.silent.has(nodeId),
+      isRefused: (nodeId, { indexName, shard }) =>
+        indexName === "i0" && shard === 0 && this.refusing.has(nodeId),
       disk: (nodeId) => this.disks.get(nodeId),
       heat: (nodeId) => this.heat.get(nodeId),
       shardBytes: (key) => this.sizes.get(key) ?? 0,
@@ -301,6 +305,9 @@ export class PlannedCluster {
     yield* feedOfState(this.state, this.nowMs);
     for (const nodeId of this.nodes.keys()) yield* this.knownOf(nodeId);
     for (const [key, bytes] of this.sizes) yield bytesItem(key, bytes);
+    for (const nodeId of this.refusing) {
+      yield { kind: "refusal", nodeId, indexName: "i0", shard: 0, isRefused: true };
+    }
     return undefined;
   }
 

@@ -94,6 +94,12 @@ export function mixedCluster(random: Random, kinds: Kinds = [undefined]): Planne
     if (random.below(8) === 0) cluster.setIntent(kind, nodeId, pick(random, nodeIds));
   }
   if (random.below(3) === 0) cluster.lose(pick(random, nodeIds));
+  if (random.below(4) === 0) cluster.refusing.add(pick(random, nodeIds));
+  if (random.below(4) === 0) {
+    const node = pick(random, [...cluster.nodes.values()]);
+    const dangling = [{ indexName: "i0", indexUuid: "deleted", shard: 0 }];
+    cluster.nodes.set(node.nodeId, { ...node, dangling });
+  }
   return cluster;
 }
 

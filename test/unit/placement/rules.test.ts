@@ -19,7 +19,9 @@ import type {
   NodeQuestion,
   Verdict,
 } from "../../../src/placement/rules/decision.js";
+import { reasonOf, rules } from "../../../src/placement/rules/rule-table.js";
 import type { NodeHeat } from "../../../src/placement/view/leader-stats.js";
+import { clusterSettings, indexSettings } from "../../../src/state/settings-table.js";
 import { nodeOffline } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 import {
@@ -72,9 +74,25 @@ describe("all rules", () => {
       ...names(allAnswers(askNode(cluster, "n1", { slot: 0 }))),
       ...names(allAnswers(askNode(cluster, "n1", { slot: 1 }))),
     ]);
-    expect(asked.size).toBeGreaterThan(20);
+    expect([...asked].sort()).toEqual(Object.keys(rules).sort());
     const tests = filesOf(new URL("test/unit/placement/rules/", root), ".test.ts");
     expect(tests).toEqual([...asked].map(testOf).sort());
+  });
+
+  it("every routing setting belongs to a rule", () => {
+    const used = new Set(Object.values(rules).flatMap(({ settings }) => settings));
+    const unused = [...Object.values(clusterSettings), ...Object.values(indexSettings)].filter(
+      (row) => row.key.includes(".routing.") && row.isStoredOnly !== true && !used.has(row),
+    );
+    expect(unused, "add these to `settings` of their rule in rule-table.ts").toEqual([]);
+  });
+
+  it("rules that share a code state the same facts about it", () => {
+    for (const { reasons } of Object.values(rules)) {
+      for (const [code, reason] of Object.entries(reasons)) {
+        expect(reasonOf(code as DeciderCode), code).toEqual(reason);
+      }
+    }
   });
 
   it("an unhindered copy is let through by every rule", () => {

@@ -17,7 +17,7 @@ import { isJsonObject } from "../../../base/canonical-json.js";
 import { keysOf } from "../../../base/large-json.js";
 import { shown } from "../body.js";
 import { contentError, flagField, integerField, textField } from "../content-fields.js";
-import { shownDeciders, decisionWordOf } from "../deciders.js";
+import { shownDeciders, decisionWordOf, rebalanceDeciderOf } from "../deciders.js";
 import { RestError } from "../errors.js";
 import type { NodeFiguresById } from "../figures.js";
 import { attributesOf, knownNodes, soleNode, type ListedNode } from "../node-list.js";
@@ -311,17 +311,10 @@ function startedBody(copy: CopyExplanation__Output, explainContext: ExplainConte
   };
 }
 
-const decidersByCode: Readonly<Record<string, string>> = {
-  rebalance_disabled: "enable",
-  rebalance_not_allowed: "cluster_rebalance",
-  shard_not_active: "rebalance_only_when_active",
-  throttled: "concurrent_rebalance",
-};
-
 function rebalanceBody(copyDecision: Decision | null, state: ClusterState): object {
   const word = decisionWordOf(copyDecision);
   if (copyDecision === null || word === "YES") return { can_rebalance_cluster: "yes" };
-  const decider = decidersByCode[copyDecision.code] ?? copyDecision.code;
+  const decider = rebalanceDeciderOf(copyDecision.code);
   const decisions = [{ decider, decision: word, explanation: copyDecision.text }];
   const { allowRebalance } = allocationSettings(state.settings);
   if (copyDecision.code === "shard_not_active" && allowRebalance === "indices_all_active") {

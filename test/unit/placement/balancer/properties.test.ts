@@ -8,12 +8,15 @@ import { assertDefined } from "../../../../src/base/assert.js";
 import { createRandom } from "../../../../src/base/random.js";
 import { ClusterView, shardKey } from "../../../../src/placement/view/cluster-view.js";
 import {
+  allAnswers,
+  copyAnswers,
   decideCopy,
   decideNode,
   decideRebalance,
   decideRemain,
 } from "../../../../src/placement/rules/decider.js";
 import type { CopyQuestion } from "../../../../src/placement/rules/decision.js";
+import { rules } from "../../../../src/placement/rules/rule-table.js";
 import { Loads } from "../../../../src/placement/view/loads.js";
 import type { DesiredMove } from "../../../../src/placement/balancer/planner-port.js";
 import { Planner } from "../../../../src/placement/balancer/planner.js";
@@ -33,10 +36,23 @@ const allSeedsCount = 300;
 const seedsCount = casesCount({ all: allSeedsCount, fast: 40 });
 /** Several seconds of work, many times as long on a busy machine. */
 const patient = { timeout: 120_000 };
+const threeKinds = [undefined, "sqlite-1", "other-1"];
+
+it("the random clusters exercise every rule that the planner checks", patient, () => {
+  const checked = Object.entries(rules).filter(([, { planner }]) => planner === "checks");
+  const missing = new Set(checked.map(([name]) => name));
+  // The comparison of plans and rules below uses the same clusters.
+  for (let seed = 1; seed <= 2 * seedsCount && missing.size > 0; seed += 1) {
+    const cluster = mixedCluster(createRandom(seed), threeKinds);
+    for (const name of new Judge(cluster).decisiveRules()) missing.delete(name);
+  }
+  const advice = "make `mixedCluster` (random-clusters.ts) create a case for these rules";
+  expect([...missing], advice).toEqual([]);
+});
 
 describe.each([
   ["one kind of node", [undefined]],
-  ["three kinds of nodes", [undefined, "sqlite-1", "other-1"]],
+  ["three kinds of nodes", threeKinds],
 ])("in any cluster with %s", patient, (_, engineKinds) => {
   it("each move is one that the deciders let through", () => {
     const kinds = new Map<string, number>();
@@ -325,6 +341,21 @@ class Judge {
       .filter(({ copy }) => copy.state === "UNASSIGNED")
       .filter((question) => decideCopy(question).verdict === "yes" && this.#hasPlace(question))
       .map(nameOf);
+  }
+
+  /** Yields the rules that object to a copy or a node that no other rule rejects. */
+  *decisiveRules(): Generator<string, undefined> {
+    const nodes = [...this.#cluster.nodes.values()];
+    for (const question of this.#questions()) {
+      const onNodes = nodes.map((node) => allAnswers({ ...question, node }));
+      for (const answers of [copyAnswers(question), ...onNodes]) {
+        const objections = answers.filter(({ decision }) => decision.verdict !== "yes");
+        const rejections = objections.filter(({ decision }) => decision.verdict === "no");
+        if (rejections.length > 1) continue;
+        for (const { decider } of rejections.length === 1 ? rejections : objections) yield decider;
+      }
+    }
+    return undefined;
   }
 
   *#questions(): Generator<CopyQuestion, undefined> {
