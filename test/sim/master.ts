@@ -25,6 +25,7 @@ import { failureOf } from "../../src/host/exit.js";
 import { type OpenedWal, openInlineWal } from "../../src/storage/wal/wal.js";
 import { openLog } from "../../src/storage/wal/recovery.js";
 import type { WalOptions } from "../../src/storage/wal/engine.js";
+import { FakeTransport } from "../support/cluster/fake-transport.js";
 import type { NetworkCall } from "../support/devnode/node-network.js";
 import { doubtEvents } from "../support/doubt-events.js";
 import { mustMakeLine } from "../support/log-lines.js";
@@ -32,7 +33,7 @@ import type { DirectCall } from "../support/api/direct-service.js";
 import { DiskCrash, MemoryDisk, type CrashStyle } from "../support/storage/memory-disk.js";
 import { bootIdPath, processDisk, type DiskConditions, type ProcessDisk } from "./disk.js";
 import { Lane, type ClockFaults } from "./lane.js";
-import { SimTransport, type SimNetwork } from "./network.js";
+import type { SimNetwork } from "./network.js";
 import type { Routes } from "./routes.js";
 import type { RaftChecker } from "./raft-checker.js";
 import { drawText, pick, streamOf } from "./seeded.js";
@@ -85,7 +86,7 @@ export interface MasterDeps {
 interface Process {
   readonly lane: Lane;
   readonly random: Random;
-  transport: SimTransport | undefined;
+  transport: FakeTransport | undefined;
   member: RaftMember | undefined;
   controller: Controller | undefined;
   /** The API as data nodes call it. */
@@ -157,7 +158,7 @@ export class SimMaster {
     return this.#options;
   }
 
-  get transport(): SimTransport | undefined {
+  get transport(): FakeTransport | undefined {
     return this.#process?.transport;
   }
 
@@ -452,7 +453,7 @@ export class SimMaster {
         openWal: (options) => this.#openWal(process, disk, options),
         createTransport: (options, handlers) => {
           const deps = { network: this.#deps.network, lane, place: this.place };
-          process.transport = new SimTransport(options, handlers, deps);
+          process.transport = new FakeTransport(options, handlers, deps);
           return process.transport;
         },
         ...this.moreDeps(parts, disk.disk),

@@ -3,7 +3,7 @@
  * such a member. If the member takes part all the same, with peers that have no such record, an
  * exception of the guarantees applies, and Raft promises nothing until the next revival.
  */
-import type { SimTransport } from "../network.js";
+import type { FakeTransport } from "../../support/cluster/fake-transport.js";
 import { streamOf } from "../seeded.js";
 import type { RaftMachine } from "../site/raft-machine.js";
 import type { Site } from "../site/site.js";
@@ -61,7 +61,7 @@ export class OldCopies {
     if (machine.standing()?.role === "leader") this.#onUndetected(transport);
   }
 
-  #onHeard(place: number, sender: SimTransport): void {
+  #onHeard(place: number, sender: FakeTransport): void {
     const witnesses = this.#witnesses.get(sender.options.memberId);
     if (witnesses === undefined) return;
     const receiver = this.#site.machines[place];
@@ -74,7 +74,7 @@ export class OldCopies {
     this.#onUndetected(sender);
   }
 
-  #onUndetected({ handlers, place, options }: SimTransport): void {
+  #onUndetected({ handlers, place, options }: FakeTransport): void {
     // From now on, the copy can pass the positions that members out of its reach have recorded.
     this.#witnesses.get(options.memberId)?.clear();
     const incarnationId = handlers.describeData().lineage?.incarnationId ?? 0;

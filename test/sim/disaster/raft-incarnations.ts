@@ -3,8 +3,7 @@
  * An exception of the guarantees covers an older master until its first contact with that one.
  */
 import type { ClusterState } from "../../../src/state/model.js";
-import type { Lane } from "../lane.js";
-import type { SimTransport } from "../network.js";
+import type { FakeTransport } from "../../support/cluster/fake-transport.js";
 import type { RaftMachine } from "../site/raft-machine.js";
 import type { SiteMaster } from "../site/site-master.js";
 import type { Site } from "../site/site.js";
@@ -31,7 +30,7 @@ export class Incarnations {
   readonly #announced = new Map<number, Restart>();
   readonly #begun = new Map<number, Restart | undefined>([[original.id, undefined]]);
   /** For each process, the incarnation in which it has had contact with a newer one. */
-  readonly #contacted = new WeakMap<Lane, number>();
+  readonly #contacted = new WeakMap<FakeTransport["lane"], number>();
   #lastChosen = { atMs: -Infinity, term: 0 };
   #hadWrongClock = false;
   #isOver = false;
@@ -120,7 +119,7 @@ export class Incarnations {
     return this.isOld(master) && contactedIn !== this.#observe(master)?.id;
   }
 
-  #onContact(receiver: SimTransport, sender: SimTransport): void {
+  #onContact(receiver: FakeTransport, sender: FakeTransport): void {
     const [own, other] = [receiver, sender].map((transport) => {
       const machine = this.#site.machines[transport.place];
       return machine?.transport === transport ? this.#observe(machine) : undefined;

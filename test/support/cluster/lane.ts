@@ -21,6 +21,14 @@ export class Lane {
     };
   }
 
+  get isRunning(): boolean {
+    return this.#state === "running";
+  }
+
+  get hasEnded(): boolean {
+    return this.#state === "ended";
+  }
+
   /** Calls back now, when the member is resumed, or never. */
   run(callback: () => void): void {
     if (this.#state === "running") callback();

@@ -28,8 +28,9 @@ import {
 } from "./budgeted.js";
 import { mustMakeLine } from "../log-lines.js";
 import { ManualClock } from "../api/manual-clock.js";
+import { FakeTransport } from "./fake-transport.js";
 import { Lane } from "./lane.js";
-import { MemoryNetwork, MemoryTransport } from "./network.js";
+import { MemoryNetwork } from "./network.js";
 
 /** What a test may choose. */
 export interface ClusterOptions {
@@ -47,7 +48,7 @@ interface Running {
   readonly member: RaftMember;
   readonly lane: Lane;
   /** Another one once the member has become another one. */
-  transport: MemoryTransport;
+  transport: FakeTransport;
   /** How joining ended. */
   readonly joined: Promise<void>;
 }
@@ -127,7 +128,7 @@ export class SimCluster {
     return this.#at(at).joined;
   }
 
-  transport(at: number): MemoryTransport {
+  transport(at: number): FakeTransport {
     return this.#at(at).transport;
   }
 
@@ -273,7 +274,7 @@ export class SimCluster {
     deps: Partial<OpenDeps> = {},
   ): Promise<void> {
     const lane = new Lane(this.clock);
-    let transport: MemoryTransport | undefined;
+    let transport: FakeTransport | undefined;
     const disk: Disk = { ...createDisk(), freeBytes: () => this.freeBytes.get(at) ?? 2 ** 40 };
     const opening = RaftMember.open(
       { ...this.#memberOptions(at), ...more },
@@ -305,8 +306,8 @@ export class SimCluster {
             }),
           ),
         createTransport: (options, handlers) => {
-          const deps = { network: this.network, lane, clock: this.clock };
-          transport = new MemoryTransport(options, handlers, deps);
+          const deps = { network: this.network, lane, place: at };
+          transport = new FakeTransport(options, handlers, deps);
           const running = this.#running[at];
           if (running?.lane === lane) running.transport = transport;
           return transport;

@@ -14,7 +14,8 @@ import { dataPaths } from "../../../../src/storage/data-directory.js";
 import { SnapshotStore } from "../../../../src/storage/snapshot/snapshot-store.js";
 import { openInlineWal } from "../../../../src/storage/wal/wal.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
-import { MemoryNetwork, MemoryTransport } from "../../../support/cluster/network.js";
+import { FakeTransport } from "../../../support/cluster/fake-transport.js";
+import { MemoryNetwork } from "../../../support/cluster/network.js";
 import { Lane } from "../../../support/cluster/lane.js";
 import { ManualClock } from "../../../support/api/manual-clock.js";
 import { MemoryDisk } from "../../../support/storage/memory-disk.js";
@@ -63,7 +64,7 @@ function depsOn(disk: MemoryDisk, clock = new ManualClock()): OpenDeps {
       return openInlineWal({ ...wal, disk, monotonicMs: () => 0 });
     },
     createTransport: (transport, handlers) =>
-      new MemoryTransport(transport, handlers, { network, lane, clock }),
+      new FakeTransport(transport, handlers, { network, lane, place: 0 }),
   };
 }
 

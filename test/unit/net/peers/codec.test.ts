@@ -9,7 +9,7 @@ import { frameMessagesMax, membersCountMax } from "../../../../src/net/peers/lim
 import type { ForwardProposalRequest__Output } from "../../../../src/net/protocol/gen/quidditch/raft/ForwardProposalRequest.js";
 import type { RaftMessage } from "../../../../src/net/protocol/gen/quidditch/raft/RaftMessage.js";
 import { wire } from "../../../../src/net/protocol/load.js";
-import { throughWire } from "../../../support/cluster/network.js";
+import { throughWire } from "../../../support/cluster/through-wire.js";
 import { anyMessage, comparable } from "../../../support/net/peers/messages.js";
 
 /** Wire messages as they come from a socket. */

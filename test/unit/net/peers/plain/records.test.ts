@@ -20,7 +20,7 @@ import {
   isPlain,
   type PlainRecord,
 } from "../../../../../src/net/peers/plain/records.js";
-import { throughWire } from "../../../../support/cluster/network.js";
+import { throughWire } from "../../../../support/cluster/through-wire.js";
 import { anyMessage } from "../../../../support/net/peers/messages.js";
 
 const ends = { from: 1, to: 2 };

@@ -1,0 +1,326 @@
+/** The transport of one process on a `FakeNetwork`. It applies the real rules of `greeting.ts`. */
+import { assertDefined } from "../../../src/base/assert.js";
+import { MasterError } from "../../../src/base/errors.js";
+import type { Clock } from "../../../src/base/clock.js";
+import type { MemberId, Message } from "../../../src/raft/types.js";
+import {
+  answerAdminister,
+  answerFetchSnapshot,
+  answerForward,
+  answerProbe,
+  type Receiver,
+  rejectHello,
+  reportRefusal,
+} from "../../../src/net/peers/greeting.js";
+import type { GrpcTransportOptions } from "../../../src/net/peers/transport.js";
+import type {
+  AdministerCall,
+  AdministerResult,
+  ClusterPeers,
+  ForwardRequest,
+  ForwardResult,
+  PeerAddress,
+  PeerFacts,
+  PeerHandlers,
+  PeerSet,
+  ProbeAnswer,
+  ProbeNotice,
+  Refusal,
+  SnapshotId,
+  StateReport,
+  Transport,
+} from "../../../src/net/peers/types.js";
+import type { FakeNetwork } from "./fake-network.js";
+import {
+  callThroughWire,
+  probeThroughWire,
+  reportThroughWire,
+  resultThroughWire,
+} from "./through-wire.js";
+
+/** Maximum time for which the receiver of a snapshot waits for the next chunk. */
+const chunkTimeoutMs = 3000;
+
+/** The process that owns a transport. Its callbacks wait while it is paused. */
+interface HostProcess {
+  readonly clock: Clock;
+  readonly isRunning: boolean;
+  readonly hasEnded: boolean;
+  readonly run: (callback: () => void) => void;
+  readonly soon: (callback: () => void) => void;
+}
+
+export class FakeTransport implements Transport {
+  readonly options: GrpcTransportOptions;
+  readonly handlers: PeerHandlers;
+  readonly lane: HostProcess;
+  readonly place: number;
+  readonly #network: FakeNetwork;
+  /** Peers whose hello was accepted. */
+  readonly #greeted = new Set<FakeTransport>();
+  /** Addresses of connected peers that the membership does not list. */
+  readonly #guests = new Map<MemberId, string>();
+  /** Addresses at which members were last seen. They can differ from the recorded ones. */
+  readonly #moved = new Map<MemberId, string>();
+  /** Processes of a newer incarnation, to which no connection is open. */
+  readonly #rejectedBy = new WeakSet<FakeTransport>();
+  #cluster: ClusterPeers | undefined;
+  #dropped = 0;
+
+  constructor(
+    options: GrpcTransportOptions,
+    handlers: PeerHandlers,
+    deps: { readonly network: FakeNetwork; readonly lane: HostProcess; readonly place: number },
+  ) {
+    this.options = options;
+    this.handlers = handlers;
+    this.#network = deps.network;
+    this.lane = deps.lane;
+    this.place = deps.place;
+  }
+
+  listen(): Promise<number> {
+    this.#network.add(this);
+    return Promise.resolve(1);
+  }
+
+  join(cluster: ClusterPeers): void {
+    this.#cluster = cluster;
+    this.#network.onJoined(cluster);
+    this.#connectEagerly();
+  }
+
+  setPeers(peers: PeerSet): void {
+    const { clusterUuid } = assertDefined(this.#cluster, "peers are those of a cluster");
+    this.#cluster = { clusterUuid, ...peers };
+    for (const other of [...this.#greeted]) {
+      const { memberId } = other.options;
+      if (!peers.removed.includes(memberId)) continue;
+      this.#greeted.delete(other);
+      this.#refuse(other, { code: "removed" });
+    }
+    for (const { memberId } of peers.members) this.#guests.delete(memberId);
+    for (const memberId of peers.removed) this.#guests.delete(memberId);
+    this.#connectEagerly();
+  }
+
+  send(all: readonly Message[]): void {
+    const messages = this.#network.onSend(this, all);
+    // Consecutive messages to one receiver form one frame.
+    for (let from = 0; from < messages.length;) {
+      const to = assertDefined(messages[from], "a message").to;
+      let end = from + 1;
+      while (messages[end]?.to === to) end += 1;
+      const frame = messages.slice(from, end);
+      this.#toPeer(to, (other) => {
+        other.handlers.onMessages(this.#network.onReceive(this, other, frame));
+      });
+      from = end;
+    }
+  }
+
+  sendReport(report: StateReport): void {
+    for (const memberId of this.#peerIds) {
+      const received = this.#encoded(report, reportThroughWire);
+      this.#toPeer(memberId, (other) => {
+        other.handlers.onReport(this.options.memberId, received);
+      });
+    }
+  }
+
+  async forward(to: MemberId, request: ForwardRequest, timeoutMs: number): Promise<ForwardResult> {
+    const lost = (): MasterError => new MasterError("leader_lost", "the leader did not answer");
+    const address = this.#addressOf(to);
+    if (address === undefined) throw lost();
+    this.#network.onForward(request);
+    return this.#network.call(this, {
+      kind: "forward",
+      address,
+      timeoutMs,
+      lost,
+      serve: (other) => answerForward(this.#clusterUuid, request, other.#receiver),
+    });
+  }
+
+  async administer(address: string, call: AdministerCall): Promise<AdministerResult> {
+    const result = await this.#network.call(this, {
+      kind: "administer",
+      address,
+      timeoutMs: call.budgetMs + 500,
+      lost: () => new MasterError("leader_lost", `no answer from ${address}`),
+      serve: (other) => answerAdminister(this.#encoded(call, callThroughWire), other.#receiver),
+    });
+    return this.#encoded(result, resultThroughWire);
+  }
+
+  async probe(address: string, timeoutMs: number, notice: ProbeNotice = {}): Promise<ProbeAnswer> {
+    const { other, answer } = await this.#network.call(this, {
+      kind: "probe",
+      address,
+      timeoutMs,
+      lost: () => new MasterError("internal", `no answer from ${address}`),
+      serve: (receiver) => {
+        if (notice.sender !== undefined) this.#network.onContact(receiver, this);
+        return Promise.resolve({
+          other: receiver,
+          answer: answerProbe(notice, receiver.#receiver),
+        });
+      },
+    });
+    if (notice.sender !== undefined && answer.members.length > 0)
+      this.#network.onContact(this, other);
+    return this.#encoded(answer, probeThroughWire);
+  }
+
+  async *fetchSnapshot(from: MemberId, snapshot: SnapshotId): AsyncIterable<Uint8Array> {
+    const lost = (): MasterError => new MasterError("internal", "the connection broke");
+    const address = this.#addressOf(from);
+    if (address === undefined) throw lost();
+    const call = { address, timeoutMs: chunkTimeoutMs, lost };
+    const chunks = await this.#network.call(this, {
+      ...call,
+      kind: "openSnapshot",
+      serve: (other) => {
+        const opened = answerFetchSnapshot(this.#clusterUuid, snapshot, other.#receiver);
+        if (opened === undefined) throw new MasterError("internal", "no such snapshot");
+        return Promise.resolve(opened[Symbol.asyncIterator]());
+      },
+    });
+    this.#network.onSnapshotOpened();
+    for (;;) {
+      const next = await this.#network.call(this, {
+        ...call,
+        kind: "readSnapshot",
+        serve: () => chunks.next(),
+      });
+      if (next.done === true) return;
+      yield next.value.slice();
+    }
+  }
+
+  factsOf(member: MemberId): PeerFacts | undefined {
+    if (member === this.options.memberId) return this.options;
+    const address = this.#addressOf(member);
+    return address === undefined ? undefined : this.#network.at(address)?.options;
+  }
+
+  connectedAt(member: MemberId): string | undefined {
+    const address = this.#addressOf(member);
+    if (!this.#network.hasSearches || address === undefined) return address;
+    const other = this.#network.at(address);
+    if (other?.options.memberId !== member || this.#rejectedBy.has(other)) return undefined;
+    return other.#cluster?.removed.includes(this.options.memberId) === false ? address : undefined;
+  }
+
+  onFound({ memberId, address }: PeerAddress): void {
+    const isRemoved = this.#cluster?.removed.includes(memberId) === true;
+    this.#moved.set(memberId, address);
+    if (isRemoved) return;
+    if (this.#addressOf(memberId) === undefined) this.#guests.set(memberId, address);
+    // A real link connects at once, so an idle member also finds out that it was removed.
+    this.#toPeer(memberId, () => undefined);
+  }
+
+  stats(): { readonly droppedMessages: number; readonly connectedPeers: number } {
+    return { droppedMessages: this.#dropped, connectedPeers: 0 };
+  }
+
+  close(): Promise<void> {
+    this.#network.remove(this, true);
+    return Promise.resolve();
+  }
+
+  /** The process of `other` ended: its connections were reset. */
+  onGone(other: FakeTransport): void {
+    const { memberId } = other.options;
+    const isKnown = this.#addressOf(memberId) !== undefined;
+    this.#greeted.delete(other);
+    this.#guests.delete(memberId);
+    this.#network.onGone(this.place, memberId);
+    if (isKnown && this.#cluster !== undefined) this.handlers.onPeerLost(memberId);
+  }
+
+  #toPeer(to: MemberId, arrive: (other: FakeTransport) => void): void {
+    const address = this.#addressOf(to);
+    const other = address === undefined ? undefined : this.#network.at(address);
+    if (other === undefined) {
+      this.#dropped += 1;
+      if (this.#network.refusesFrame()) {
+        this.lane.soon(() => {
+          this.handlers.onUnreachable(to);
+        });
+      }
+      return;
+    }
+    this.#network.deliver(this, other, () => {
+      if (this.#connect(other, to)) arrive(other);
+    });
+  }
+
+  #connectEagerly(): void {
+    if (!this.#network.options.connectsEagerly) return;
+    for (const memberId of this.#peerIds) this.#toPeer(memberId, () => undefined);
+  }
+
+  /** Sends the hello, once for each process. Returns true if `other` has accepted it. */
+  #connect(other: FakeTransport, to: MemberId): boolean {
+    if (other.options.memberId === to && other.#greeted.has(this)) return true;
+    const refusal = other.#greet(this, to);
+    if (refusal === undefined) other.#greeted.add(this);
+    else other.#refuse(this, refusal, to);
+    return refusal === undefined;
+  }
+
+  #refuse(
+    other: FakeTransport,
+    refusal: Pick<Refusal, "code" | "newer">,
+    as: MemberId = this.options.memberId,
+  ): void {
+    this.#network.deliver(this, other, () => {
+      reportRefusal({ memberId: as, address: this.options.peerAddress }, refusal, other.handlers);
+    });
+  }
+
+  #encoded<T>(value: T, throughWire: (value: T) => T): T {
+    return this.#network.options.encodesCalls ? throughWire(value) : value;
+  }
+
+  get #peerIds(): MemberId[] {
+    const members = this.#cluster?.members ?? [];
+    return members.map(({ memberId }) => memberId).filter((id) => id !== this.options.memberId);
+  }
+
+  get #clusterUuid(): string {
+    return this.#cluster?.clusterUuid ?? "";
+  }
+
+  get #receiver(): Receiver {
+    const { memberId: selfId } = this.options;
+    return { selfId, cluster: this.#cluster, guests: this.#guests, handlers: this.handlers };
+  }
+
+  #greet(from: FakeTransport, to: MemberId): Refusal | undefined {
+    const { memberId } = from.options;
+    const hello = {
+      ...from.options,
+      ...from.handlers.describeData(),
+      clusterUuid: from.#clusterUuid,
+      to,
+      seenAddress: "",
+    };
+    if (this.#cluster !== undefined) this.#network.onContact(this, from);
+    const refusal = rejectHello(hello, this.#receiver);
+    if (refusal?.code === "superseded") from.#rejectedBy.add(this);
+    if (refusal !== undefined) return refusal;
+    const isMember = this.#cluster?.members.some((member) => member.memberId === memberId) === true;
+    (isMember ? this.#moved : this.#guests).set(memberId, from.options.peerAddress);
+    return undefined;
+  }
+
+  #addressOf(member: MemberId): string | undefined {
+    const known = this.#cluster?.members.find((other) => other.memberId === member);
+    if (known === undefined) return this.#guests.get(member);
+    const seenAt = this.#moved.get(member) ?? known.address;
+    return this.#network.at(seenAt)?.options.memberId === member ? seenAt : known.address;
+  }
+}

@@ -1,0 +1,55 @@
+/** Each function encodes a value of the peer protocol as the real transport does, and decodes it. */
+import { assertDefined } from "../../../src/base/assert.js";
+import type { Message } from "../../../src/raft/types.js";
+import { decodeMessages, encodeMessage } from "../../../src/net/peers/message-codec.js";
+import {
+  decodeAdminister,
+  decodeAdministered,
+  decodeProbe,
+  decodeReport,
+  encodeAdminister,
+  encodeAdministered,
+  encodeProbe,
+  encodeReport,
+} from "../../../src/net/peers/member-codec.js";
+import type {
+  AdministerCall,
+  AdministerResult,
+  ProbeAnswer,
+  StateReport,
+} from "../../../src/net/peers/types.js";
+import { wire } from "../../../src/net/protocol/load.js";
+
+export function throughWire(messages: readonly Message[]): Message[] {
+  const { Stream } = wire.PeerService.service;
+  const bytes = Stream.requestSerialize({ messages: messages.map(encodeMessage) });
+  const frame = Stream.requestDeserialize(bytes);
+  return decodeMessages(frame.messages);
+}
+
+export function reportThroughWire(report: StateReport): StateReport {
+  const { Stream } = wire.PeerService.service;
+  const bytes = Stream.requestSerialize({ report: encodeReport(report) });
+  return decodeReport(
+    assertDefined(Stream.requestDeserialize(bytes).report ?? undefined, "the report"),
+  );
+}
+
+export function probeThroughWire(answer: ProbeAnswer): ProbeAnswer {
+  const { Probe } = wire.PeerService.service;
+  return decodeProbe(Probe.responseDeserialize(Probe.responseSerialize(encodeProbe(answer))));
+}
+
+export function callThroughWire(call: AdministerCall): AdministerCall {
+  const { Administer } = wire.PeerService.service;
+  return decodeAdminister(
+    Administer.requestDeserialize(Administer.requestSerialize(encodeAdminister(call))),
+  );
+}
+
+export function resultThroughWire(result: AdministerResult): AdministerResult {
+  const { Administer } = wire.PeerService.service;
+  return decodeAdministered(
+    Administer.responseDeserialize(Administer.responseSerialize(encodeAdministered(result))),
+  );
+}
