@@ -28,8 +28,8 @@ export interface Outcome {
   readonly simulatedMs: number;
   readonly eventsCount: number;
   readonly counts: ReadonlyMap<string, number>;
-  /** Faults, commands and log lines in order, if the mode records them. */
-  readonly timeline?: readonly string[];
+  /** Faults, commands and log lines in order. Empty if the mode does not record them. */
+  readonly timeline: readonly string[];
 }
 
 /** Everything about a run that is known before it begins. */

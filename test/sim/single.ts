@@ -24,7 +24,7 @@ export async function runSingle(options: SimArguments, seed: number): Promise<nu
     const to = `m${String(via % config.mastersCount)}, i${String(key % config.indicesCount)}`;
     write([`  request ${String(no)} at ${Math.round(atMs)} ms: ${kind} at ${to}`]);
   }
-  write((await mode.simulate(seed, dropped)).timeline ?? []);
+  write((await mode.simulate(seed, dropped)).timeline);
   const report = await runSeed(seed, { dropped, isTwice: true, mode });
   write(formatCounts(new Map(report.counts), mode.required));
   const { violation, traceHash, simulatedMs, cpuMs, eventsCount } = report;

@@ -3,11 +3,9 @@
  * write, delete and read under faults. Their history must be linearizable, and all copies must end
  * with the same documents.
  */
-import { createHash } from "node:crypto";
-
 import { featureVersionMax } from "../../../src/state/versions.js";
-import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 import { contentOf } from "../../support/node-library/memory-engine.js";
+import { openCluster } from "../controller-run.js";
 import type { Outcome, SimMode } from "../mode.js";
 import { exponential, pick, streamOf } from "../seeded.js";
 import {
@@ -42,7 +40,7 @@ export const documentsMode: SimMode = {
 async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Outcome> {
   const { config, plan } = drawDocuments(seed, faultKinds);
   const scene = await openScene(seed, config);
-  const { findings, timeline, cluster } = scene;
+  const { findings } = scene;
   const history: History = [];
   const clients = Array.from({ length: clientsCount }, (_, number) =>
     clientOf(scene, { number, random: streamOf(seed, `client ${number}`), history }),
@@ -60,7 +58,7 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   for (const client of clients) request(() => runUntil(scene, client, startMs + config.stormMs));
   for (const fault of plan.faults.filter(({ no }) => !dropped.has(no))) {
     const waitMs = Math.max(0, startMs + fault.atMs - scene.nowMs);
-    if (await cluster.clock.passUntil(() => findings.isFailed(), waitMs)) break;
+    if (await scene.pass(waitMs)) break;
     runFault(scene, fault.kind, async () =>
       faultActions[fault.kind]?.(scene, fault, { burst, write }),
     );
@@ -69,14 +67,7 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   await until(scene, "the requests end", () => requestsCount + scene.faultsCount === 0);
   await finish(scene, clients, history);
   checkHistory(findings, history);
-  return {
-    violation: findings.first,
-    traceHash: createHash("sha256").update(timeline.join("\n")).digest("hex").slice(0, 16),
-    simulatedMs: scene.nowMs,
-    eventsCount: timeline.length + history.length,
-    counts: scene.coverage.counts,
-    timeline,
-  };
+  return scene.outcome(history.length);
 }
 
 function clientOf(scene: Scene, own: Pick<ClientSetup, "number" | "random" | "history">): Client {
@@ -100,12 +91,8 @@ async function runUntil(scene: Scene, client: Client, endMs: number): Promise<vo
 }
 
 async function openScene(seed: number, config: DocumentsConfig): Promise<Scene> {
-  const cluster = await DevNodeCluster.withNodes(seed, 0);
+  const cluster = await openCluster(seed);
   const { clock, plane } = cluster;
-  // Times in the state are whole numbers.
-  clock.wallMs = () => 1_700_000_000_000 + Math.floor(clock.monotonicMs());
-  plane.useClock(clock);
-  plane.cluster.isThorough = false;
   cluster.weather = { delayMsMax: config.delayMsMax, lostOf1000: 0 };
   const scene = new Scene(cluster, config);
   plane.watch(undefined, {
@@ -131,9 +118,8 @@ async function openScene(seed: number, config: DocumentsConfig): Promise<Scene> 
 }
 
 async function until(scene: Scene, what: string, holds: () => boolean): Promise<void> {
-  const { cluster, findings } = scene;
-  const hasEnded = await cluster.clock.passUntil(() => findings.isFailed() || holds(), settleMsMax);
-  findings.expect(hasEnded, "liveness", () => `waited in vain until ${what}`);
+  const hasEnded = await scene.pass(settleMsMax, holds);
+  scene.findings.expect(hasEnded, "liveness", () => `waited in vain until ${what}`);
 }
 
 /** The operator only retries copies that have failed too often. */

@@ -3,8 +3,7 @@
  * read. Then the faults end, and the cluster must accept writes, also after all masters restart.
  */
 import { assertDefined } from "../../../src/base/assert.js";
-import { isolated } from "../guard.js";
-import type { ModeName, Outcome, SimMode } from "../mode.js";
+import type { ModeName, SimMode } from "../mode.js";
 import { drawPlan, type Request } from "../plan.js";
 import { streamOf } from "../seeded.js";
 import { requestKinds } from "./aimed-faults.js";
@@ -46,12 +45,7 @@ export function modeOf(
       const stays = ({ no }: { readonly no: number }): boolean => !dropped.has(no);
       const rest = { faults: plan.faults.filter(stays), requests: plan.requests.filter(stays) };
       const site = new Site(seed, config);
-      return isolated(
-        () => new SiteSimulation(site, parts).run(rest),
-        (label) => {
-          site.findings.add("isolation", label);
-        },
-      );
+      return site.execute(() => new SiteSimulation(site, parts).run(rest));
     },
   };
 }
@@ -94,7 +88,7 @@ class SiteSimulation {
       this.#parts.some(({ expectsExit }) => expectsExit?.(master, exit) === true);
   }
 
-  async run(plan: SitePlan): Promise<Outcome> {
+  async run(plan: SitePlan): Promise<void> {
     const site = this.#site;
     const { world } = site;
     const founder = this.#parts.find(({ found }) => found !== undefined);
@@ -104,26 +98,14 @@ class SiteSimulation {
       if (site.nodes.count > 0) this.#checkNodes();
       if (founder === undefined) this.#found();
     });
-    for (const step of plan.faults) {
-      world.after(step.atMs, () => {
-        this.#schedule(step);
-      });
-    }
-    for (const request of plan.requests) {
-      world.after(request.atMs, () => {
-        site.clients.send(request);
-      });
-    }
+    site.schedule(plan.faults, (step) => {
+      this.#schedule(step);
+    });
+    site.schedule(plan.requests, (request) => {
+      site.clients.send(request);
+    });
     await site.pass(site.config.stormMs);
     await this.#calm();
-    return {
-      violation: site.findings.first,
-      traceHash: world.trace.digest(),
-      simulatedMs: world.nowMs,
-      eventsCount: world.eventsCount,
-      counts: site.coverage.counts,
-      timeline: site.timeline,
-    };
   }
 
   #found(): void {

@@ -9,13 +9,9 @@ import type { RequestFault } from "../../support/kubernetes/model-client.js";
 import { ModelServer } from "../../support/kubernetes/model-server.js";
 import { DataNodes } from "../data-nodes.js";
 import type { KubernetesMasterDeps } from "../kubernetes/master.js";
-import { type ClockFaults, epochWallMs } from "../lane.js";
+import { epochWallMs } from "../lane.js";
 import type { Exit, MasterDeps } from "../master.js";
-import { SimNetwork } from "../network.js";
-import { Routes } from "../routes.js";
-import { between, streamOf } from "../seeded.js";
-import { Coverage, Findings } from "../violation.js";
-import { World } from "../world.js";
+import { WorldRun } from "../world-run.js";
 import { firstPodPlace, machinesCount, type SiteConfig } from "./config.js";
 import { EntryChecker } from "./entry-checker.js";
 import { History } from "./history.js";
@@ -27,16 +23,9 @@ import type { MasterCall, SiteContext, WriteKind } from "./site-context.js";
 import type { SiteMaster } from "./site-master.js";
 import { Triggers } from "./triggers.js";
 
-export class Site implements SiteContext {
-  readonly seed: number;
-  readonly config: SiteConfig;
-  readonly world: World = new World();
-  readonly coverage: Coverage = new Coverage();
+export class Site extends WorldRun<SiteConfig> implements SiteContext {
   readonly triggers: Triggers = new Triggers();
-  readonly timeline: string[] = [];
-  readonly findings: Findings;
   readonly server: ModelServer;
-  readonly network: SimNetwork;
   readonly nodes: DataNodes;
   readonly history: History;
   readonly entries: EntryChecker = new EntryChecker(this);
@@ -75,32 +64,13 @@ export class Site implements SiteContext {
   #newest: { readonly version: number; readonly home: Home };
 
   constructor(seed: number, config: SiteConfig) {
-    this.seed = seed;
-    this.config = config;
+    super(seed, config);
     this.#newest = { version: 0, home: config.startsOn };
-    const { world, coverage } = this;
-    const findings = new Findings(
-      () => world.nowMs,
-      () => {
-        world.stop();
-      },
-    );
-    this.findings = findings;
+    const { world, findings, coverage, network, routes } = this;
     this.history = new History(findings);
     this.server = new ModelServer(() => epochWallMs + Math.floor(world.nowMs));
-    const { latencyMinMs, latencyMeanMs, lossRate, repeatRate, overtakes } = config;
-    const conditions = {
-      latencyMinMs,
-      latencyMeanMs,
-      lossRate,
-      repeatRate,
-      overtakes,
-      extraDelayMs: 0,
-    };
-    const network = new SimNetwork({ world, coverage, random: streamOf(seed, "wire"), conditions });
     network.hasSearches = true;
-    this.network = network;
-    const shared = { seed, world, findings, coverage, network, routes: new Routes(network) };
+    const shared = { seed, world, findings, coverage, network, routes };
     const machinePlaces = Array.from({ length: machinesCount }, (_, at) => at);
     const podPlaces = Array.from({ length: config.podsCount }, (_, at) => firstPodPlace + at);
     const masterAddresses = [...machinePlaces, ...podPlaces].map(
@@ -127,26 +97,8 @@ export class Site implements SiteContext {
     this.masters = [...this.machines, ...this.pods];
   }
 
-  drawClock(place: number): ClockFaults {
-    const { driftMax } = this.config;
-    const random = streamOf(this.seed, `clock ${String(place)}`);
-    const rate = 1 + between(random, -driftMax, driftMax);
-    return { rate, wallOffsetMs: random.below(2000) - 1000 };
-  }
-
-  /** Adds a line to the timeline that `--seed` prints. */
-  note(text: string): void {
-    this.timeline.push(`${(this.world.nowMs / 1000).toFixed(3)} ${text}`);
-  }
-
   noteMessage(master: SiteMaster, message: string): void {
     this.messages.set(master, (this.messages.get(master) ?? new Set<string>()).add(message));
-  }
-
-  /** Runs the world for this time, or until a check fails. */
-  pass(durationMs: number): Promise<void> {
-    if (this.findings.isFailed()) return Promise.resolve();
-    return this.world.run(this.world.nowMs + durationMs, () => this.#check());
   }
 
   /** False for a master without a cluster, or with the empty one that pods found before a move. */
@@ -278,8 +230,7 @@ export class Site implements SiteContext {
     for (const listener of this.onEnded) listener(place);
   }
 
-  /** Checks the masters that the last event has touched. */
-  #check(): boolean {
+  protected check(): boolean {
     for (const place of this.#touched) {
       const machine = this.machines[place];
       const pod = this.pods[place - firstPodPlace];

@@ -6,7 +6,6 @@ import type { FindingsReport } from "../../../src/api/findings/report.js";
 import { ShardAdvisor } from "../../../src/api/findings/shard-advice.js";
 import type { LocalApi } from "../../../src/api/grpc/local-api.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
-import { pause } from "../../../src/host/pause.js";
 import { danglingOn } from "../../../src/state/absence.js";
 import type { Command } from "../../../src/state/commands.js";
 import type {
@@ -19,10 +18,9 @@ import type { DirectCall, DirectCaller } from "../../support/api/direct-service.
 import { serviceOf } from "../../support/cli/simulated-admin.js";
 import type { Acknowledged, DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 import { monitorOf } from "../../support/devnode/simulated-findings.js";
+import { ControllerRun } from "../controller-run.js";
 import type { Fault } from "../plan.js";
-import type { Traps } from "../replication/node-events.js";
 import { pick } from "../seeded.js";
-import { Coverage, Findings } from "../violation.js";
 import type { SystemConfig } from "./config.js";
 import { Delays } from "./delays.js";
 import { Kinds } from "./kinds.js";
@@ -47,19 +45,13 @@ export function stepOf(fault: Fault<string>): Step {
   return { ...fault, random: createRandom(fault.who) };
 }
 
-export class Scene {
-  readonly cluster: DevNodeCluster;
-  readonly config: SystemConfig;
-  readonly findings: Findings;
-  readonly coverage: Coverage = new Coverage();
-  readonly timeline: string[] = [];
+export class Scene extends ControllerRun<SystemConfig> {
   readonly machines: Machines;
   readonly masters: Masters = new Masters(this);
   readonly memory: Memory = new Memory(this);
   readonly delays: Delays = new Delays(this);
   readonly clients: LibraryClients = new LibraryClients(this);
   readonly kinds: Kinds = new Kinds(this);
-  readonly traps: Traps = new Map();
   readonly excuses: Excuse[] = [];
   /** By shard, as `uuid/number`: documents that are written until this time may be lost. */
   readonly #excusedUntilMs = new Map<string, number>();
@@ -79,24 +71,11 @@ export class Scene {
   #explainingMonitor: FindingsMonitor | undefined;
 
   constructor(cluster: DevNodeCluster, config: SystemConfig) {
-    this.cluster = cluster;
-    this.config = config;
-    this.findings = new Findings(
-      () => this.nowMs,
-      () => undefined,
-    );
+    super(cluster, config);
     this.machines = new Machines(this);
     this.#service = serviceOf(cluster, {
       capacities: () => Promise.resolve(this.memory.capacities),
     });
-  }
-
-  get state(): ClusterState {
-    return this.cluster.plane.cluster.state;
-  }
-
-  get nowMs(): number {
-    return this.cluster.clock.monotonicMs();
   }
 
   get hasLeader(): boolean {
@@ -106,14 +85,6 @@ export class Scene {
   /** True if a leader still has this state. */
   isAt(state: ClusterState): boolean {
     return this.hasLeader && this.state === state;
-  }
-
-  note(text: string): void {
-    this.timeline.push(`${(this.nowMs / 1000).toFixed(3)} ${text}`);
-  }
-
-  wait(delayMs: number): Promise<void> {
-    return pause(this.cluster.clock, delayMs);
   }
 
   /** Starts work that ends while time passes. An error is a violation. */

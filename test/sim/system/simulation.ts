@@ -2,11 +2,9 @@
  * The mode `system`: the real controller, placement, findings, rollout and data nodes under
  * faults, with a careless operator. The masters are one state in memory, whose leader changes.
  */
-import { createHash } from "node:crypto";
-
 import { requestMsMax } from "../../../src/node-library/replication/limits.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
-import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
+import { openCluster } from "../controller-run.js";
 import type { Outcome, SimMode } from "../mode.js";
 import { chance, pick, streamOf } from "../seeded.js";
 import { followAdvice, requiredOfAdvice } from "./advice.js";
@@ -78,11 +76,11 @@ export const systemMode: SimMode = {
 async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Outcome> {
   const { config, plan } = drawSystem(seed, choices, libraryChoices);
   const scene = await openScene(seed, config);
-  const { cluster, findings, coverage, timeline } = scene;
+  const { cluster, findings } = scene;
   const startMs = scene.nowMs;
   writeUntil(scene, streamOf(seed, "writes"), startMs + config.stormMs);
   for (const fault of plan.faults.filter(({ no }) => !dropped.has(no))) {
-    if (await pass(scene, Math.max(0, startMs + fault.atMs - scene.nowMs))) break;
+    if (await scene.pass(Math.max(0, startMs + fault.atMs - scene.nowMs))) break;
     scene.stepsCount += 1;
     scene.run(fault.kind, () => allActions[fault.kind]?.(scene, stepOf(fault)));
     if (fault.no % 3 === 0) scene.run("status", () => checkStatus(scene));
@@ -91,23 +89,12 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   if (!findings.isFailed()) await finish(scene, seed);
   scene.clients.checkHistories();
   rolloutOf(scene)?.kill();
-  return {
-    violation: findings.first,
-    traceHash: createHash("sha256").update(timeline.join("\n")).digest("hex").slice(0, 16),
-    simulatedMs: scene.nowMs,
-    eventsCount: timeline.length + cluster.plane.proposed.length,
-    counts: coverage.counts,
-    timeline,
-  };
+  return scene.outcome(cluster.plane.proposed.length);
 }
 
 async function openScene(seed: number, config: SystemConfig): Promise<Scene> {
-  const cluster = await DevNodeCluster.withNodes(seed, 0);
-  const { clock, plane } = cluster;
-  // Times in the state are whole numbers.
-  clock.wallMs = () => 1_700_000_000_000 + Math.floor(clock.monotonicMs());
-  plane.useClock(clock);
-  plane.cluster.isThorough = false;
+  const cluster = await openCluster(seed);
+  const { clock } = cluster;
   const scene = new Scene(cluster, config);
   scene.coverage.count("command: cluster.init");
   watch(scene);
@@ -173,13 +160,9 @@ function tend(scene: Scene, round: number, removedId: string): void {
   scene.run("status", () => checkStatus(scene));
 }
 
-function pass({ cluster, findings }: Scene, ms: number): Promise<boolean> {
-  return cluster.clock.passUntil(() => findings.isFailed(), ms);
-}
-
 /** In half of the runs, a node dies for good while an index is created. Then the drill follows. */
 async function finish(scene: Scene, seed: number): Promise<void> {
-  const { machines, findings, config, cluster } = scene;
+  const { machines, findings, config } = scene;
   const random = streamOf(seed, "the end");
   const victim = pick(random, machines.ids);
   scene.note("the faults end");
@@ -195,7 +178,7 @@ async function finish(scene: Scene, seed: number): Promise<void> {
     await followAdvice(scene, stepOf(step));
     isDone = true;
   });
-  const hasEnded = await cluster.clock.passUntil(() => isDone || findings.isFailed(), drillMsMax);
+  const hasEnded = await scene.pass(drillMsMax, () => isDone);
   findings.expect(hasEnded, "liveness", () => `the drill ${config.drill} does not end`);
   await settle(scene, 2, "");
 }
@@ -215,7 +198,7 @@ async function settle(scene: Scene, roundsCountMin: number, removedId: string): 
   const { machines, findings } = scene;
   let open: string[] = [];
   for (let round = 1, version = -1; round <= roundsCountMax; round += 1) {
-    if (await pass(scene, roundMs)) return;
+    if (await scene.pass(roundMs)) return;
     tend(scene, round, removedId);
     open = scene.state.version === version ? openWork(scene) : ["the version still rises"];
     ({ version } = scene.state);
