@@ -1,5 +1,5 @@
 /**
- * Runs every known bug until the simulator finds it, and prints how soon, and which check it was.
+ * Runs each mutant until the simulator finds it. Prints the number of seeds and the failed check.
  */
 import type { SimArguments } from "./arguments.js";
 import type { SeedReport } from "./batch.js";
@@ -8,18 +8,18 @@ import { coreMutants } from "./mutants/core-mutants.js";
 import type { Mutant } from "./mutants/mutant.js";
 import { startWorker } from "./workers.js";
 
-/** How the search for one went. */
+/** The result for one mutant. */
 interface Row {
   readonly mutant: Mutant;
   /** Seeds that were run. */
   readonly seedsCount: number;
-  /** The check that found it; undefined = nobody did. */
+  /** The check that found the mutant, or undefined if none did. */
   readonly checker: string | undefined;
   readonly seed: number;
   readonly cpuMs: number;
 }
 
-/** Runs those of one mode; returns the exit code. */
+/** Runs the mutants of one mode. Returns the exit status. */
 export async function runMutants(options: SimArguments): Promise<number> {
   const waiting = allMutants
     .filter(({ mode = "raft", alsoMode }) => [mode, alsoMode].includes(options.mode))
@@ -75,19 +75,18 @@ async function runSeeds(args: readonly string[]): Promise<SeedReport[]> {
   return reports;
 }
 
-const header: string = row(["mutant", "pitfall", "seeds", "budget", "found by"]);
+const header: string = row(["mutant", "seeds", "budget", "found by"]);
 
 function lineOf({ mutant, seedsCount, checker, seed, cpuMs }: Row): string {
-  const { name, pitfall, seedsMax } = mutant;
+  const { name, seedsMax } = mutant;
   const found = checker === undefined ? "NOT FOUND" : `${checker} (seed ${String(seed)})`;
   const seconds = `${(cpuMs / 1000).toFixed(1)} s`;
-  return row([name, String(pitfall), String(seedsCount), String(seedsMax), `${found}, ${seconds}`]);
+  return row([name, String(seedsCount), String(seedsMax), `${found}, ${seconds}`]);
 }
 
-function row([name, pitfall, seeds, budget, found]: readonly string[]): string {
+function row([name, seeds, budget, found]: readonly string[]): string {
   return [
     (name ?? "").padEnd(36),
-    (pitfall ?? "").padStart(7),
     (seeds ?? "").padStart(6),
     (budget ?? "").padStart(7),
     `  ${found ?? ""}`,

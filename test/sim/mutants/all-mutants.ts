@@ -1,4 +1,4 @@
-/** Every known bug that has to be found. */
+/** All mutants that the simulator must find. */
 import { chartMutants } from "./chart-mutants.js";
 import { coreMutants } from "./core-mutants.js";
 import { incarnationMutants } from "./incarnation-mutants.js";
@@ -11,7 +11,6 @@ import { replicationMutants } from "./replication-mutants.js";
 import { shellMutants } from "./shell-mutants.js";
 import { systemMutants } from "./system-mutants.js";
 
-/** See the file comment. */
 export const allMutants: readonly Mutant[] = [
   ...shellMutants,
   ...raftMutants,

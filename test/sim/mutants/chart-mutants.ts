@@ -4,7 +4,7 @@ import type { Mutant } from "./mutant.js";
 const steps = "kubernetes/hooks/master-steps.ts";
 const changes = "kubernetes/hooks/master-changes.ts";
 
-const bugs: readonly Omit<Mutant, "pitfall" | "mode">[] = [
+const bugs: readonly Omit<Mutant, "mode">[] = [
   {
     name: "job-deletes-a-workload-during-a-move",
     file: changes,
@@ -49,5 +49,4 @@ const bugs: readonly Omit<Mutant, "pitfall" | "mode">[] = [
 export const chartMutants: readonly Mutant[] = bugs.map((bug) => ({
   ...bug,
   mode: "chart",
-  pitfall: 0,
 }));

@@ -1,7 +1,7 @@
 /** Known bugs around old copies of a disk, revivals and restores. */
 import type { Mutant } from "./mutant.js";
 
-const shared = { pitfall: 0, mode: "disaster" } as const;
+const shared = { mode: "disaster" } as const;
 
 export const incarnationMutants: readonly Mutant[] = [
   {

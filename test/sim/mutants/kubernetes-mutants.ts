@@ -6,7 +6,7 @@ import type { Mutant } from "./mutant.js";
 
 const folder = "kubernetes/log";
 
-const bugs: readonly Omit<Mutant, "mode" | "pitfall">[] = [
+const bugs: readonly Omit<Mutant, "mode">[] = [
   {
     name: "kube-conflict-counts-as-written",
     file: `${folder}/log-ring.ts`,
@@ -79,9 +79,7 @@ const bugs: readonly Omit<Mutant, "mode" | "pitfall">[] = [
   },
 ];
 
-/** See the file comment. */
 export const kubernetesMutants: readonly Mutant[] = bugs.map((bug) => ({
   ...bug,
   mode: "kubernetes",
-  pitfall: 0,
 }));

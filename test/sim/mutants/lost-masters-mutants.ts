@@ -3,11 +3,9 @@ import type { Mutant } from "./mutant.js";
 
 const mode = "lost-masters";
 
-/** See the file comment. */
 export const lostMastersMutants: readonly Mutant[] = [
   {
     name: "spare-that-is-behind-gets-a-vote",
-    pitfall: 0,
     mode,
     foundBy: "complete log of new voters",
     file: "cluster/raft/membership/replacement.ts",
@@ -17,7 +15,6 @@ export const lostMastersMutants: readonly Mutant[] = [
   },
   {
     name: "absences-count-on-after-a-change",
-    pitfall: 0,
     mode,
     foundBy: "pause between changes",
     file: "cluster/raft/membership/member-watch.ts",
@@ -27,7 +24,6 @@ export const lostMastersMutants: readonly Mutant[] = [
   },
   {
     name: "live-voter-loses-its-vote",
-    pitfall: 0,
     mode,
     foundBy: "absent members only",
     file: "cluster/raft/membership/replacement.ts",
@@ -41,7 +37,6 @@ export const lostMastersMutants: readonly Mutant[] = [
   },
   {
     name: "two-voters-are-left",
-    pitfall: 0,
     mode,
     foundBy: "enough voters",
     file: "cluster/raft/membership/replacement.ts",
@@ -52,7 +47,6 @@ export const lostMastersMutants: readonly Mutant[] = [
   },
   {
     name: "late-check-counts-all-seconds",
-    pitfall: 0,
     mode,
     foundBy: "absent members only",
     file: "cluster/raft/membership/leader-admin.ts",
@@ -68,7 +62,6 @@ export const lostMastersMutants: readonly Mutant[] = [
   },
   {
     name: "erased-member-keeps-its-id",
-    pitfall: 0,
     mode,
     foundBy: "erased disk",
     file: "cluster/raft/recovery/data-trust.ts",
@@ -80,7 +73,6 @@ export const lostMastersMutants: readonly Mutant[] = [
   },
   {
     name: "cluster-is-founded-without-delay",
-    pitfall: 0,
     mode,
     foundBy: "one cluster",
     file: "cluster/raft/recovery/existing-cluster.ts",
@@ -90,7 +82,6 @@ export const lostMastersMutants: readonly Mutant[] = [
   },
   {
     name: "replacement-adds-a-voter",
-    pitfall: 0,
     mode,
     foundBy: "voters replaced",
     file: "cluster/raft/membership/membership-rules.ts",

@@ -1,7 +1,7 @@
 /** Known bugs of moves, takeovers and rewrites. Each splits the cluster, loses a write or stops it. */
 import type { Mutant } from "./mutant.js";
 
-const bugs: readonly Omit<Mutant, "pitfall">[] = [
+export const moveMutants: readonly Mutant[] = [
   {
     name: "takeover-decides-before-it-waits",
     mode: "move",
@@ -264,5 +264,3 @@ const bugs: readonly Omit<Mutant, "pitfall">[] = [
     seedsMax: 400,
   },
 ];
-
-export const moveMutants: readonly Mutant[] = bugs.map((bug) => ({ ...bug, pitfall: 0 }));

@@ -1,6 +1,6 @@
 /**
- * Known bugs, one or two lines each, put into the product's source while the simulator loads it. They
- * prove that the simulator would find them; the product itself contains nothing of it.
+ * A mutant is a known bug of one or two lines, which is inserted while the simulator loads the
+ * source. Mutants prove that the simulator finds such bugs. The product does not contain them.
  */
 import { readFileSync } from "node:fs";
 import { registerHooks } from "node:module";
@@ -14,12 +14,9 @@ interface Substitution {
   readonly replace: string;
 }
 
-/** A bug. */
 export interface Mutant extends Substitution {
   readonly name: string;
-  /** Its number in the list of pitfalls that the simulator has to catch; 0 = not in the list. */
-  readonly pitfall: number;
-  /** Which runs find it; absent = those of masters over Raft. */
+  /** The mode that must find it. The default is `raft`. */
   readonly mode?: ModeName;
   /** A second mode that must find it. */
   readonly alsoMode?: ModeName;
@@ -38,7 +35,7 @@ export type Mutation = Pick<Mutant, "name" | "file" | "find" | "replace" | "also
 
 const sourceRoot = new URL("../../../src/", import.meta.url);
 
-/** The file's source with the bug, or what is wrong with the mutant. */
+/** Returns the source with the bug, or the reason why the mutant does not apply. */
 export function mutate(mutant: Mutation, source: string): { source: string } | { problem: string } {
   let mutated = source;
   for (const { find, replace } of [mutant, ...(mutant.also === undefined ? [] : [mutant.also])]) {

@@ -85,7 +85,6 @@ const bugs: readonly Bug[] = [
 export const replicationMutants: readonly Mutant[] = bugs.map((bug) => ({
   ...bug,
   file: `node-library/${bug.file}`,
-  pitfall: 0,
   mode: "documents",
   seedsMax: 600,
 }));

@@ -4,35 +4,34 @@
  */
 import type { Mutant } from "./mutant.js";
 
-/** See the file comment. */
 export const shellMutants: readonly Mutant[] = [
   {
+    // A crash can lose a vote or an entry that the member has confirmed.
     name: "driver-replies-before-disk",
-    pitfall: 9,
     file: "cluster/raft/replica/driver.ts",
     find: "    const messages = ready.sendAfterPersist;\n",
     replace: "    this.#send(ready.sendAfterPersist);\n    const messages: Message[] = [];\n",
     seedsMax: 10,
   },
   {
+    // A sync also confirms the next batch, which a crash can still lose.
     name: "driver-counts-unsynced-as-durable",
-    pitfall: 12,
     file: "cluster/raft/replica/driver.ts",
     find: "mark > seq && !isEmpty",
     replace: "mark > seq + 1 && !isEmpty",
     seedsMax: 20,
   },
   {
+    // A power loss drops entries that were reported as durable.
     name: "wal-batch-not-synced",
-    pitfall: 9,
     file: "storage/wal/writer.ts",
     find: 'openFile(path, "durable")',
     replace: 'openFile(path, "readWrite")',
     seedsMax: 50,
   },
   {
+    // A vote without entries is not written, so the member can vote twice after a restart.
     name: "wal-vote-left-out",
-    pitfall: 10,
     file: "storage/wal/record.ts",
     find: "voteFrom: group === 0 ? batch.hardState : undefined,",
     replace: "voteFrom: group === 0 && entries.length > 0 ? batch.hardState : undefined,",
@@ -40,7 +39,6 @@ export const shellMutants: readonly Mutant[] = [
   },
   {
     name: "wal-commit-in-the-last-record-only",
-    pitfall: 0,
     alsoMode: "lost-masters",
     foundBy: "membership commits on disk",
     file: "storage/wal/record.ts",
@@ -49,32 +47,32 @@ export const shellMutants: readonly Mutant[] = [
     seedsMax: 200,
   },
   {
+    // A power loss can remove a new segment with its synced entries.
     name: "wal-segment-name-not-synced",
-    pitfall: 36,
     file: "storage/wal/segment.ts",
     find: "    yield (disk) => disk.syncDirectory(this.#directory);\n",
     replace: "",
     seedsMax: 100,
   },
   {
+    // A restart finds a gap between the snapshot and the log.
     name: "wal-deletes-needed-segments",
-    pitfall: 36,
     file: "storage/wal/writer.ts",
     find: "if (segment.highestLogIndex > this.#state.floorLogIndex) break;",
     replace: "if (segment.highestLogIndex > this.#state.floorLogIndex + 20) break;",
     seedsMax: 50,
   },
   {
+    // A crash between the two steps leaves neither the entries nor the snapshot.
     name: "snapshot-after-compaction",
-    pitfall: 36,
     file: "cluster/raft/persistence/persistence.ts",
     find: "    const bytes = await this.#write(state);\n",
     replace: "    wal.truncatePrefix(logIndex);\n    const bytes = await this.#write(state);\n",
     seedsMax: 400,
   },
   {
+    // A power loss can damage the snapshot after the log was compacted.
     name: "snapshot-not-synced",
-    pitfall: 36,
     file: "storage/snapshot/snapshot-store.ts",
     find:
       '    assert(this.#isOpen, "a snapshot is completed once");\n    try {\n' +
@@ -85,16 +83,16 @@ export const shellMutants: readonly Mutant[] = [
     seedsMax: 400,
   },
   {
+    // A restart applies uncommitted entries, which a leader can still replace.
     name: "restore-commits-what-is-there",
-    pitfall: 36,
     file: "cluster/raft/persistence/restore.ts",
     find: "Math.max(Math.min(hardState.commit, last), machine.logIndex)",
     replace: "Math.max(last, machine.logIndex)",
     seedsMax: 100,
   },
   {
+    // After a restart, the member can vote again in the same term.
     name: "restore-forgets-vote",
-    pitfall: 10,
     file: "cluster/raft/persistence/restore.ts",
     find: "known ? hardState :",
     replace: "known ? { term: hardState.term, vote: noMember } :",
@@ -102,7 +100,6 @@ export const shellMutants: readonly Mutant[] = [
   },
   {
     name: "proposal-tag-not-checked",
-    pitfall: 0,
     file: "cluster/raft/replica/proposals.ts",
     find: "    if (this.#appendedTags.has(tag)) return { accepted: true };\n",
     replace: "",
@@ -110,7 +107,6 @@ export const shellMutants: readonly Mutant[] = [
   },
   {
     name: "proposal-offered-before-decided",
-    pitfall: 0,
     file: "cluster/raft/replica/proposals.ts",
     find: "        if (this.#route?.leader()?.epoch !== call.epoch) continue;\n",
     replace: "",
@@ -118,31 +114,30 @@ export const shellMutants: readonly Mutant[] = [
   },
   {
     name: "proposal-hidden-counts-as-lost",
-    pitfall: 0,
     file: "cluster/raft/replica/proposals.ts",
     find: 'if (call.epoch !== 0) finish(call, { kind: "hidden" });',
     replace: 'if (call.epoch !== 0) finish(call, { kind: "lost" });',
     seedsMax: 300,
   },
   {
+    // The read misses committed writes that the member has not applied yet.
     name: "read-before-applied",
-    pitfall: 19,
     file: "cluster/raft/replica/reads.ts",
     find: "if (answer.logIndex <= (this.#driver?.appliedLogIndex ?? 0)) {",
     replace: "if (answer.logIndex > 0) {",
     seedsMax: 50,
   },
   {
+    // After a snapshot, a watch delivers a version that it has already delivered.
     name: "watch-repeats-after-install",
-    pitfall: 44,
     file: "cluster/machine/watch-hub.ts",
     find: "if (!this.#watchers.has(watcher) || state.version <= watcher.version) continue;",
     replace: "if (!this.#watchers.has(watcher)) continue;",
     seedsMax: 100,
   },
   {
+    // A resumed watch skips one version.
     name: "watch-loses-one-on-resume",
-    pitfall: 44,
     file: "cluster/machine/watch-hub.ts",
     find: "const first = this.#historyStart + (watcher.version - oldest);",
     replace:
@@ -151,16 +146,16 @@ export const shellMutants: readonly Mutant[] = [
     seedsMax: 50,
   },
   {
+    // The member never accepts writes again after its disk was full.
     name: "writes-stay-refused-when-there-is-room",
-    pitfall: 16,
     file: "cluster/raft/replica/disk-watch.ts",
     find: 'this.#refusal = action.kind === "refuse" ? this.#describe(disks) : undefined;',
     replace: 'if (action.kind === "refuse") this.#refusal = this.#describe(disks);',
     seedsMax: 400,
   },
   {
+    // The result depends on the memory layout of the entry, so the states diverge.
     name: "members-apply-one-entry-differently",
-    pitfall: 40,
     file: "cluster/machine/machine.ts",
     find: "steps: this.#outcomeOf(command, envelope)",
     replace:
@@ -170,7 +165,6 @@ export const shellMutants: readonly Mutant[] = [
   },
   {
     name: "swap-keeps-primary-term",
-    pitfall: 0,
     file: "state/shard-copies.ts",
     find: "return { ...promoted, primaryTerm: shard.primaryTerm + 1 };",
     replace: "return promoted;",
@@ -178,7 +172,6 @@ export const shellMutants: readonly Mutant[] = [
   },
   {
     name: "promotes-copy-that-recovers",
-    pitfall: 0,
     file: "state/shard-copies.ts",
     find: "    (copy) => isActive(copy) && shard.inSync.includes(copy.allocationId),\n",
     replace: '    (copy) => copy.state === "INITIALIZING" && copy.role === "replica",\n',
@@ -186,7 +179,6 @@ export const shellMutants: readonly Mutant[] = [
   },
   {
     name: "lost-copy-stays-in-sync",
-    pitfall: 0,
     file: "state/shard-copies.ts",
     find: "return promoteIfNeeded(dropInSync(lost, copy.allocationId));",
     replace: "return promoteIfNeeded(lost);",
@@ -194,7 +186,6 @@ export const shellMutants: readonly Mutant[] = [
   },
   {
     name: "late-empty-replica-becomes-in-sync",
-    pitfall: 0,
     file: "state/commands/shard-reports.ts",
     find: "      for (const item of items) cancelLateReplicas(draft, item);\n",
     replace: "",
@@ -206,7 +197,6 @@ export const shellMutants: readonly Mutant[] = [
   },
   {
     name: "primary-accepts-before-it-knows-its-replicas",
-    pitfall: 0,
     file: "node-library/copies/shard-orders.ts",
     find: "    if (source !== null) this.#deps.recoveries.recover(copy, source);\n",
     replace:
@@ -217,8 +207,8 @@ export const shellMutants: readonly Mutant[] = [
     seedsMax: 100,
   },
   {
+    // The states of the followers fall behind without an error.
     name: "followers-never-apply",
-    pitfall: 42,
     file: "cluster/raft/replica/driver.ts",
     find: "    this.#unapplied.push(...ready.committed);\n",
     replace:

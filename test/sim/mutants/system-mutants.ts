@@ -1,7 +1,7 @@
 /** Bugs of operations on data nodes that the mode `system` must find. */
 import type { Mutant } from "./mutant.js";
 
-type Bug = Omit<Mutant, "pitfall" | "mode" | "seedsMax">;
+type Bug = Omit<Mutant, "mode" | "seedsMax">;
 
 const bugs: readonly Bug[] = [
   {
@@ -219,7 +219,6 @@ const bugs: readonly Bug[] = [
 
 export const systemMutants: readonly Mutant[] = bugs.map((bug) => ({
   ...bug,
-  pitfall: 0,
   mode: "system",
   seedsMax: 600,
 }));
