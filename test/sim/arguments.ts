@@ -3,13 +3,12 @@ import { randomInt } from "node:crypto";
 
 import { modeNames, type ModeName } from "./mode.js";
 
-/** What was asked for. */
 export interface SimArguments {
   readonly seedsCount: number;
   readonly from: number;
   /** True if `from` was chosen at random. */
   readonly isFromRandom: boolean;
-  /** One seed alone, in detail; undefined = a batch. */
+  /** A single seed, which is printed in detail. Undefined for a batch. */
   readonly seed: number | undefined;
   readonly dropped: ReadonlySet<number>;
   readonly mode: ModeName;
@@ -18,19 +17,18 @@ export interface SimArguments {
   /** Find all mutants. */
   readonly mutants: boolean;
   readonly jobsCount: number;
-  /** Every so many seeds, one is run twice. */
+  /** Interval, in seeds, at which a seed runs twice to check determinism. */
   readonly twiceEvery: number;
-  /** A part of a batch: tells its outcomes as lines of JSON. */
+  /** True for a worker of a batch, which prints its outcomes as lines of JSON. */
   readonly worker: boolean;
   /** A worker runs the consensus core alone. */
   readonly core: boolean;
   /** A batch ends with the first seed that fails. */
   readonly untilFound: boolean;
-  /** Whether a failing seed is made small. */
+  /** True if a failing seed is shrunk. */
   readonly shrink: boolean;
 }
 
-/** How to use it. */
 export const usage: string = [
   "npm run sim -- [options]",
   "  --mode M        raft (default), lost-masters, kubernetes, move, disaster, chart, system",
@@ -51,7 +49,7 @@ const seedMax = 2 ** 40;
 /** Upper bound of `--from random`, which leaves space for the largest batch below `seedMax`. */
 const randomFromMax = 2 ** 30;
 
-/** Parses the command line, or says what is wrong with it. */
+/** Returns the arguments, or an error message. */
 export function parseArguments(args: readonly string[]): SimArguments | string {
   const values = new Map<string, string>();
   const flags = new Set<string>();
@@ -94,12 +92,12 @@ export function parseArguments(args: readonly string[]): SimArguments | string {
   return problemOf(parsed) ?? parsed;
 }
 
-/** What has to be said for a mode in a command that repeats a seed. */
+/** Returns the option that selects the mode, for a command that repeats a seed. */
 export function modeText(mode: ModeName): string {
   return mode === "raft" ? "" : `--mode ${mode} `;
 }
 
-/** Numbers as `--drop` takes them. */
+/** Formats numbers for `--drop`. */
 export function formatNumbers(numbers: readonly number[]): string {
   const parts: string[] = [];
   for (let at = 0; at < numbers.length;) {

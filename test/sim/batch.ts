@@ -1,21 +1,21 @@
-/** Runs seeds one after the other in this process and tells of each how it went. */
+/** Runs seeds one after the other in this process, and reports the result of each. */
 import type { SimMode } from "./mode.js";
 import { modes } from "./modes.js";
 import type { Violation } from "./violation.js";
 
-/** How a seed went, as a line for whoever gathers them. */
+/** The result of one seed, which a worker sends to its parent. */
 export interface SeedReport {
   readonly seed: number;
   readonly violation: Violation | undefined;
   readonly traceHash: string;
-  /** Of all runs of the seed. */
+  /** Total of all runs of the seed. */
   readonly simulatedMs: number;
   readonly cpuMs: number;
   readonly eventsCount: number;
   readonly counts: readonly (readonly [string, number])[];
 }
 
-/** Runs one seed, twice when it is asked for. */
+/** With `isTwice`, repeats the seed and compares the traces. */
 export async function runSeed(
   seed: number,
   options: {
@@ -46,7 +46,7 @@ export async function runSeed(
   return { seed, violation, traceHash, simulatedMs, cpuMs, eventsCount, counts };
 }
 
-/** Gathers rejections that nobody handled; they are a bug of whoever was running. */
+/** Collects unhandled rejections. They count as a bug in the current seed. */
 function strayRejections(): () => Promise<Violation | undefined> {
   const texts: string[] = [];
   const note = (reason: unknown): void => {
@@ -54,7 +54,7 @@ function strayRejections(): () => Promise<Violation | undefined> {
   };
   process.on("unhandledRejection", note);
   return async () => {
-    // Node tells of them at the end of a turn of its event loop.
+    // Node.js reports them at the end of an iteration of the event loop.
     await new Promise((resolve) => {
       setImmediate(resolve);
     });

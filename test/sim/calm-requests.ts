@@ -1,22 +1,20 @@
 /**
- * What every member must do for clients once nothing goes wrong any more: acknowledge a write and
- * answer a linearizable read. A call that fails is made again, as clients do; a member at which it
- * never succeeds is for whoever waits to notice.
+ * After the faults, each member must acknowledge a write and serve a linearizable read. Failed
+ * requests are retried. The caller detects a member at which they never succeed.
  */
 import type { Random } from "../../src/base/random.js";
 import type { Clients } from "./clients.js";
 import type { RequestKind } from "./plan.js";
 import { drawText } from "./seeded.js";
 
-/** Numbers of these requests begin here, above those of every plan. */
+/** First number of these requests. It is higher than the numbers of any plan. */
 export const calmRequestNoMin = 1_000_000;
 const kinds: readonly RequestKind[] = ["clusterSettings", "get"];
 
-/** See the file comment. */
 export class CalmRequests {
   readonly #clients: Clients;
   readonly #random: Random;
-  /** Number of the last request of a kind at a place, since it was last begun anew. */
+  /** Number of the last request of each kind at each place, since the last `startOver`. */
   readonly #asked = new Map<string, number>();
   #requestNo = calmRequestNoMin;
 
@@ -25,12 +23,12 @@ export class CalmRequests {
     this.#random = random;
   }
 
-  /** What was served so far no longer counts. */
+  /** Forgets which requests were served. */
   startOver(): void {
     this.#asked.clear();
   }
 
-  /** Whether the masters at all these places have served both; asks those that have not. */
+  /** True if the masters at these places have served both requests. Sends the missing ones. */
   areServed(places: readonly number[]): boolean {
     const open = places.flatMap((place) => kinds.filter((kind) => !this.#isServed(kind, place)));
     return open.length === 0;
@@ -44,7 +42,7 @@ export class CalmRequests {
     return false;
   }
 
-  /** Asks once; returns the number of the request. */
+  /** Sends one request, and returns its number. */
   ask(kind: RequestKind, place: number): number {
     const no = this.#requestNo;
     this.#requestNo += 1;

@@ -1,7 +1,6 @@
 /**
- * Whether committed requests about indices did what the API promises, by the small model that also
- * judges the histories of real clusters. It shares nothing with the product's state machine, of
- * which everything else here that knows the right answer is one more copy.
+ * Compares committed requests about indices with the small model that also checks the histories of
+ * real clusters. That model shares no code with the product's state machine, unlike the reference.
  */
 import type { Command } from "../../src/state/commands.js";
 import { needsWholeMapping } from "../../src/state/mapping-source.js";
@@ -16,10 +15,9 @@ import {
 } from "../linearizability/models/index-catalogue.js";
 import type { Findings } from "./violation.js";
 
-/** The setting in which clients put a value that nobody else writes. */
+/** The setting to which each request writes a unique value. */
 export const markSetting = "index.sim";
 
-/** See the file comment. */
 export class CatalogueChecker {
   readonly #findings: Findings;
   readonly #names = new Map<string, NameState>();
@@ -28,7 +26,7 @@ export class CatalogueChecker {
     this.#findings = findings;
   }
 
-  /** A client's request was applied, and `state` came of it. */
+  /** Called with the state after a client's request was applied. */
   applied(command: Command, result: CommandResult, state: ClusterState): void {
     const input = inputOf(command);
     if (input === undefined || needsWholeMapping(result)) return;
@@ -65,7 +63,7 @@ function inputOf(command: Command): IndexInput | undefined {
   }
 }
 
-/** Undefined for a refusal that none of these requests deserves. */
+/** Returns undefined for an error that none of these requests may get. */
 function outputOf(
   { kind }: IndexInput,
   result: CommandResult,

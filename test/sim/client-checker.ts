@@ -1,9 +1,8 @@
 /**
- * Whether answers to clients are those of one machine that does one thing after the other. The
- * order of all writes is known from the committed log, so nothing is searched: a write has its
- * place there, a read the place of its version, and each place must be behind everything that
- * somebody had been told before the call began. What was answered with an error that says "nothing
- * was proposed" must not be in the log, ever.
+ * Checks that the responses to clients are linearizable. The committed log gives the order of all
+ * writes, so no search is needed. A write has its position in the log, and a read the position of
+ * its version. That position must not precede any response that a client received before the call
+ * began. A request whose error says that nothing was proposed must never be in the log.
  */
 import { assertDefined } from "../../src/base/assert.js";
 import type { ErrorCode } from "../../src/base/errors.js";
@@ -14,13 +13,13 @@ import type { ClusterState } from "../../src/state/model.js";
 import type { Reference } from "./reference.js";
 import type { Coverage, Findings } from "./violation.js";
 
-/** What was known when a call began. */
+/** The newest position and version that any client had seen when a call began. */
 export interface Invocation {
   readonly logIndexMin: number;
   readonly versionMin: number;
 }
 
-/** Errors after which nothing of the request may ever be found. */
+/** Errors after which the request must never be committed. */
 export const nothingProposed: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   "no_leader",
   "stopping",
@@ -31,13 +30,14 @@ export const nothingProposed: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 /** One read in this many is compared by the hash of its whole state. */
 const wholeReadEvery = 8;
 
-/** See the file comment. */
 export class ClientChecker {
   readonly #findings: Findings;
   readonly #coverage: Coverage;
   readonly #reference: Reference;
   readonly #refused: number[] = [];
-  /** Answers of the present event; what they are compared with is updated at its end. */
+  /**
+   * Responses of the current event. They are checked at its end, after the reference is updated.
+   */
   #answers: (() => void)[] = [];
   #logIndexMin = 0;
   #versionMin = 0;
@@ -53,12 +53,12 @@ export class ClientChecker {
     this.#reference = deps.reference;
   }
 
-  /** A call begins. */
+  /** Call this before a request is sent. */
   invoke(): Invocation {
     return { logIndexMin: this.#logIndexMin, versionMin: this.#versionMin };
   }
 
-  /** A write was answered. */
+  /** Records the response to a write. */
   wrote(requestNo: number, begun: Invocation, proposed: Proposed): void {
     this.#coverage.count("write acknowledged");
     this.#answers.push(() => {
@@ -66,7 +66,7 @@ export class ClientChecker {
     });
   }
 
-  /** A linearizable read was answered. */
+  /** Records the response to a linearizable read. */
   read(begun: Invocation, { state, stale }: ReadView): void {
     this.#coverage.count("read answered");
     this.#readsCount += 1;
@@ -82,20 +82,20 @@ export class ClientChecker {
     });
   }
 
-  /** What a member has applied was read, however old. */
+  /** Records a local read, which may be stale. */
   readLocally({ state }: ReadView): void {
     this.#answers.push(() => {
       this.compare(state, false, `a local read answers version ${String(state.version)}`);
     });
   }
 
-  /** A write failed. */
+  /** Records a failed write. */
   failed(requestNo: number, code: ErrorCode): void {
     this.#coverage.count(`write failed: ${code}`);
     if (nothingProposed.has(code)) this.#refused.push(requestNo);
   }
 
-  /** Judges the answers of the event that just ended. */
+  /** Checks the responses of the event that has just ended. */
   settle(): void {
     if (this.#answers.length === 0) return;
     const answers = this.#answers;
@@ -103,7 +103,7 @@ export class ClientChecker {
     for (const answer of answers) answer();
   }
 
-  /** Judges what can only be judged when nothing comes any more. */
+  /** Runs the checks that need the complete log. */
   finish(): void {
     for (const requestNo of this.#refused) {
       const found = this.#reference.committed(requestNo);
@@ -114,9 +114,9 @@ export class ClientChecker {
     }
   }
 
-  /** Compares a state somebody was given with the agreed one of its version. */
+  /** Compares a state that a client has received with the committed state of its version. */
   compare(state: ClusterState, isWhole: boolean, what: string): void {
-    // A member that has not found its cluster has nothing.
+    // A member without a cluster has no state.
     if (state.version === 0 && state.indices.size === 0 && state.nodes.size === 0) return;
     const agreed = this.#reference.version(state.version);
     if (agreed === undefined) {

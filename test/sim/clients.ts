@@ -1,6 +1,6 @@
 /**
- * The clients: each request of the plan is a call at some master, whose answer is judged. A call
- * dies with the process that serves it, and then its outcome is unknown.
+ * Sends each request of the plan to a master, and passes the response to the checkers. If the
+ * process of that master ends, the outcome of the request is unknown.
  */
 import { MasterError } from "../../src/base/errors.js";
 import type { ControlPlane } from "../../src/cluster/control-plane.js";
@@ -19,7 +19,6 @@ import { originOf, type Reference } from "./reference.js";
 import type { Coverage } from "./violation.js";
 import { SimWatch, type WatchChecker } from "./watch-checker.js";
 
-/** What clients are given. */
 export interface ClientsDeps {
   readonly config: Pick<SwarmConfig, "indicesCount" | "valueLengthMax">;
   readonly masters: readonly MasterPlace[];
@@ -29,21 +28,20 @@ export interface ClientsDeps {
   readonly coverage: Coverage;
   readonly nowMs: () => number;
   readonly documents: Documents;
-  /** How long a write may take, by the number of its request; absent = as long as a read. */
+  /** Timeout of a write, by the number of its request. By default, the timeout of a read. */
   readonly writeBudgetMs?: (requestNo: number) => number;
 }
 
 const budgetMs = 8000;
-/** Watches that go on from one request to the next. */
+/** Number of watches. They stay open between requests. */
 const watchesCount = 3;
 
-/** See the file comment. */
 export class Clients {
   readonly #deps: ClientsDeps;
   readonly #watches: readonly SimWatch[];
-  /** Calls that were not answered, by request, with the place that serves them. */
+  /** Place of the master that serves each open request. */
   readonly #open = new Map<number, number>();
-  /** Reads and writes that were answered with what they asked for. */
+  /** Reads and writes that have succeeded. */
   readonly #served = new Set<number>();
 
   constructor(deps: ClientsDeps) {
@@ -62,17 +60,17 @@ export class Clients {
     return this.#watches;
   }
 
-  /** Whether a request still waits for its answer. */
+  /** True while the request has no response. */
   isOpen(requestNo: number): boolean {
     return this.#open.has(requestNo);
   }
 
-  /** Whether a write was acknowledged, or a read answered. */
+  /** True if the write or read has succeeded. */
   wasServed(requestNo: number): boolean {
     return this.#served.has(requestNo);
   }
 
-  /** Watches that run at none of these places go on at one of them. */
+  /** Resumes each watch that runs at none of these places at one of them. */
   keepWatching(places: readonly number[]): void {
     for (const [key, watch] of this.#watches.entries()) {
       const place = places[key % places.length];
@@ -80,13 +78,12 @@ export class Clients {
       const master = this.#deps.masters[place];
       const plane = master?.member?.controlPlane;
       if (plane === undefined) continue;
-      master?.lane?.run(() => {
+      master?.loop?.run(() => {
         this.#watch({ key, amount: 1 }, place, plane);
       });
     }
   }
 
-  /** Sends a request. */
   send(request: Request): void {
     if (request.kind === "document") {
       this.#deps.documents.send(request);
@@ -96,18 +93,18 @@ export class Clients {
     const place = request.via % masters.length;
     const master = masters[place];
     const plane = master?.member?.controlPlane;
-    if (master?.lane === undefined || plane === undefined) {
+    if (master?.loop === undefined || plane === undefined) {
       coverage.count("request met nobody");
       return;
     }
     this.#open.set(request.no, place);
-    const { clock } = master.lane;
-    master.lane.run(() => {
+    const { clock } = master.loop;
+    master.loop.run(() => {
       this.#serve(request, place, budgetedPlane(plane, clock));
     });
   }
 
-  /** The process at a place ended, and what it served with it. */
+  /** Forgets the requests and watches of a process that has ended. */
   onEnded(place: number): void {
     for (const [no, at] of this.#open) {
       if (at === place) this.#open.delete(no);
@@ -193,7 +190,7 @@ export class Clients {
 
   #commandOf({ kind, key, amount, value }: Request): Command {
     const name = `i${String(key % this.#deps.config.indicesCount)}`;
-    // What takes several sectors of a disk can be torn.
+    // Only a write of several disk sectors can be torn.
     const { valueLengthMax } = this.#deps.config;
     const long = value.padEnd(Math.floor(amount * amount * valueLengthMax), "-");
     const custom = { [markSetting]: long };
@@ -224,7 +221,7 @@ export class Clients {
   }
 }
 
-/** A change of what belongs to no index: settings, a token or a template. */
+/** Returns a change of the cluster settings, a token or a template. */
 function clusterCommand(key: number, value: string, long: string): Command {
   const name = `c${String(key % 5)}`;
   switch (key % 3) {

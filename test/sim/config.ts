@@ -1,7 +1,6 @@
 /**
- * What one run is like: sizes, times, limits and what goes wrong in it, all drawn from its seed,
- * and different from seed to seed in kind and not only in detail. Small limits make rare ways
- * common.
+ * The configuration of a run: sizes, times, limits and kinds of faults, all drawn from the seed.
+ * Seeds differ in which features and faults they use at all. Small limits make rare paths common.
  */
 import type { Random } from "../../src/base/random.js";
 import type { SnapshotPolicy } from "../../src/cluster/raft/member-options.js";
@@ -20,13 +19,12 @@ export interface ReplacementConfig {
   readonly losesFounders: boolean;
 }
 
-/** See the file comment. */
 export interface SwarmConfig {
   readonly mastersCount: number;
-  /** Places for members to come; with any, members are changed while the run lasts. */
+  /** Number of places for new members. If there are any, the members change during the run. */
   readonly unusedCount: number;
   readonly dataNodesCount: number;
-  /** The first so many of them behave like the existing Go node. */
+  /** Number of data nodes that behave like the Go node. They come first. */
   readonly goNodesCount: number;
   readonly tickMs: number;
   readonly electionTimeoutTicks: number;
@@ -36,27 +34,26 @@ export interface SwarmConfig {
   readonly latencyMinMs: number;
   readonly latencyMeanMs: number;
   readonly overtakes: boolean;
-  /** Of a calm wire. */
+  /** Rates of the network while no fault is active. */
   readonly lossRate: number;
   readonly repeatRate: number;
   readonly diskMinMs: number;
   readonly diskMeanMs: number;
-  /** Clocks run fast or slow by up to this part. */
+  /** Maximum fraction by which a clock runs fast or slow. */
   readonly driftMax: number;
-  /** How long things go wrong. */
+  /** Duration of the phase with faults. */
   readonly stormMs: number;
   readonly requestEveryMs: number;
   readonly faultEveryMs: number;
   readonly faultLastsMs: number;
   readonly faults: readonly FaultKind[];
   readonly indicesCount: number;
-  /** Values that clients write have up to so many characters. */
+  /** Maximum length of the values that clients write. */
   readonly valueLengthMax: number;
   /** Absent if no run time of a master is long enough for a replacement. */
   readonly replacement?: ReplacementConfig;
 }
 
-/** The configuration of a seed. */
 export function drawConfig(seed: number): SwarmConfig {
   const random = streamOf(seed, "config");
   const dataNodesCount = wholeBetween(random, 0, 4);

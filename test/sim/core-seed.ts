@@ -1,6 +1,6 @@
 /**
- * The consensus core alone, under the random disorder of its own test: it meets in a second what
- * whole clusters meet in thousands of seeds, and for some known bugs that is what finds them.
+ * Runs the consensus core alone, with the random faults of its unit test. In one second, it reaches
+ * states for which whole clusters need thousands of seeds. Some mutants are only found this way.
  */
 import { Chaos } from "../support/raft/chaos.js";
 import { RaftCoreCluster } from "../support/raft/raft-core-cluster.js";
@@ -39,7 +39,6 @@ function electInBothHalves(): void {
   cluster.settle();
 }
 
-/** Runs one seed. */
 export function runCoreSeed(seed: number): SeedReport {
   const before = process.cpuUsage();
   const chaos = new Chaos(seed);

@@ -1,10 +1,10 @@
 /**
- * What a batch must have seen: a run in which nothing rare happens proves nothing about it. Names
- * are those under which the parts of the simulation count.
+ * Events that a large batch must contain, because a batch proves nothing about events that never
+ * happened. The names are those that the simulation passes to `Coverage.count`.
  */
 import { type FaultKind, lossKinds } from "./fault-kinds.js";
 
-/** The name under which each kind of fault counts, once it has met somebody or had its effect. */
+/** Counter of each kind of fault. A fault only counts if it had a target or an effect. */
 export const seenAs: Readonly<Record<FaultKind, string>> = {
   kill: "fault: kill",
   power: "fault: power",
@@ -70,7 +70,7 @@ export const requiredOfLostMasters: readonly string[] = [
   "isolated leader asked",
 ];
 
-/** Things that have to happen in every batch of masters over Raft. */
+/** Events that a batch of the mode `raft` must contain. */
 export const requiredOfRaft: readonly string[] = [
   ...Object.values(seenAs).filter((name) => !seenLosses.includes(name)),
   ...requiredOfNewIndices,
@@ -120,7 +120,7 @@ export const requiredOfRaft: readonly string[] = [
   "log: snapshot-fetch-failed",
 ];
 
-/** What is missing in these counts. */
+/** Returns the required events that have no count. */
 export function missing(
   counts: ReadonlyMap<string, number>,
   required: readonly string[],
@@ -128,7 +128,7 @@ export function missing(
   return required.filter((name) => (counts.get(name) ?? 0) === 0);
 }
 
-/** The counts as lines, in columns. */
+/** Formats the counts as a table. */
 export function formatCounts(
   counts: ReadonlyMap<string, number>,
   required: readonly string[],

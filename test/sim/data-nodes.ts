@@ -1,7 +1,6 @@
 /**
- * All simulated data nodes: reference nodes, and such that behave like the existing Go node.
- * Faults and masters meet them here. Checks that within one term of a shard only one copy is ever
- * told to be its primary, and only one ever acts as such.
+ * All simulated data nodes: reference nodes, and nodes that behave like the Go node. Checks that in
+ * each term of a shard, only one copy is appointed as primary, and only one acts as primary.
  */
 import type { CallResult, DataNodeClient } from "../../src/data-nodes/data-node-calls.js";
 import type { NodeAnswer } from "../../src/data-nodes/data-node.js";
@@ -9,7 +8,7 @@ import type { StoredDocument } from "../../src/devnode/document-log.js";
 import { createNetworkDataNodeClient } from "../support/data-nodes/network-data-node-client.js";
 import type { NetworkCall } from "../support/devnode/node-network.js";
 import { GoDataNodes } from "./go-nodes.js";
-import type { Lane } from "./lane.js";
+import type { EventLoop } from "./event-loop.js";
 import type { LeftCopy } from "./left-copy.js";
 import type { MasterPlace } from "./place.js";
 import type { SimNetwork } from "./network.js";
@@ -18,13 +17,12 @@ import type { Routes } from "./routes.js";
 import type { Coverage, Findings } from "./violation.js";
 import type { World } from "./world.js";
 
-/** Places of data nodes begin here; those of masters at 0. */
+/** Place of the first data node. The places of masters start at 0. */
 export const firstNodePlace = 100;
 
 /** Longest mean delay of an order to create a replica. */
 const replicaDelayMs = 2000;
 
-/** What the data nodes are given. */
 export interface DataNodesDeps {
   readonly seed: number;
   readonly world: World;
@@ -36,14 +34,13 @@ export interface DataNodesDeps {
   readonly masterAddresses: readonly string[];
 }
 
-/** See the file comment. */
 export class DataNodes {
   /** Listeners for the calls that masters send to reference nodes. */
   readonly onSent: ((masterPlace: number, call: NetworkCall) => void)[] = [];
   readonly #deps: DataNodesDeps;
   readonly #go: GoDataNodes;
   readonly #reference: readonly ReferenceDataNode[];
-  /** Who acts as primary, by index uuid, shard and term, over all history. */
+  /** The acting primary by index UUID, shard and term, for the whole run. */
   readonly #acting = new Map<string, string>();
 
   constructor(counts: { readonly all: number; readonly go: number }, deps: DataNodesDeps) {
@@ -67,27 +64,27 @@ export class DataNodes {
     return this.#reference.map(({ nodeId }) => nodeId);
   }
 
-  /** Starts all of them, with what their disks hold already. */
+  /** Starts all nodes, with the copies that are already on their disks. */
   start(leftOn: (nodeId: string) => readonly LeftCopy[] = () => []): void {
     this.#go.start();
     for (const node of this.#reference) node.startWith(leftOn(node.nodeId));
   }
 
-  /** The process of a node ends, or its machine loses power. */
+  /** Kills the process of a node, or cuts the power of its machine. */
   kill(at: number, kind: "process" | "power"): void {
     const node = this.#referenceAt(at);
     if (node === undefined) this.#go.kill(at);
     else node.crash(kind);
   }
 
-  /** A node stands still: nothing answers, nothing is refused. */
+  /** Pauses a node. It neither responds nor refuses connections. */
   silence(at: number): void {
     const node = this.#referenceAt(at);
     if (node === undefined) this.#go.silence(at);
     else node.pause();
   }
 
-  /** A node that was killed starts again; one that stood still goes on. */
+  /** Restarts a killed node, or resumes a paused one. */
   revive(at: number): void {
     const node = this.#referenceAt(at);
     if (node === undefined) this.#go.revive(at);
@@ -110,17 +107,17 @@ export class DataNodes {
     };
   }
 
-  /** The client of a master for the node at an address. */
-  dial(masterPlace: number, lane: Lane, address: string): DataNodeClient {
-    const go = this.#go.dial(masterPlace, lane, address);
+  /** Returns a master's client for the node at an address. */
+  dial(masterPlace: number, loop: EventLoop, address: string): DataNodeClient {
+    const go = this.#go.dial(masterPlace, loop, address);
     if (go !== undefined) return go;
-    const routes = this.#deps.routes.from(masterPlace, lane);
+    const routes = this.#deps.routes.from(masterPlace, loop);
     const callNode = (call: NetworkCall): Promise<object> => {
       for (const listener of this.onSent) listener(masterPlace, call);
       return routes.callNode(call);
     };
     const network = { ...routes, callNode };
-    const client = createNetworkDataNodeClient(address, { network, clock: lane.clock });
+    const client = createNetworkDataNodeClient(address, { network, clock: loop.clock });
     const { coverage } = this.#deps;
     return {
       getNodeStats: (options, limits): Promise<CallResult<NodeAnswer>> =>
@@ -150,8 +147,8 @@ export class DataNodes {
     return this.node(nodeId)?.node.documents(indexUuid, shard) ?? [];
   }
 
-  /** Looks at who acts as primary now. */
-  look(): void {
+  /** Checks the copies that act as primaries now. */
+  check(): void {
     const { findings, coverage } = this.#deps;
     for (const { node, nodeId } of this.#reference) {
       for (const held of node.heldShards()) {

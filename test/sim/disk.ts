@@ -1,17 +1,17 @@
 /**
- * A master's disk as its process sees it: the forgetful disk in memory, with calls that take time,
- * a size, failures, and power that can go in the middle of a call. What the process does after its
- * end no longer reaches it.
+ * The disk of a master, as one process sees it. It is a disk in memory that loses unsynced data,
+ * with latency, a capacity, I/O errors, and power loss during a call. Calls of a process that has
+ * ended have no effect.
  */
 import type { Random } from "../../src/base/random.js";
 import { systemCode, type BackgroundDisk, type Disk } from "../../src/storage/disk.js";
 import type { KeyValueStore, OpenKeyValue } from "../../src/storage/key-value.js";
 import { memoryKeyValue } from "../support/storage/memory-key-value.js";
 import { DiskCrash, type MemoryDisk } from "../support/storage/memory-disk.js";
-import type { Lane } from "./lane.js";
+import type { EventLoop } from "./event-loop.js";
 import { exponential } from "./seeded.js";
 
-/** How a disk behaves; faults change it while a run lasts. */
+/** Faults change these conditions during a run. */
 export interface DiskConditions {
   readonly latencyMinMs: number;
   readonly latencyMeanMs: number;
@@ -19,40 +19,40 @@ export interface DiskConditions {
   extraMs: number;
 }
 
-/** What a call can meet: no room, an error of the device, or a disk that takes its time. */
+/** The fault of a call: a full disk, an I/O error, or a slow disk. */
 export type DiskFault = "full" | "failed" | "slow";
 
-/** What the process of one start works with. */
+/** The disk access of one process. */
 export interface ProcessDisk {
   readonly disk: Disk;
   readonly openKeyValue: OpenKeyValue;
-  /** Runs log work when the disk would be done with it. */
+  /** Runs the work of the log after the latency of the disk. */
   readonly schedule: (work: () => void) => void;
 }
 
-/** Where a Linux machine says which boot this is. */
+/** File in which Linux stores the ID of the current boot. */
 export const bootIdPath = "/proc/sys/kernel/random/boot_id";
 
-/** A process's view of `memory`. `onPowerLost` is called when a call met the end of the power. */
+/** Returns a process's view of `memory`. Calls `onPowerLost` if the power fails during a call. */
 export function processDisk(
   memory: MemoryDisk,
   deps: {
-    readonly lane: Lane;
+    readonly loop: EventLoop;
     readonly random: Random;
     readonly conditions: DiskConditions;
     readonly onPowerLost: () => void;
-    /** A call met what is wrong with the disk. */
+    /** Called when a fault affects a call. */
     readonly onFault: (fault: DiskFault) => void;
   },
 ): ProcessDisk {
-  const { lane, random, conditions, onPowerLost, onFault } = deps;
+  const { loop, random, conditions, onPowerLost, onFault } = deps;
   const latencyMs = (): number => {
     const { latencyMinMs, latencyMeanMs, extraMs } = conditions;
     if (extraMs > 0) onFault("slow");
     return latencyMinMs + exponential(random, latencyMeanMs) + extraMs;
   };
   const guarded = <T>(call: () => T): T => {
-    if (lane.hasEnded) throw new DiskCrash();
+    if (loop.hasEnded) throw new DiskCrash();
     try {
       return call();
     } catch (error) {
@@ -64,7 +64,7 @@ export function processDisk(
   };
   const later = <T>(call: () => T): Promise<T> =>
     new Promise((resolve, reject) => {
-      lane.clock.after(latencyMs(), () => {
+      loop.clock.after(latencyMs(), () => {
         try {
           resolve(guarded(call));
         } catch (error) {
@@ -110,7 +110,7 @@ export function processDisk(
     disk,
     openKeyValue: async (path, mode) => delayed(await openMemory(path, mode), () => later(nothing)),
     schedule: (work) => {
-      lane.clock.after(latencyMs(), work);
+      loop.clock.after(latencyMs(), work);
     },
   };
 }
@@ -164,10 +164,10 @@ function foregroundOf(
 }
 
 function nothing(): void {
-  // Only the time it takes counts.
+  // This call only adds latency.
 }
 
-/** The same store, whose writes take a moment. */
+/** Adds latency to the writes of a store. */
 function delayed(store: KeyValueStore, pause: () => Promise<void>): KeyValueStore {
   return {
     hasMany: (keys) => store.hasMany(keys),

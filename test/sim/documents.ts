@@ -1,5 +1,5 @@
 /**
- * Clients that write documents through the primaries of the agreed state. A copy that becomes
+ * Clients that write documents through the primaries of the committed state. A copy that becomes
  * active or primary must hold every document that was acknowledged before, and so must all active
  * copies at the end.
  */
@@ -8,7 +8,7 @@ import type { PutDocumentRequest } from "../../src/net/protocol/gen/quidditch/de
 import { limitedCall } from "../support/limited-call.js";
 import type { DataNodes } from "./data-nodes.js";
 import { FirstDocuments } from "./first-documents.js";
-import { Lane } from "./lane.js";
+import { EventLoop } from "./event-loop.js";
 import type { Request } from "./plan.js";
 import type { Reference, ShardChange } from "./reference.js";
 import type { Routes } from "./routes.js";
@@ -18,10 +18,10 @@ import type { Coverage, Findings } from "./violation.js";
 import type { World } from "./world.js";
 
 const deadlineMs = 15_000;
-/** No fault cuts this one off. */
+/** No fault cuts the links of this place. */
 const clientPlace = 90;
 
-/** A document that must be on every copy that counts as complete. */
+/** A document that each in-sync copy must hold. */
 export interface Acknowledged extends ShardPlace {
   readonly id: string;
 }
@@ -36,7 +36,7 @@ interface DocumentsDeps {
 
 export class Documents {
   readonly #deps: DocumentsDeps;
-  readonly #lane: Lane;
+  readonly #loop: EventLoop;
   /** Ids of acknowledged documents by index uuid and shard. */
   readonly #acknowledged = new Map<string, string[]>();
   #openCount = 0;
@@ -44,7 +44,7 @@ export class Documents {
   constructor(seed: number, world: World, deps: DocumentsDeps) {
     this.#deps = deps;
     const { reference, coverage, findings } = deps;
-    this.#lane = new Lane(world, {
+    this.#loop = new EventLoop(world, {
       random: streamOf(seed, "documents"),
       faults: { rate: 1, wallOffsetMs: 0 },
       onTouched: () => undefined,
@@ -52,7 +52,7 @@ export class Documents {
         findings.add("client died", String(thrown));
       },
     });
-    const { clock } = this.#lane;
+    const { clock } = this.#loop;
     const put = this.#put.bind(this);
     const firstDocuments = new FirstDocuments({ clock, reference, coverage, put });
     reference.onShard = (change) => {
@@ -67,7 +67,7 @@ export class Documents {
     return this.#openCount;
   }
 
-  /** Documents that were acknowledged before the run. */
+  /** Adds documents that were acknowledged before the run. */
   remember(documents: readonly Acknowledged[]): void {
     for (const document of documents) this.#idsOf(document).push(document.id);
   }
@@ -86,7 +86,7 @@ export class Documents {
     });
   }
 
-  /** Every acknowledged document is on every active copy of a shard that is there. */
+  /** Checks that each active copy of an existing shard has all acknowledged documents. */
   finish(): void {
     for (const index of this.#deps.reference.state.indices.values()) {
       for (const { number, copies } of index.shards) {
@@ -110,9 +110,9 @@ export class Documents {
     this.#openCount += 1;
     const limits = { deadlineMs, signal: new AbortController().signal };
     try {
-      await limitedCall(this.#lane.clock, limits, (signal) => {
+      await limitedCall(this.#loop.clock, limits, (signal) => {
         const call = { to: node.address, method: "PutDocument", request, deadlineMs, signal };
-        return routes.call(clientPlace, this.#lane, call);
+        return routes.call(clientPlace, this.#loop, call);
       });
       coverage.count("document acknowledged");
       this.#idsOf(place).push(id);

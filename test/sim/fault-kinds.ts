@@ -1,6 +1,5 @@
-/** The kinds of things that a plan may hold. */
+/** The kinds of faults and operations in a plan. */
 
-/** What can go wrong. */
 export const faultKinds = [
   "kill",
   "power",
@@ -33,7 +32,7 @@ export const faultKinds = [
  */
 export const lossKinds = ["lose", "wipe", "suspend"] as const;
 
-/** What an operator does to the members meanwhile; numbered and left out like faults. */
+/** Changes of the members by an operator. They are numbered and dropped like faults. */
 export const memberKinds = [
   "addMember",
   "removeMember",
@@ -45,5 +44,4 @@ export const memberKinds = [
 /** Kinds that plans of both modes add to their own faults. */
 export type OperationKind = (typeof memberKinds)[number] | "nodeIntent" | "lateReplicas";
 
-/** See {@link faultKinds}. */
 export type FaultKind = (typeof faultKinds)[number] | (typeof lossKinds)[number] | OperationKind;

@@ -1,6 +1,5 @@
 /**
- * Carries out planned faults and takes them back. Every fault is survivable: nothing that a disk
- * has said to hold is ever damaged, so that whatever is lost is a bug.
+ * Injects the planned faults, and ends them. No fault damages synced data, so any loss is a bug.
  */
 import { seenAs } from "./coverage.js";
 import type { DataNodes } from "./data-nodes.js";
@@ -15,7 +14,6 @@ import type { Fault } from "./plan.js";
 import type { Coverage } from "./violation.js";
 import type { World } from "./world.js";
 
-/** What faults meet. */
 export interface FaultTargets {
   readonly world: World;
   readonly masters: readonly SimMaster[];
@@ -33,24 +31,23 @@ export interface FaultTargets {
 type Undo = () => void;
 
 const powerStyles: readonly EndStyle[] = ["lost", "torn", "reordered", "any", "kept"];
-/** Where on the disk the call is during which the power goes. */
+/** Kinds of disk calls during which the power can fail. */
 const callPlaces: readonly CallPlace[] = ["logSync", "logSync", "logSync", "snapshots", "any"];
-/** A disk that is full has room for this much, which is nothing to a log. */
+/** Free space of a full disk. It is too small for the log. */
 const fullDiskBytes = 0;
-/** A disk in good order. */
+/** A disk without faults. */
 const roomyDiskBytes: number = 2 ** 40;
 
-/** See the file comment. */
 export class Faults {
   readonly #targets: FaultTargets;
-  /** How to take back what is in force. */
+  /** Functions that end the active faults. */
   readonly #undos = new Set<Undo>();
 
   constructor(targets: FaultTargets) {
     this.#targets = targets;
   }
 
-  /** Lets the fault happen, and end when its time has passed. */
+  /** Injects the fault, and schedules its end. */
   inflict(fault: Fault): void {
     const undo = effects[fault.kind](this.#targets, fault);
     if (undo === undefined) return;
@@ -60,7 +57,7 @@ export class Faults {
     });
   }
 
-  /** Takes back everything that is in force. */
+  /** Ends all active faults. */
   heal(): void {
     const undos = [...this.#undos];
     this.#undos.clear();
@@ -79,7 +76,7 @@ function powerStyle({ amount }: Fault): EndStyle {
   return powerStyles[Math.floor(amount * powerStyles.length)] ?? "any";
 }
 
-/** Counts a fault if there was somebody whom it could meet. */
+/** Counts a fault if it had a target. */
 function count({ coverage }: FaultTargets, { kind }: Fault, isMet: boolean | undefined): void {
   if (isMet === true) coverage.count(seenAs[kind]);
 }
@@ -101,7 +98,7 @@ function crashAll(targets: FaultTargets, fault: Fault, style: EndStyle): Undo {
   };
 }
 
-/** A data node that is killed, loses its power or stands still. */
+/** Kills or pauses a data node, or cuts its power. */
 function strike(targets: FaultTargets, fault: Fault, how: "process" | "power" | "silence"): Undo {
   const { nodes } = targets;
   const at = Math.max(0, fault.who);
@@ -113,7 +110,7 @@ function strike(targets: FaultTargets, fault: Fault, how: "process" | "power" | 
   };
 }
 
-/** Cuts the ways for which `isCut` holds, between all masters and nodes. */
+/** Cuts the links between masters and data nodes that `isCut` selects. */
 function cutWays(
   targets: FaultTargets,
   fault: Fault,
@@ -134,7 +131,7 @@ function cutWays(
   };
 }
 
-/** One of two sides for each place, by the bits of a draw. */
+/** Assigns each place to one of two sides, by the bits of a random number. */
 function sideOf({ amount }: Fault, place: number): boolean {
   return (Math.floor(amount * 2 ** 30) >> (place % 28)) % 2 === 1;
 }
@@ -152,10 +149,10 @@ const effects: Readonly<Record<FaultKind, Effect>> = {
   powerAll: (targets, fault) => crashAll(targets, fault, powerStyle(fault)),
   pause: (targets, fault) => {
     const master = masterOf(targets, fault);
-    const lane = master?.lane;
-    count(targets, fault, lane?.isRunning);
-    lane?.pause();
-    return () => lane?.resume();
+    const loop = master?.loop;
+    count(targets, fault, loop?.isRunning);
+    loop?.pause();
+    return () => loop?.resume();
   },
   isolate: (targets, fault) => {
     const place = masterOf(targets, fault)?.place;
@@ -257,11 +254,11 @@ const effects: Readonly<Record<FaultKind, Effect>> = {
       : undefined;
   },
   suspend: (targets, fault) => {
-    const lanes = targets.masters.flatMap(({ lane }) => lane ?? []);
-    count(targets, fault, lanes.length > 0);
-    for (const lane of lanes) lane.pause();
+    const loops = targets.masters.flatMap(({ loop }) => loop ?? []);
+    count(targets, fault, loops.length > 0);
+    for (const loop of loops) loop.pause();
     return () => {
-      for (const lane of lanes) lane.resume();
+      for (const loop of loops) loop.resume();
     };
   },
   nodeKill: (targets, fault) => strike(targets, fault, "process"),

@@ -1,6 +1,6 @@
 /**
- * A client that writes documents to each new shard as soon as the shard exists, to the node that
- * the agreed state names for the primary. It does not wait until the primary has started.
+ * A client that writes documents to each new shard as soon as the shard exists. It sends them to
+ * the primary of the committed state, and does not wait until that has started.
  */
 import type { Clock } from "../../src/base/clock.js";
 import { primaryOf, type ShardCopy, type ShardRecord } from "../../src/state/model.js";
@@ -8,15 +8,14 @@ import type { Reference, ShardChange } from "./reference.js";
 import type { ShardPlace } from "./shard-place.js";
 import type { Coverage } from "./violation.js";
 
-/** Acknowledged documents after which the client leaves a shard alone. */
+/** Number of acknowledged documents after which the client stops writing to a shard. */
 const documentsCount = 4;
 const pauseMinMs = 2;
 const pauseMaxMs = 50;
 const clientTimeMs = 5000;
-/** A primary that started less than this ago is in its first moment. */
+/** Time after its start for which a primary counts as new. */
 const firstMomentMs = 100;
 
-/** Dependencies of {@link FirstDocuments}. */
 export interface FirstDocumentsDeps {
   readonly clock: Clock;
   readonly reference: Reference;
@@ -34,7 +33,7 @@ export class FirstDocuments {
     this.#deps = deps;
   }
 
-  /** Takes a committed change. */
+  /** Called with each committed change. */
   async note({ index, before, after }: ShardChange): Promise<void> {
     const place = { indexName: index.name, indexUuid: index.uuid, shard: after.number };
     if (before !== undefined) {

@@ -1,15 +1,13 @@
-/**
- * A batch of seeds over several processes: what failed, what happened how often, how fast it went.
- */
+/** Runs a batch of seeds in several processes, and prints failures, coverage and speed. */
 import { formatNumbers, modeText, type SimArguments } from "./arguments.js";
 import type { SeedReport } from "./batch.js";
 import { formatCounts, missing } from "./coverage.js";
 import { modes } from "./modes.js";
 import { startWorker } from "./workers.js";
 
-/** Seeds whose failure is printed in full. */
+/** Number of failures that are printed in full. */
 const shownFailuresMax = 10;
-/** How often a long batch says how far it is. */
+/** Interval at which a long batch prints its progress. */
 const progressSeedsCount = 500;
 
 /** Runs the batch; returns the exit code. */

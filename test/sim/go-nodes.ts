@@ -1,6 +1,6 @@
 /**
- * Simulated data nodes that behave like the existing Go node: they register once, hold what they
- * are told to hold, and know neither peers nor terms.
+ * Simulated data nodes that behave like the Go node. They register once, create the copies that the
+ * leader requests, and know neither peers nor terms.
  */
 import { grpcStatus } from "../../src/base/errors.js";
 import type {
@@ -11,7 +11,7 @@ import type {
 } from "../../src/data-nodes/data-node-calls.js";
 import { FakeDataNode } from "../support/data-nodes/fake-data-node.js";
 import { nodeRegister } from "../support/state/commands.js";
-import type { Lane } from "./lane.js";
+import type { EventLoop } from "./event-loop.js";
 import type { MasterPlace } from "./place.js";
 import type { SimNetwork } from "./network.js";
 import type { Coverage, Findings } from "./violation.js";
@@ -21,7 +21,6 @@ const registerRetryMs = 700;
 const registerBudgetMs = 5000;
 const grpcPort = 9303;
 
-/** What they are given. */
 export interface GoDataNodesDeps {
   readonly world: World;
   readonly network: SimNetwork;
@@ -34,13 +33,12 @@ interface GoNode {
   readonly place: number;
   readonly fake: FakeDataNode;
   readonly host: string;
-  /** Counts processes, so that what an older one planned does nothing. */
+  /** Number of the current process. Timers of an earlier process do nothing. */
   processNo: number;
-  /** Which master is asked next. */
+  /** The master that receives the next registration. */
   nextMaster: number;
 }
 
-/** See the file comment. */
 export class GoDataNodes {
   readonly #deps: GoDataNodesDeps;
   readonly #nodes: readonly GoNode[];
@@ -85,11 +83,11 @@ export class GoDataNodes {
     this.#register(node, node.processNo);
   }
 
-  /** The client of a master for the node at an address; undefined when it is none of these. */
-  dial(masterPlace: number, lane: Lane, address: string): DataNodeClient | undefined {
+  /** Returns a master's client for the node at an address, or undefined if it is no Go node. */
+  dial(masterPlace: number, loop: EventLoop, address: string): DataNodeClient | undefined {
     const node = this.#nodes.find(({ host }) => address === `${host}:${String(grpcPort)}`);
     if (node === undefined) return undefined;
-    const to = { masterPlace, lane, node };
+    const to = { masterPlace, loop, node };
     return {
       getNodeStats: (options, limits) =>
         this.#call(to, limits, (client) => client.getNodeStats(options, limits)),
@@ -108,18 +106,18 @@ export class GoDataNodes {
   }
 
   #call<T>(
-    to: { readonly masterPlace: number; readonly lane: Lane; readonly node: GoNode },
+    to: { readonly masterPlace: number; readonly loop: EventLoop; readonly node: GoNode },
     limits: CallLimits,
     act: (client: DataNodeClient) => Promise<CallResult<T>>,
   ): Promise<CallResult<T>> {
-    const { masterPlace, lane, node } = to;
+    const { masterPlace, loop, node } = to;
     const { network, findings } = this.#deps;
     return new Promise((resolve) => {
       const settle = (result: CallResult<T>): void => {
         timer.cancel();
         resolve(result);
       };
-      const timer = lane.clock.after(limits.deadlineMs, () => {
+      const timer = loop.clock.after(limits.deadlineMs, () => {
         resolve(failed("timeout"));
       });
       const cancel = (): void => {
@@ -131,7 +129,7 @@ export class GoDataNodes {
           (result) => {
             if (!result.ok && result.failure.kind === "timeout") return;
             network.carry(node.place, masterPlace, () => {
-              lane.run(() => {
+              loop.run(() => {
                 settle(result);
               });
             });
@@ -144,7 +142,7 @@ export class GoDataNodes {
     });
   }
 
-  /** A starting node asks one master after the other until one has registered it. */
+  /** A starting node tries one master after the other until it is registered. */
   #register(node: GoNode, processNo: number): void {
     const { world, masters } = this.#deps;
     if (node.processNo !== processNo || node.fake.condition === "dead") return;
@@ -161,7 +159,7 @@ export class GoDataNodes {
     node.nextMaster += 1;
     const master = all[node.nextMaster % all.length];
     const plane = master?.member?.controlPlane;
-    if (master?.lane === undefined || plane === undefined) {
+    if (master?.loop === undefined || plane === undefined) {
       settle(false);
       return;
     }
@@ -170,8 +168,8 @@ export class GoDataNodes {
     world.after(registerBudgetMs + 1000, () => {
       settle(false);
     });
-    const { clock } = master.lane;
-    master.lane.run(() => {
+    const { clock } = master.loop;
+    master.loop.run(() => {
       const deadlineMs = clock.monotonicMs() + registerBudgetMs;
       plane.propose(command, { deadlineMs, origin: fake.nodeId }).then(
         ({ result }) => {

@@ -1,7 +1,7 @@
 /**
- * Everything by which the outside could get into a run is closed while it lasts: real clocks and
- * timers, chance without a seed. Whoever touches one is told at once, and the run remembers it for
- * the case that the error was swallowed.
+ * Blocks the sources of nondeterminism during a run: real clocks, real timers and unseeded random
+ * numbers. Their use throws an error. It is also reported to the run, because the caller might
+ * catch that error.
  */
 import { webcrypto } from "node:crypto";
 
@@ -20,7 +20,9 @@ const closed: readonly {
   { holder: webcrypto, name: "getRandomValues", label: "crypto.getRandomValues" },
 ];
 
-/** Runs `work` with all of it closed; `onTouched` hears the name of what was used all the same. */
+/**
+ * Runs `work` with these functions blocked. Calls `onTouched` with the name of each one it uses.
+ */
 export async function isolated<T>(
   work: () => Promise<T>,
   onTouched: (label: string) => void,
@@ -41,7 +43,7 @@ export async function isolated<T>(
   }
 }
 
-/** Puts a function in the place of another one; returns how to take it back. */
+/** Replaces a property. Returns the function that restores it. */
 function replace(holder: object, name: string, value: unknown): () => void {
   const descriptor = Object.getOwnPropertyDescriptor(holder, name);
   Object.defineProperty(holder, name, { value, configurable: true, writable: true });
@@ -52,8 +54,8 @@ function replace(holder: object, name: string, value: unknown): () => void {
 }
 
 /**
- * As `AbortSignal.any`. Node keeps every signal of that kind that somebody listens to, and with it,
- * of a run that is over, all who still waited: thousands of whole clusters in a long batch.
+ * Replaces `AbortSignal.any`. Node.js retains each such signal that has a listener. A long batch
+ * would therefore keep thousands of finished clusters in memory.
  */
 function anyOf(signals: Iterable<AbortSignal>): AbortSignal {
   const controller = new AbortController();
@@ -67,7 +69,7 @@ function anyOf(signals: Iterable<AbortSignal>): AbortSignal {
   return controller.signal;
 }
 
-/** The product throws a bug where only its crash handler can catch it: in a turn of its own. */
+/** The product rethrows a bug from a timer, so that only its crash handler can catch it. */
 function thrownBy(callback: unknown): string {
   if (typeof callback !== "function") return "";
   try {

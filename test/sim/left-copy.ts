@@ -2,7 +2,7 @@
 import type { StoredDocument } from "../../src/devnode/document-log.js";
 import type { ShardRecord } from "../../src/node-library/copies/ordered-copy.js";
 
-/** A copy with its documents, as a process that is gone left it. */
+/** A copy with its documents, left by an earlier process. */
 export interface LeftCopy {
   readonly record: ShardRecord;
   readonly documents: readonly StoredDocument[];

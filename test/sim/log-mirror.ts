@@ -1,13 +1,12 @@
 /**
- * What a log holds, as terms by position: of a member's log in memory, or of the part that its
- * disk is known to hold. Entries themselves are kept once for all members.
+ * The term at each position of a log: either a member's log in memory, or its durable part. The
+ * entries are stored elsewhere, once for all members.
  */
 import { assert } from "../../src/base/assert.js";
 import type { Entry } from "../../src/raft/types.js";
 
-/** See the file comment. */
 export class LogMirror {
-  /** Positions up to here are in a snapshot only. */
+  /** Last position that only a snapshot holds. */
   floor = 0;
   floorTerm = 0;
   #terms: number[] = [];
@@ -30,20 +29,20 @@ export class LogMirror {
   append(entries: readonly Pick<Entry, "logIndex" | "term">[]): void {
     for (const { logIndex, term } of entries) {
       assert(logIndex > this.floor && logIndex <= this.last + 1, "a log has no gap");
-      // Setting a length takes long, even to what it is.
+      // Setting the length is slow, even if it does not change.
       if (logIndex <= this.last) this.#terms.length = logIndex - this.floor - 1;
       this.#terms.push(term);
     }
   }
 
-  /** A snapshot takes the place of everything. */
+  /** Replaces the whole log with a snapshot. */
   reset(logIndex: number, term: number): void {
     this.floor = logIndex;
     this.floorTerm = term;
     this.#terms = [];
   }
 
-  /** Forgets a prefix that nobody asks for any more. */
+  /** Drops a prefix that is no longer needed. */
   forget(logIndex: number): void {
     if (logIndex <= this.floor || logIndex > this.last) return;
     const term = this.termAt(logIndex) ?? 0;

@@ -1,7 +1,7 @@
 /**
- * An index of a cluster that is gone: data nodes begin with its shards, of which some have an older
- * copy on another node, and an operator takes it over while everything else goes on. From then on
- * its documents count as acknowledged. What is left over he has deleted.
+ * An index of a lost cluster. The data nodes start with its shards, and some shards have an older
+ * copy on another node. An operator adopts the index during the faults, and deletes the leftover
+ * copies. After the adoption, its documents count as acknowledged.
  */
 import type { ShardRecord } from "../../src/node-library/copies/ordered-copy.js";
 import type { NodeRecord } from "../../src/state/model.js";
@@ -10,7 +10,7 @@ import type { DiscardIndexRequest } from "../../src/net/protocol/gen/quidditch/m
 import { limitedCall } from "../support/limited-call.js";
 import type { DataNodes } from "./data-nodes.js";
 import type { Acknowledged } from "./documents.js";
-import { Lane } from "./lane.js";
+import { EventLoop } from "./event-loop.js";
 import type { LeftCopy } from "./left-copy.js";
 import type { Reference } from "./reference.js";
 import type { Routes } from "./routes.js";
@@ -22,9 +22,9 @@ const indexName = "lost";
 const indexUuid = "uuid-of-a-lost-cluster";
 const documentsCount = 3;
 const deadlineMs = 8_000;
-/** Between two tries of the operator. */
+/** Time between two attempts of the operator. */
 const meanPauseMs = 3_000;
-/** No fault cuts this one off. */
+/** No fault cuts the links of this place. */
 const operatorPlace = 91;
 
 interface LostDeps {
@@ -37,13 +37,12 @@ interface LostDeps {
   readonly masterAddresses: readonly string[];
 }
 
-/** See the file comment. */
 export class LostIndices {
   readonly #deps: LostDeps;
   readonly #world: World;
   readonly #random: ReturnType<typeof streamOf>;
-  readonly #lane: Lane;
-  /** Which nodes have which shards. */
+  readonly #loop: EventLoop;
+  /** The copies on each node. */
   readonly #left = new Map<string, LeftCopy[]>();
   readonly #shardsCount: number;
   #isAdopted = false;
@@ -54,7 +53,7 @@ export class LostIndices {
     this.#world = world;
     this.#masterAddresses = deps.masterAddresses;
     this.#random = streamOf(seed, "lost indices");
-    this.#lane = new Lane(world, {
+    this.#loop = new EventLoop(world, {
       random: streamOf(seed, "operator of lost indices"),
       faults: { rate: 1, wallOffsetMs: 0 },
       onTouched: () => undefined,
@@ -67,7 +66,7 @@ export class LostIndices {
     for (let shard = 0; shard < this.#shardsCount; shard += 1) this.#leave(shard);
   }
 
-  /** The copies on the disk of a node that has never started here. */
+  /** Returns the copies that a node has before its first start. */
   leftOn(nodeId: string): readonly LeftCopy[] {
     return this.#left.get(nodeId) ?? [];
   }
@@ -79,7 +78,7 @@ export class LostIndices {
     ).flat();
   }
 
-  /** The operator begins to try, until all is settled. */
+  /** Starts the operator, who retries until {@link isSettled}. */
   begin(): void {
     if (this.isSettled) return;
     this.#world.after(exponential(this.#random, meanPauseMs), () => {
@@ -95,13 +94,15 @@ export class LostIndices {
     this.#masterAddresses = masterAddresses;
   }
 
-  /** Taken over whole, and nothing of it is left elsewhere. */
+  /** True once the whole index is adopted, and no leftover copy remains. */
   get isSettled(): boolean {
     this.#isAdopted ||= this.#deps.reference.state.indices.get(indexName)?.uuid === indexUuid;
     return this.#shardsCount === 0 || (this.#isAdopted && this.#holders().length === 0);
   }
 
-  /** The newest copy on one node; often another one lacks the last document. */
+  /**
+   * Puts the newest copy on one node. Often, another node gets a copy without the last document.
+   */
   #leave(shard: number): void {
     const { nodes } = this.#deps;
     const first = this.#random.below(nodes.capableCount);
@@ -116,7 +117,7 @@ export class LostIndices {
     this.#left.set(nodeId, [...this.leftOn(nodeId), copy]);
   }
 
-  /** He waits until every node that has something of it has said so once. */
+  /** The operator waits until each node with a copy has reported it. */
   async #act(): Promise<void> {
     if (this.#isAdopted) {
       const request: DiscardIndexRequest = { index_name: indexUuid, accept_data_loss: true };
@@ -142,8 +143,8 @@ export class LostIndices {
     const to = masterAddresses[this.#random.below(masterAddresses.length)] ?? "";
     const limits = { deadlineMs, signal: new AbortController().signal };
     try {
-      await limitedCall(this.#lane.clock, limits, (signal) =>
-        routes.call(operatorPlace, this.#lane, { to, method, request, deadlineMs, signal }),
+      await limitedCall(this.#loop.clock, limits, (signal) =>
+        routes.call(operatorPlace, this.#loop, { to, method, request, deadlineMs, signal }),
       );
       coverage.count(`${method} done`);
     } catch {

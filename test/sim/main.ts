@@ -1,7 +1,4 @@
-/**
- * The simulator's command: reads its arguments, puts a known bug into the product where that is
- * asked for, and only then loads what runs the product.
- */
+/** The simulator's command. It applies the selected mutant before it loads the product's code. */
 import { parseArguments, usage, type SimArguments } from "./arguments.js";
 import { allMutants } from "./mutants/all-mutants.js";
 import { applyMutant } from "./mutants/mutant.js";

@@ -1,7 +1,7 @@
 /**
- * One simulated master: a place with a disk, on which one process after the other runs the real
- * member, controller and watchdog. It wires them as the daemon does; only time, chance, disk and
- * wire are others. It restarts by itself whatever ends with the code that asks for it.
+ * One simulated master: a machine with a disk, whose processes run the real member, controller and
+ * watchdog. They are connected as in the daemon. Only time, random numbers, disk and network are
+ * simulated. A process whose exit status requests a restart is restarted automatically.
  */
 import { assert, assertDefined } from "../../src/base/assert.js";
 import { exitCode, MasterError } from "../../src/base/errors.js";
@@ -32,7 +32,7 @@ import { mustMakeLine } from "../support/log-lines.js";
 import type { DirectCall } from "../support/api/direct-service.js";
 import { DiskCrash, MemoryDisk, type CrashStyle } from "../support/storage/memory-disk.js";
 import { bootIdPath, processDisk, type DiskConditions, type ProcessDisk } from "./disk.js";
-import { Lane, type ClockFaults } from "./lane.js";
+import { EventLoop, type ClockFaults } from "./event-loop.js";
 import type { SimNetwork } from "./network.js";
 import type { Routes } from "./routes.js";
 import type { RaftChecker } from "./raft-checker.js";
@@ -42,10 +42,10 @@ import type { Coverage, Findings } from "./violation.js";
 import { watchedWal } from "./watched-wal.js";
 import type { World } from "./world.js";
 
-/** How a process ends: the process alone, or with the power of its machine. */
+/** A crash ends only the process, or cuts the power of its machine. */
 export type EndStyle = "kill" | CrashStyle;
 
-/** Which disk calls the power may go in: syncs of the log, any about snapshots, or any at all. */
+/** Disk calls during which the power may fail: syncs of the log, calls for snapshots, or all. */
 export type CallPlace = "logSync" | "snapshots" | "any";
 
 /** A checker must watch the log. Its other methods are optional. */
@@ -55,7 +55,7 @@ export type MasterChecker = Pick<RaftChecker, "onAppend" | "onDurable"> & Partia
 export interface ProcessParts {
   /** Unique in the run. */
   readonly name: string;
-  readonly lane: Lane;
+  readonly loop: EventLoop;
   readonly random: Random;
   readonly log: Logger;
   readonly onFatal: (error: unknown) => void;
@@ -67,7 +67,6 @@ export interface Exit {
   readonly message: string;
 }
 
-/** What all masters share. */
 export interface MasterDeps {
   readonly seed: number;
   readonly world: World;
@@ -75,16 +74,16 @@ export interface MasterDeps {
   readonly checker: MasterChecker;
   readonly findings: Findings;
   readonly coverage: Coverage;
-  readonly dialDataNode: (place: number, lane: Lane, address: string) => DataNodeClient;
+  readonly dialDataNode: (place: number, loop: EventLoop, address: string) => DataNodeClient;
   readonly routes: Routes;
   readonly wasRemoved: (memberId: MemberId) => boolean;
-  /** A process of this place ran. */
+  /** Called when a process at this place runs a callback. */
   readonly onTouched: (place: number) => void;
   readonly onEnded: (place: number) => void;
 }
 
 interface Process {
-  readonly lane: Lane;
+  readonly loop: EventLoop;
   readonly random: Random;
   transport: FakeTransport | undefined;
   member: RaftMember | undefined;
@@ -93,7 +92,7 @@ interface Process {
   service: DirectCall | undefined;
   watchdog: WalWatchdog | undefined;
   stopping: boolean;
-  /** Its disk was full, failed or was slow. */
+  /** True if its disk was full, failed or was slow. */
   metDiskFault: boolean;
 }
 
@@ -102,10 +101,9 @@ interface Process {
  * records. Here, a crash between two records of an append is common.
  */
 const walMergedBytesMax = 1024;
-/** How soon a process manager starts a process again. */
+/** Delay after which the process manager restarts a process. */
 const restartDelayMs = 300;
 
-/** See the file comment. */
 export class SimMaster {
   readonly place: number;
   readonly diskConditions: DiskConditions;
@@ -115,13 +113,13 @@ export class SimMaster {
   #disk = new MemoryDisk();
   #process: Process | undefined;
   #startsCount = 0;
-  /** While it is off nothing starts it. */
+  /** If true, no process is started automatically. */
   #isOff = false;
-  /** Nobody has taken the place, or its member was removed. */
+  /** True if the place was never used, or its member was removed. */
   #isFree: boolean;
-  /** Its member is not one of the founders. */
+  /** True if its member is not a founder. */
   #joins: boolean;
-  /** It stays down until {@link restore}. */
+  /** True if it stays down until {@link restore}. */
   #isLost = false;
   /** Member whose disk was erased, until the next one has joined. */
   #erasedId: MemberId | undefined;
@@ -149,7 +147,7 @@ export class SimMaster {
       this.#process?.service !== undefined && this.#options.grpcAddress === grpcAddress;
     this.#deps.routes.add(grpcAddress, {
       place: this.place,
-      lane: () => (answers() ? this.lane : undefined),
+      loop: () => (answers() ? this.loop : undefined),
       answer: (call, from) => this.#answer(call, from),
     });
   }
@@ -166,7 +164,7 @@ export class SimMaster {
     return this.#process !== undefined;
   }
 
-  /** A place that nobody has taken, or whose member was removed. */
+  /** True if the place was never used, or its member was removed. */
   get isUnused(): boolean {
     return this.#process === undefined && this.#isFree;
   }
@@ -180,7 +178,7 @@ export class SimMaster {
     return this.#options.peerAddress;
   }
 
-  /** Undefined while no process runs, or it was not opened yet. */
+  /** Undefined until a process has opened its member. */
   get member(): RaftMember | undefined {
     return this.#process?.member;
   }
@@ -189,8 +187,8 @@ export class SimMaster {
     return this.#process?.controller;
   }
 
-  get lane(): Lane | undefined {
-    return this.#process?.lane;
+  get loop(): EventLoop | undefined {
+    return this.#process?.loop;
   }
 
   get disk(): MemoryDisk {
@@ -214,7 +212,7 @@ export class SimMaster {
     this.#startsCount += 1;
     const name = `m${String(this.place)}/${String(this.#startsCount)}`;
     const random = streamOf(seed, name);
-    const lane = new Lane(world, {
+    const loop = new EventLoop(world, {
       random: streamOf(seed, `${name}/timers`),
       faults: this.clockFaults,
       onTouched: () => {
@@ -225,7 +223,7 @@ export class SimMaster {
       },
     });
     const process: Process = {
-      lane,
+      loop,
       random,
       stopping: false,
       metDiskFault: false,
@@ -237,7 +235,7 @@ export class SimMaster {
     };
     this.#process = process;
     coverage.count("master started");
-    lane.soon(() => {
+    loop.soon(() => {
       this.#run(process).catch((thrown: unknown) => {
         this.#onFatal(process, thrown);
       });
@@ -253,18 +251,18 @@ export class SimMaster {
     this.start();
   }
 
-  /** The process ends and stays away until {@link restore}. */
+  /** Ends the process. It stays down until {@link restore}. */
   lose(): void {
     this.crash("kill");
     this.#isLost = true;
   }
 
-  /** A lost master can start again. */
+  /** Allows a lost master to start again. */
   restore(): void {
     this.#isLost = false;
   }
 
-  /** The process ends, and everything on its disk is lost. */
+  /** Ends the process, and erases its disk. */
   erase(): void {
     this.crash("kill");
     this.#isLost = false;
@@ -317,7 +315,7 @@ export class SimMaster {
   }
 
   /** Returns the reaction to an exit, or undefined if only the rules of this class apply. */
-  protected judgeExit(_exit: Exit): "restart" | "stay down" | undefined {
+  protected reactionTo(_exit: Exit): "restart" | "stay down" | undefined {
     return undefined;
   }
 
@@ -334,25 +332,25 @@ export class SimMaster {
     this.#deps.checker.forget?.(this.place);
   }
 
-  /** The process ends without a word, and stays away until {@link start}. */
+  /** Ends the process without a shutdown. It stays down until {@link start}. */
   crash(style: EndStyle): void {
     this.#isOff = true;
     if (this.#process !== undefined) this.#end(this.#process, style);
   }
 
-  /** Bytes that all files together may have, also for the processes to come. */
+  /** Sets the capacity of the disk, also for later processes. */
   setCapacity(bytes: number): void {
     this.#disk.capacityBytes = bytes;
   }
 
-  /** There is room, and what was still to go wrong does not. */
+  /** Restores the free space, and cancels pending disk faults. */
   mendDisk(): void {
     this.setCapacity(2 ** 40);
     this.#disk.onMutation = undefined;
     this.#disk.failNextSync = false;
   }
 
-  /** Lets the power go in the n-th changing disk call from now that is of this kind. */
+  /** Cuts the power during the n-th modifying disk call of this kind from now. */
   cutPowerAtCall(callsCount: number, place: CallPlace): void {
     const disk = this.#disk;
     let left = callsCount;
@@ -368,20 +366,20 @@ export class SimMaster {
   }
 
   pause(): void {
-    this.#process?.lane.pause();
+    this.#process?.loop.pause();
   }
 
   resume(): void {
-    this.#process?.lane.resume();
+    this.#process?.loop.resume();
   }
 
-  /** Stops in good order, as on SIGTERM, and stays away until {@link start}. */
+  /** Shuts down gracefully, as on SIGTERM. The master stays down until {@link start}. */
   stop(): void {
     const process = this.#process;
     this.#isOff = true;
     if (process?.member === undefined || process.stopping) return;
     process.stopping = true;
-    process.lane.run(() => {
+    process.loop.run(() => {
       this.#stop(process).then(
         () => {
           this.#deps.coverage.count("master stopped in good order");
@@ -394,13 +392,13 @@ export class SimMaster {
     });
   }
 
-  /** Asks the process to hand leadership over. */
+  /** Requests a transfer of the leadership. */
   handOver(): void {
     const process = this.#process;
     const member = process?.member;
     if (process === undefined || member === undefined) return;
     if (member.status()?.role !== "leader") return;
-    process.lane.run(() => {
+    process.loop.run(() => {
       this.#deps.coverage.count("leadership transfer asked");
       member.handOver(handOverWaitMs).then(
         () => {
@@ -414,10 +412,10 @@ export class SimMaster {
   }
 
   async #run(process: Process): Promise<void> {
-    const { random, lane } = process;
+    const { random, loop } = process;
     const { seed, coverage } = this.#deps;
     const disk = processDisk(this.#disk, {
-      lane,
+      loop,
       random: streamOf(seed, `m${String(this.place)}/${String(this.#startsCount)}/disk`),
       conditions: this.diskConditions,
       onPowerLost: () => {
@@ -435,36 +433,36 @@ export class SimMaster {
     };
     const join = this.#joins;
     const name = `m${String(this.place)}/${String(this.#startsCount)}`;
-    const parts = { name, lane, random, log, onFatal };
+    const parts = { name, loop, random, log, onFatal };
     const member = await RaftMember.open(
       { ...this.#options, join },
       {
         disk: disk.disk,
         openKeyValue: disk.openKeyValue,
         acquireLock: () => Promise.resolve({ release: () => Promise.resolve() }),
-        clock: lane.clock,
+        clock: loop.clock,
         random,
         logger: log,
-        soon: lane.soon,
+        soon: loop.soon,
         newId: () => random.uint32() * 1024 + random.below(1024) + 1,
         newUuid,
         newClusterUuid: () => `cluster-${newUuid()}`,
         onFatal,
         openWal: (options) => this.#openWal(process, disk, options),
         createTransport: (options, handlers) => {
-          const deps = { network: this.#deps.network, lane, place: this.place };
+          const deps = { network: this.#deps.network, loop, place: this.place };
           process.transport = new FakeTransport(options, handlers, deps);
           return process.transport;
         },
         ...this.moreDeps(parts, disk.disk),
       },
     );
-    if (lane.hasEnded) return;
+    if (loop.hasEnded) return;
     process.member = member;
     const electionTimeoutMs = this.#options.electionTimeoutTicks * this.#options.tickMs;
     const services = openServices({
       place: this.place,
-      lane,
+      loop,
       random,
       log,
       electionTimeoutMs,
@@ -480,13 +478,13 @@ export class SimMaster {
       clusterName: "sim",
       clusterUuid,
       log,
-      clock: lane.clock,
+      clock: loop.clock,
       featureVersion: () => member.foundingFeatureVersion,
     });
     await member.listen();
     const watched = this.#countedHandOvers(member);
     process.watchdog = new WalWatchdog(watched, {
-      clock: lane.clock,
+      clock: loop.clock,
       log,
       electionTimeoutMs,
       onFatal,
@@ -497,7 +495,7 @@ export class SimMaster {
     coverage.count("master joined");
   }
 
-  /** The member as its disk's watchdog sees it: a leader that it sends away is counted. */
+  /** Returns the member for the disk watchdog, and counts the leaders that it makes step down. */
   #countedHandOvers(member: RaftMember): WatchedMember {
     return {
       status: () => member.status(),
@@ -508,7 +506,7 @@ export class SimMaster {
     };
   }
 
-  /** A call of a data node, or of another master that passes one on. */
+  /** Serves a call of a data node, which another master may have forwarded. */
   #answer(call: NetworkCall, from: number): Promise<object> {
     const service = assertDefined(this.#process?.service, "only a running master answers");
     return answerCall(service, call, from);
@@ -536,7 +534,7 @@ export class SimMaster {
             this.#checkRestart(options);
           });
         },
-        monotonicMs: () => process.lane.clock.monotonicMs(),
+        monotonicMs: () => process.loop.clock.monotonicMs(),
         mergedBytesMax: walMergedBytesMax,
       });
       const { finding } = opened.recovered;
@@ -561,8 +559,8 @@ export class SimMaster {
   }
 
   #onPowerLost(process: Process): void {
-    if (process.lane.hasEnded) return;
-    // The call that met it is still under way: nothing more of this process is to run.
+    if (process.loop.hasEnded) return;
+    // The interrupted disk call is still on the stack. No more code of this process may run.
     this.#deps.coverage.count("power lost in a disk call");
     const styles = ["lost", "torn", "torn", "reordered", "any"] as const;
     const style = pick(process.random, styles);
@@ -570,7 +568,7 @@ export class SimMaster {
   }
 
   #onFatal(process: Process, thrown: unknown): void {
-    if (process.lane.hasEnded) return;
+    if (process.loop.hasEnded) return;
     const { coverage } = this.#deps;
     const isStop =
       process.stopping || (thrown instanceof MasterError && thrown.code === "stopping");
@@ -598,7 +596,7 @@ export class SimMaster {
 
   #onUnplannedExit(process: Process, code: number, thrown: unknown): void {
     const { findings } = this.#deps;
-    const reaction = this.judgeExit({ code, message: MasterError.from(thrown).message });
+    const reaction = this.reactionTo({ code, message: MasterError.from(thrown).message });
     if (reaction !== undefined) {
       this.#isOff ||= reaction === "stay down";
       this.#end(process, "kill");
@@ -609,7 +607,7 @@ export class SimMaster {
     this.#end(process, "kill");
   }
 
-  /** What ended by itself is started again. */
+  /** Restarts a process that has exited. */
   #restartLater(): void {
     if (this.#isOff) return;
     this.#deps.world.after(restartDelayMs, () => {
@@ -618,11 +616,11 @@ export class SimMaster {
   }
 
   #end(process: Process, style: EndStyle): void {
-    if (process.lane.hasEnded) return;
-    // What it did and told in the event that ended it counts.
+    if (process.loop.hasEnded) return;
+    // The writes and responses of its last event still count.
     const standing = process.member?.standing();
-    if (standing !== undefined) this.#deps.checker.look?.(this.place, standing);
-    process.lane.end();
+    if (standing !== undefined) this.#deps.checker.check?.(this.place, standing);
+    process.loop.end();
     this.#process = undefined;
     const { network, world, coverage, onEnded, seed } = this.#deps;
     if (process.transport !== undefined) network.remove(process.transport, style === "kill");
@@ -637,7 +635,7 @@ export class SimMaster {
     this.#restartLater();
   }
 
-  /** The machine started: its boot has another name than the one before. */
+  /** Gives the machine a new boot ID. */
   #markBoot(): void {
     const name = `boot ${String(this.place)} ${String(this.#deps.world.eventsCount)}`;
     this.#disk.plant(bootIdPath, Buffer.from(name, "latin1"));

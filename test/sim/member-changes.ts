@@ -1,7 +1,7 @@
 /**
- * An operator at work: adds, replaces, promotes and removes members, hands leadership over, while
- * everything else goes on. What comes of an operation is not judged here; what must hold of the
- * cluster meanwhile and afterwards is.
+ * An operator who adds, replaces, promotes and removes members, and transfers the leadership,
+ * during the faults. The results of these operations are not checked, only the invariants of the
+ * cluster.
  */
 import { MasterError } from "../../src/base/errors.js";
 import type { MemberOperation } from "../../src/cluster/member.js";
@@ -12,10 +12,9 @@ import type { Coverage } from "./violation.js";
 import type { World } from "./world.js";
 
 const budgetMs = 10_000;
-/** How long a new process gets before it is added. */
+/** Time between the start of a new process and its addition. */
 const startMs = 600;
 
-/** What the operator works with. */
 export interface MemberChangesDeps {
   readonly world: World;
   readonly masters: readonly SimMaster[];
@@ -23,10 +22,9 @@ export interface MemberChangesDeps {
   readonly coverage: Coverage;
 }
 
-/** See the file comment. */
 export class MemberChanges {
   readonly #deps: MemberChangesDeps;
-  /** Operations under way, with the place that serves them. */
+  /** Place of the master that serves each open operation. */
   readonly #open = new Map<number, number>();
   #operations = 0;
 
@@ -38,12 +36,12 @@ export class MemberChanges {
     return this.#open.size;
   }
 
-  /** The process at a place ended, and what it served with it. */
+  /** Forgets the operations of a process that has ended. */
   onEnded(place: number): void {
     for (const [no, at] of this.#open) if (at === place) this.#open.delete(no);
   }
 
-  /** A new process joins, as a learner that stays one or as a voter. */
+  /** Adds a new process, as a permanent learner or as a voter. */
   add(fault: Fault): void {
     const newcomer = this.#newcomer();
     if (newcomer === undefined) return;
@@ -53,7 +51,7 @@ export class MemberChanges {
     });
   }
 
-  /** A new process takes the place of a member. */
+  /** Replaces a member with a new process. */
   replace(fault: Fault, memberId: number = this.#someMember(fault)): void {
     const newcomer = this.#newcomer();
     if (newcomer === undefined) return;
@@ -99,13 +97,13 @@ export class MemberChanges {
     const place = Math.max(0, fault.who) % masters.length;
     const master = masters[place];
     const member = master?.member;
-    if (master?.lane === undefined || member === undefined) return;
+    if (master?.loop === undefined || member === undefined) return;
     this.#operations += 1;
     const no = this.#operations;
     this.#open.set(no, place);
     coverage.count(`member operation: ${operation.kind}`);
-    const { clock } = master.lane;
-    master.lane.run(() => {
+    const { clock } = master.loop;
+    master.loop.run(() => {
       const deadlineMs = clock.monotonicMs() + budgetMs;
       member.admin.administer(operation, { deadlineMs }).then(
         () => {

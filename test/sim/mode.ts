@@ -6,7 +6,7 @@
 import type { Plan } from "./plan.js";
 import type { Violation } from "./violation.js";
 
-/** As they are called in a command. */
+/** Values of `--mode`. */
 export const modeNames = [
   "raft",
   "lost-masters",
@@ -18,10 +18,8 @@ export const modeNames = [
   "documents",
 ] as const;
 
-/** See {@link modeNames}. */
 export type ModeName = (typeof modeNames)[number];
 
-/** How a run ended. */
 export interface Outcome {
   readonly violation: Violation | undefined;
   readonly traceHash: string;
@@ -32,20 +30,19 @@ export interface Outcome {
   readonly timeline: readonly string[];
 }
 
-/** Everything about a run that is known before it begins. */
+/** The inputs of a run, which follow from its seed. */
 export interface Drawn {
   readonly config: { readonly mastersCount: number; readonly indicesCount: number };
   readonly plan: Plan<string>;
 }
 
-/** See the file comment. */
 export interface SimMode {
   readonly name: ModeName;
   draw(seed: number): Drawn;
   /** Runs a seed, without the faults and requests that have one of the `dropped` numbers. */
   simulate(seed: number, dropped: ReadonlySet<number>): Promise<Outcome>;
-  /** What has to happen in a large batch. */
+  /** Events that a large batch must contain. */
   readonly required: readonly string[];
-  /** Seeds from which on a batch is large: the rarest is in one of fifty. */
+  /** Minimum number of seeds in a large batch. The rarest event occurs in one seed of fifty. */
   readonly largeSeedsCount: number;
 }

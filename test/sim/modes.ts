@@ -1,4 +1,4 @@
-/** The modes of the simulator by name; see mode.ts. */
+/** The modes of the simulator by name. */
 import { chartMode } from "./chart/releases.js";
 import { drawConfig } from "./config.js";
 import { requiredOfLostMasters, requiredOfRaft } from "./coverage.js";
@@ -15,7 +15,6 @@ import { documentsMode } from "./replication/simulation.js";
 import { drawPlan } from "./plan.js";
 import { simulate, simulateLosses } from "./simulation.js";
 
-/** See the file comment. */
 export const modes: Readonly<Record<ModeName, SimMode>> = {
   raft: {
     name: "raft",

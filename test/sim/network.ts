@@ -45,7 +45,7 @@ export class SimNetwork extends FakeNetwork {
   /** Called with all messages that a running process sends. */
   onSent: (from: number, messages: readonly Message[]) => void = () => undefined;
   /** Called when the process at a place handles a message of a member. */
-  onHeard: (place: number, from: MemberId, sender: FakeTransport) => void = () => undefined;
+  onReceived: (place: number, from: MemberId, sender: FakeTransport) => void = () => undefined;
   /** Only runs with erased disks need searches. */
   override hasSearches = false;
 
@@ -126,12 +126,12 @@ export class SimNetwork extends FakeNetwork {
 
   deliver(from: FakeTransport, to: FakeTransport, arrive: () => void): void {
     this.carry(from.place, to.place, () => {
-      to.lane.run(arrive);
+      to.loop.run(arrive);
     });
   }
 
   onSend(from: FakeTransport, messages: readonly Message[]): readonly Message[] {
-    if (!from.lane.isRunning) return [];
+    if (!from.loop.isRunning) return [];
     this.onSent(from.place, messages);
     return messages;
   }
@@ -142,7 +142,7 @@ export class SimNetwork extends FakeNetwork {
       this.world.trace.add(message.term);
       this.world.trace.add(message.kind.length);
     }
-    this.onHeard(to.place, from.options.memberId, from);
+    this.onReceived(to.place, from.options.memberId, from);
     return received;
   }
 
@@ -158,7 +158,7 @@ export class SimNetwork extends FakeNetwork {
   protected reset(closed: FakeTransport, peer: FakeTransport, notice: () => void): void {
     if (!this.isOpen(closed.place, peer.place)) return;
     this.world.after(this.latencyMs(), () => {
-      peer.lane.run(notice);
+      peer.loop.run(notice);
     });
   }
 }

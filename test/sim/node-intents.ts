@@ -1,7 +1,6 @@
 /**
- * An operator who wants things of data nodes while everything else goes on: that one is emptied,
- * restarted, replaced by another, or takes nothing new. Whether copies move as they should is
- * judged by the state that comes of it.
+ * An operator who sets intents for data nodes during the faults: drain, restart, replace or
+ * exclude. The checks of the committed state cover the resulting moves.
  */
 import { MasterError } from "../../src/base/errors.js";
 import type { Command } from "../../src/state/commands.js";
@@ -14,16 +13,15 @@ import type { Coverage } from "./violation.js";
 const budgetMs = 8000;
 const kinds: readonly NodeIntentKind[] = ["drain", "drain", "restart", "replace", "exclude"];
 
-/** See the file comment. */
 export class NodeIntents {
   readonly #deps: {
     readonly masters: readonly MasterPlace[];
-    /** Data nodes are n1 to n… */
+    /** The data nodes are named n1, n2 and so on. */
     readonly nodesCount: number;
     readonly reference: Pick<Reference, "state">;
     readonly coverage: Coverage;
   };
-  /** Proposals under way, with the place that serves them. */
+  /** Place of the master that serves each open proposal. */
   readonly #open = new Map<number, number>();
   #proposals = 0;
 
@@ -36,12 +34,12 @@ export class NodeIntents {
     this.#deps = deps;
   }
 
-  /** The process at a place ended, and what it served with it. */
+  /** Forgets the proposals of a process that has ended. */
   onEnded(place: number): void {
     for (const [no, at] of this.#open) if (at === place) this.#open.delete(no);
   }
 
-  /** Wants something of a node; returns how to take it back. */
+  /** Sets an intent for a node. Returns the function that cancels it. */
   set({ who, amount }: Pick<Fault, "who" | "amount">): () => void {
     const { nodesCount, masters } = this.#deps;
     const intent = kinds[Math.floor(amount * 1024) % kinds.length] ?? "drain";
@@ -62,7 +60,7 @@ export class NodeIntents {
     };
   }
 
-  /** Has all of them taken back by the master at a place; to be called until it returns true. */
+  /** Cancels all intents through the master at a place. Call it until it returns true. */
   areGone(place: number | undefined): boolean {
     const { intents } = this.#deps.reference.state;
     if (intents.size === 0) return true;
@@ -80,12 +78,12 @@ export class NodeIntents {
     const { masters, coverage } = this.#deps;
     const master = masters[place];
     const plane = master?.member?.controlPlane;
-    if (master?.lane === undefined || plane === undefined) return;
+    if (master?.loop === undefined || plane === undefined) return;
     this.#proposals += 1;
     const no = this.#proposals;
     this.#open.set(no, place);
-    const { clock } = master.lane;
-    master.lane.run(() => {
+    const { clock } = master.loop;
+    master.loop.run(() => {
       const deadlineMs = clock.monotonicMs() + budgetMs;
       plane.propose(command, { deadlineMs, origin: "operator" }).then(
         ({ result }) => {

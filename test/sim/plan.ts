@@ -1,7 +1,6 @@
 /**
- * Everything that is done to the cluster in one run, as data: faults and requests, numbered, drawn
- * from the seed before the run begins. A run repeats without some of them by leaving their numbers
- * out, which is how a failing one is made small.
+ * The faults and requests of one run. They are drawn from the seed before the run, and numbered.
+ * Shrinking repeats a failing run without some of these numbers.
  */
 import type { Random } from "../../src/base/random.js";
 import { compareNumbers } from "../../src/base/sorted.js";
@@ -9,7 +8,7 @@ import { drawText, exponential, pick, streamOf } from "./seeded.js";
 import type { SwarmConfig } from "./config.js";
 import { memberKinds, type FaultKind, type OperationKind } from "./fault-kinds.js";
 
-/** What a plan needs to know of a run's configuration; `Kind` is what can go wrong in it. */
+/** The settings from which a plan is drawn. `Kind` is the kind of its faults. */
 export interface PlanConfig<Kind> extends Pick<
   SwarmConfig,
   | "stormMs"
@@ -23,19 +22,17 @@ export interface PlanConfig<Kind> extends Pick<
   readonly faults: readonly Kind[];
 }
 
-/** One thing that goes wrong. */
 export interface Fault<Kind = FaultKind> {
   readonly no: number;
   readonly atMs: number;
   readonly lastsMs: number;
   readonly kind: Kind;
-  /** Whom it meets: a draw, or -1 for whoever leads at that moment. */
+  /** Random number that selects the target, or -1 for the current leader. */
   readonly who: number;
-  /** What is left to decide: a draw. */
+  /** Random number for any other choice. */
   readonly amount: number;
 }
 
-/** What clients ask for. */
 export type RequestKind =
   | "create"
   | "delete"
@@ -47,34 +44,31 @@ export type RequestKind =
   | "clusterSettings"
   | "document";
 
-/** One request of a client. */
 export interface Request {
   readonly no: number;
   readonly atMs: number;
   readonly kind: RequestKind;
-  /** Which master is asked: a draw. */
+  /** Random number that selects the master. */
   readonly via: number;
-  /** Which index it is about: a draw. */
+  /** Random number that selects the index. */
   readonly key: number;
   readonly amount: number;
   /** A value that no other request writes. */
   readonly value: string;
 }
 
-/** See the file comment. */
 export interface Plan<Kind = FaultKind> {
   readonly faults: readonly Fault<Kind>[];
   readonly requests: readonly Request[];
 }
 
-/** What is done to members: a replacement is the one change with a joint configuration. */
+/** Replacements are more frequent, because only they use a joint configuration. */
 const memberChanges: readonly OperationKind[] = [...memberKinds, "replaceMember", "replaceMember"];
 const memberChangeEveryMs = 4000;
 const intentEveryMs = 5000;
 const intentLastsMs = 6000;
 const lateReplicasEveryMs = 4000;
 
-/** The plan of a seed. */
 export function drawPlan<Kind extends string>(
   seed: number,
   config: PlanConfig<Kind>,
@@ -85,7 +79,7 @@ export function drawPlan<Kind extends string>(
   return { faults: [...faults, ...operations], requests };
 }
 
-/** The same plan without what has one of these numbers. */
+/** Returns the plan without the faults and requests that have these numbers. */
 export function without<Kind>(plan: Plan<Kind>, dropped: ReadonlySet<number>): Plan<Kind> {
   const stays = ({ no }: { readonly no: number }): boolean => !dropped.has(no);
   return { faults: plan.faults.filter(stays), requests: plan.requests.filter(stays) };
@@ -100,10 +94,10 @@ function drawFaults<Kind extends string>(seed: number, config: PlanConfig<Kind>)
   const random = streamOf(seed, "faults");
   const faults: Fault<Kind>[] = [];
   if (config.faults.length === 0) return faults;
-  // The cluster forms first, most of the time.
+  // In most runs, the cluster forms before the first fault.
   for (let atMs = random.below(4) === 0 ? 0 : 3000; ;) {
     atMs += exponential(random, config.faultEveryMs);
-    // Rare for other reasons: only some of the calls it may meet show anything.
+    // This fault is more frequent, because only some of the calls that it hits can show a bug.
     const inCall = config.faults.find((one) => one === "powerInCall");
     const isInCall = inCall !== undefined && random.below(4) === 0;
     const kind = isInCall ? inCall : pick(random, config.faults);
@@ -116,8 +110,8 @@ function drawFaults<Kind extends string>(seed: number, config: PlanConfig<Kind>)
 }
 
 /**
- * What operators do meanwhile: to the members where there are places for others, and to data nodes
- * in every other run that has any.
+ * Draws changes of the members, if there are unused places. Draws intents in half of the runs with
+ * data nodes.
  */
 function drawOperations(
   seed: number,
@@ -160,9 +154,26 @@ function drawSteadily(
 }
 
 const requestKinds: readonly RequestKind[] = [
-  ...(["create", "create", "create", "delete", "settings", "settings", "settings"] as const),
-  ...(["guarded", "get", "get", "get", "get", "local", "watch", "clusterSettings"] as const),
-  ...(["document", "document", "document", "document", "document"] as const),
+  "create",
+  "create",
+  "create",
+  "delete",
+  "settings",
+  "settings",
+  "settings",
+  "guarded",
+  "get",
+  "get",
+  "get",
+  "get",
+  "local",
+  "watch",
+  "clusterSettings",
+  "document",
+  "document",
+  "document",
+  "document",
+  "document",
 ];
 
 function drawRequests(seed: number, config: PlanConfig<unknown>, before: number): Request[] {

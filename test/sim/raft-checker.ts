@@ -1,10 +1,9 @@
 /**
- * What must hold across the masters, looked at after every event in the members that it touched:
- * one leader and one vote in a term, matching logs, committed entries that never change, leaders
- * that hold everything committed, commits that a quorum has on disk, disks that give back what
- * they said they hold, and equal states at equal positions. It sees logs as they are written,
- * messages as they are sent and members' figures, and asks none of the product's own code for a
- * verdict.
+ * Checks the invariants of Raft after every event, in the members that the event has touched: one
+ * leader and one vote per term, matching logs, immutable committed entries, leaders that hold all
+ * committed entries, commits that are durable on a quorum, disks that return all durable entries,
+ * and equal states at equal positions. It observes log writes, sent messages and the status of the
+ * members. No check relies on the product's code.
  */
 import { assertDefined } from "../../src/base/assert.js";
 import type { MemberPosition } from "../../src/cluster/raft/member-options.js";
@@ -14,7 +13,7 @@ import { LogMirror } from "./log-mirror.js";
 import type { Reference } from "./reference.js";
 import type { Coverage, Findings } from "./violation.js";
 
-/** One batch on its way to a log. */
+/** A batch that is not durable yet. */
 export interface WatchedBatch {
   readonly seq: number;
   readonly hardState?: HardState | undefined;
@@ -22,17 +21,17 @@ export interface WatchedBatch {
   readonly snapshot?: { readonly logIndex: number; readonly term: number } | undefined;
 }
 
-/** What is known of one master over all its processes. */
+/** The record of one master, across all its processes. */
 interface Watched {
   memberId: MemberId;
-  /** Of the process: what it has handed to its log. */
+  /** Entries that the current process has passed to its log. */
   log: LogMirror;
   hardState: HardState;
   pending: WatchedBatch[];
-  /** Of the disk: what was reported durable. */
+  /** Entries that the log has reported as durable. */
   durable: LogMirror;
   durableHardState: HardState;
-  /** How far the disk reached while each term lasted: later ones may have cut it. */
+  /** Last durable position in each term. A later term may have truncated the log. */
   readonly durableReach: Map<number, number>;
   /** Positions compared with the committed ones. */
   checkedCommit: number;
@@ -47,7 +46,7 @@ interface KnownEntry {
   readonly previousTerm: number | undefined;
 }
 
-/** See the file comment. Members are named by their place. */
+/** Members are identified by their place. */
 export class RaftChecker {
   readonly #findings: Findings;
   readonly #coverage: Coverage;
@@ -58,7 +57,7 @@ export class RaftChecker {
   readonly #entries = new Map<string, KnownEntry>();
   /** Last position that was committed in each term. */
   readonly #lastCommits = new Map<number, number>();
-  /** What erased disks held, by member. */
+  /** Contents of erased disks, by member. */
   readonly #erased = new Map<MemberId, Watched>();
   /** Called with each new membership entry, after the leader at that place has appended it. */
   onMembersProposed: (place: number, entry: Entry) => void = () => undefined;
@@ -73,7 +72,7 @@ export class RaftChecker {
     this.#reference = deps.reference;
   }
 
-  /** Leaders that were seen, one a term. */
+  /** Number of terms that had a leader. */
   get leadersCount(): number {
     return this.#leaders.size;
   }
@@ -102,7 +101,7 @@ export class RaftChecker {
     return this.#erased.has(memberId);
   }
 
-  /** What the disk of a member holds, or held before it was erased. */
+  /** Returns the durable log of a member. For an erased disk, returns its last contents. */
   diskOf(memberId: MemberId): { readonly log: LogMirror; readonly commit: number } | undefined {
     const found = [...this.#watched.values()].find((one) => one.memberId === memberId);
     const watched = found ?? this.#erased.get(memberId);
@@ -114,7 +113,7 @@ export class RaftChecker {
     return this.#watched.get(place)?.log;
   }
 
-  /** A process has opened its log. */
+  /** Called when a process has opened its log. */
   onOpened(place: number, memberId: MemberId, recovered: RecoveredLog): void {
     this.#findings.expect(!this.#erased.has(memberId), "erased disk", () => {
       return `m${String(place)} runs as ${String(memberId)} again after its disk was erased`;
@@ -122,7 +121,7 @@ export class RaftChecker {
     const known = this.#watched.get(place);
     const log = new LogMirror();
     const { floorLogIndex, marker, entries, hardState } = recovered;
-    // A snapshot that was not reported may be there, and stand for other entries than were known.
+    // The disk may have an unreported snapshot, which covers other entries than the known ones.
     const isMarked = marker.logIndex === floorLogIndex;
     const floorTerm = isMarked ? marker.term : known?.durable.termAt(floorLogIndex);
     log.reset(floorLogIndex, floorTerm ?? 0);
@@ -145,7 +144,7 @@ export class RaftChecker {
     });
   }
 
-  /** A batch was handed to a log. */
+  /** Called when a batch is passed to a log. */
   onAppend(place: number, batch: WatchedBatch): void {
     const watched = this.#of(place);
     const { snapshot, entries, hardState } = batch;
@@ -164,7 +163,7 @@ export class RaftChecker {
     return pending?.entries.some(({ kind }) => kind === "membership") === true;
   }
 
-  /** A log says that everything up to `seq` is durable. */
+  /** Called when a log reports all batches up to `seq` as durable. */
   onDurable(place: number, seq: number): void {
     const watched = this.#of(place);
     while (watched.pending[0] !== undefined && watched.pending[0].seq <= seq) {
@@ -179,7 +178,7 @@ export class RaftChecker {
     }
   }
 
-  /** Messages leave a member. */
+  /** Called when a member sends messages. */
   onSent(place: number, messages: readonly Message[]): void {
     const watched = this.#watched.get(place);
     if (watched === undefined) return;
@@ -200,8 +199,8 @@ export class RaftChecker {
     }
   }
 
-  /** Looks at a member after something happened in its process. */
-  look(place: number, status: MemberPosition): void {
+  /** Checks a member after an event in its process. */
+  check(place: number, status: MemberPosition): void {
     const watched = this.#watched.get(place);
     if (watched === undefined) return;
     if (status.role === "leader") {
@@ -259,7 +258,7 @@ export class RaftChecker {
     });
   }
 
-  /** A batch that was not reported may be there all the same, and replace what was. */
+  /** An unreported batch may still have reached the disk, and replaced entries there. */
   #mayBeReplaced(known: Watched, logIndex: number): boolean {
     return known.pending.some((batch) => batch.snapshot !== undefined || firstOf(batch) < logIndex);
   }
@@ -286,7 +285,7 @@ export class RaftChecker {
     this.#findings.expect(follows, "log matching", () => `m${String(place)} differs before ${key}`);
   }
 
-  /** What a message promises must be on the sender's disk. */
+  /** The entries or the vote that a message confirms must be on the sender's disk. */
   #checkPromise(place: number, watched: Watched, message: Message): void {
     const { durableHardState, durable } = watched;
     if (message.kind === "voteResponse" && !message.reject) {
@@ -398,9 +397,9 @@ export class RaftChecker {
 }
 
 /**
- * Whether the disk holds what is acknowledged, or held it while the term lasted: a leader whose
- * term is over may hear of it after the next one has cut the log. As long as the term lasts, that
- * is what the log in memory holds there: an older entry in its place does not count.
+ * True if the disk holds the acknowledged entry, or held it during the term. A former leader may
+ * receive the acknowledgement after the next leader has truncated the log. During the term, the
+ * durable entry must equal the one in memory: an older entry at that position does not count.
  */
 function isKept(
   { log, durable, durableReach, hardState }: Watched,
@@ -414,13 +413,15 @@ function isKept(
   return durable.termAt(logIndex) === log.termAt(logIndex);
 }
 
-/** How far back a batch may cut the log: a snapshot replaces all of it. */
+/**
+ * Returns the position to which a batch may truncate the log. A snapshot replaces the whole log.
+ */
 function firstOf({ entries, snapshot }: WatchedBatch): number {
   const first = (entries[0]?.logIndex ?? Number.POSITIVE_INFINITY) - 1;
   return Math.min(first, snapshot?.logIndex ?? first);
 }
 
-/** More than half; nobody is a majority of nobody. */
+/** True for more than half. An empty set has no majority. */
 function isMajority(voters: readonly MemberId[], holders: ReadonlySet<MemberId>): boolean {
   const count = voters.filter((id) => holders.has(id)).length;
   return voters.length === 0 || 2 * count > voters.length;

@@ -1,6 +1,7 @@
 /**
- * The simulated data nodes that can do everything: the real reference node, each in a process of
- * its own on files that forget. They register and heartbeat like any node, and take documents.
+ * Simulated data nodes with all capabilities. Each runs the real reference node in a separate
+ * simulated process, on a disk that loses unsynced data. They register, send heartbeats and accept
+ * documents.
  */
 import type { Random } from "../../src/base/random.js";
 import { ShardRegistry } from "../../src/devnode/shard-registry.js";
@@ -12,7 +13,7 @@ import {
   dataDirectory,
   type SimulatedNode,
 } from "../support/devnode/simulated-node.js";
-import { Lane, type ClockFaults } from "./lane.js";
+import { EventLoop, type ClockFaults } from "./event-loop.js";
 import type { NetworkCall } from "../support/devnode/node-network.js";
 import type { Routes } from "./routes.js";
 import type { LeftCopy } from "./left-copy.js";
@@ -20,7 +21,6 @@ import { exponential, streamOf } from "./seeded.js";
 import type { Coverage, Findings } from "./violation.js";
 import type { World } from "./world.js";
 
-/** What a node is given. */
 export interface ReferenceNodeDeps {
   readonly world: World;
   readonly seed: number;
@@ -45,11 +45,11 @@ export class ReferenceDataNode {
   observeCall: CallObserver | undefined;
   readonly #coverage: Coverage;
   readonly #random: Random;
-  readonly #lane: Lane;
+  readonly #loop: EventLoop;
   readonly #findings: Findings;
   readonly #world: World;
   readonly #files: MemoryFiles;
-  /** Its disk gets what it is to begin with. */
+  /** True once its disk has the initial copies. */
   #isPrepared = false;
 
   constructor(number: number, place: number, deps: ReferenceNodeDeps) {
@@ -62,7 +62,7 @@ export class ReferenceDataNode {
     this.#random = streamOf(seed, `${this.nodeId}/late replicas`);
     this.#world = world;
     const random = streamOf(seed, this.nodeId);
-    this.#lane = new Lane(world, {
+    this.#loop = new EventLoop(world, {
       random: streamOf(seed, `${this.nodeId}/timers`),
       faults: noClockFaults(),
       onTouched: () => undefined,
@@ -70,7 +70,7 @@ export class ReferenceDataNode {
         findings.add("data node died", String(thrown));
       },
     });
-    const { clock } = this.#lane;
+    const { clock } = this.#loop;
     const files = new MemoryFiles({ clock, random, syncMs: () => syncMs(random) });
     this.#files = files;
     this.node = createSimulatedNode({
@@ -80,11 +80,11 @@ export class ReferenceDataNode {
       clock,
       random,
       files,
-      network: routes.from(place, this.#lane),
+      network: routes.from(place, this.#loop),
     });
     routes.add(this.address, {
       place,
-      lane: () => (this.node.isUp ? this.#lane : undefined),
+      loop: () => (this.node.isUp ? this.#loop : undefined),
       answer: async (call) => {
         await this.#delayReplica(call);
         const onResponse = this.observeCall?.(this.nodeId, call);
@@ -106,7 +106,7 @@ export class ReferenceDataNode {
   }
 
   start(): void {
-    this.#lane.resume();
+    this.#loop.resume();
     if (!this.#isPrepared || this.node.isUp || this.node.isStarting) return;
     this.#watch(this.node.start());
   }
@@ -115,9 +115,9 @@ export class ReferenceDataNode {
     if (this.node.isUp || this.node.isStarting) this.node.crash(kind);
   }
 
-  /** Stands still: nothing answers, nothing is refused. */
+  /** Pauses the node. It neither responds nor refuses connections. */
   pause(): void {
-    this.#lane.pause();
+    this.#loop.pause();
   }
 
   async #delayReplica({ method, request }: NetworkCall): Promise<void> {
@@ -126,7 +126,7 @@ export class ReferenceDataNode {
     this.#coverage.count("replica created late");
     const delayMs = exponential(this.#random, this.replicaDelayMs);
     await new Promise<void>((resolve) => {
-      this.#lane.clock.after(delayMs, resolve);
+      this.#loop.clock.after(delayMs, resolve);
     });
   }
 
@@ -142,7 +142,7 @@ export class ReferenceDataNode {
   #watch(work: Promise<void>): void {
     work.catch((thrown: unknown) => {
       const text = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown);
-      // What a disk without power says to a process that is gone is nobody's failure.
+      // After a power loss, disk errors in the ended process are expected.
       if (this.node.isStarting) this.#findings.add("data node died", `${this.nodeId}: ${text}`);
     });
     this.#world.trace.addText(this.nodeId);

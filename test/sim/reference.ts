@@ -1,7 +1,7 @@
 /**
- * What the cluster has agreed upon: the committed entries in their order, applied once more here,
- * beside the members. Since their order is known, an answer to a client is right exactly when it
- * is what this says at its place, and no older than what somebody had seen before the call began.
+ * The reference model: a separate state machine that applies the committed entries in order. A
+ * response to a client is correct if it equals the model's result at its position, and is not older
+ * than any response that was received before the call began.
  */
 import { assert, assertDefined } from "../../src/base/assert.js";
 import { decodeEnvelope, payloadText } from "../../src/cluster/machine/log-entry.js";
@@ -28,14 +28,14 @@ import type { PeerAddress } from "../../src/net/peers/types.js";
 import { CatalogueChecker } from "./catalogue-checker.js";
 import type { Coverage, Findings } from "./violation.js";
 
-/** Where a client's request came to stand in the agreed order. */
+/** The position and result of a committed request. */
 export interface Committed {
   readonly logIndex: number;
   readonly version: number;
   readonly result: CommandResult;
 }
 
-/** One version of the agreed state. */
+/** One version of the committed state. */
 export interface AgreedVersion {
   readonly state: ClusterState;
   readonly hash: string;
@@ -50,7 +50,7 @@ export interface ShardChange {
   readonly after: ShardRecord;
 }
 
-/** Entries after which the whole state is checked, not only what changed. */
+/** Interval, in entries, at which the whole state is checked instead of only the changes. */
 const wholeCheckEvery = 64;
 /** Origins of clients' requests begin with this; what follows is the request's number. */
 const originPrefix = "op-";
@@ -60,7 +60,6 @@ export function originOf(requestNo: number): string {
   return originPrefix + String(requestNo);
 }
 
-/** See the file comment. */
 export class Reference {
   /** Receives changes of shards in the order of the log. */
   onShard: ((change: ShardChange) => void) | undefined;
@@ -93,7 +92,7 @@ export class Reference {
     return this.#machine?.state.cluster ?? initialState();
   }
 
-  /** The founding members; only the first call counts. */
+  /** Sets the founding members. Only the first call has an effect. */
   found(members: readonly PeerAddress[]): void {
     if (this.#machine !== undefined) return;
     const state = emptyMachineState(members);
@@ -103,12 +102,12 @@ export class Reference {
     this.#noteVersion(this.#machine, undefined);
   }
 
-  /** An entry is on its way to some log. */
+  /** Called when an entry is passed to any log. */
   note(entry: Entry): void {
     this.#noted.set(keyOf(entry.logIndex, entry.term), entry);
   }
 
-  /** Term of the committed entry, or undefined while nobody has committed it. */
+  /** Returns the term of a committed entry, or undefined if the position is not committed. */
   termAt(logIndex: number): number | undefined {
     return this.#terms[logIndex];
   }
@@ -117,7 +116,7 @@ export class Reference {
     return this.#hashes[logIndex];
   }
 
-  /** Undefined for a version that was not agreed upon yet. */
+  /** Undefined for a version that is not committed yet. */
   version(version: number): AgreedVersion | undefined {
     return this.#versions[version];
   }
@@ -133,34 +132,34 @@ export class Reference {
     return found?.membership ?? emptyMembership;
   }
 
-  /** The newest agreed configuration. */
+  /** The last committed configuration. */
   get membershipNow(): Membership {
     return this.membershipAt(this.lastLogIndex);
   }
 
-  /** The newest agreed members. */
+  /** The last committed members. */
   get members(): readonly MemberRecord[] {
     return this.#machine?.state.directory.members ?? [];
   }
 
-  /** Position of the last agreed change of the members. */
+  /** Position of the last committed change of the members. */
   get membershipLogIndex(): number {
     return this.#memberships.at(-1)?.logIndex ?? 0;
   }
 
-  /** Whether the members are changing, or may be by an entry that is in a log somewhere. */
+  /** True if the members are changing, or any log holds an uncommitted change. */
   get mayChangeMembers(): boolean {
     if (isJoint(this.membershipNow)) return true;
     const open = [...this.#noted.values()].filter(({ logIndex }) => logIndex > this.lastLogIndex);
     return open.some(({ kind }) => kind === "membership");
   }
 
-  /** Whether the member was removed, and may never come back under this id. */
+  /** True if the member was removed. Its ID must never return. */
   wasRemoved(memberId: MemberId): boolean {
     return this.#machine?.state.directory.removed.includes(memberId) === true;
   }
 
-  /** Somebody knows that the next entry is committed. */
+  /** Called when the first member has committed the next entry. */
   commit(logIndex: number, term: number): void {
     assert(logIndex === this.#terms.length, "entries are committed in order");
     const key = keyOf(logIndex, term);
@@ -208,7 +207,7 @@ export class Reference {
     this.#committed.set(requestNo, { logIndex: entry.logIndex, version, result });
   }
 
-  /** What a leader decided counts only as long as it leads. */
+  /** A leader's decision is only valid in its term. */
   #checkFence(command: Command, logIndex: number): void {
     const epoch = "epoch" in command ? command.epoch : 0;
     const current = this.#machine?.state.leader.epoch ?? 0;
@@ -248,7 +247,7 @@ export class Reference {
     if (wasAwaited) this.#coverage.count("lost copy replaced after its delay");
   }
 
-  /** One primary in a term of a shard, and only a copy that holds every document. */
+  /** Checks that a shard has one primary per term, and that only an in-sync copy is promoted. */
   #checkShard(
     indexUuid: string,
     before: ShardRecord | undefined,

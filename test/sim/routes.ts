@@ -1,23 +1,21 @@
 /**
- * Calls between data nodes, masters and the clients that write documents, by address: each takes
- * its way over the simulated wire, and whoever is not there refuses.
+ * Routes calls between data nodes, masters and document clients by address, over the simulated
+ * network. An address without a running process refuses the call.
  */
 import { status } from "@grpc/grpc-js";
 import { assertDefined } from "../../src/base/assert.js";
 import { CallError } from "../../src/node-library/call-error.js";
 import type { NetworkCall, NodeNetwork } from "../support/devnode/node-network.js";
-import type { Lane } from "./lane.js";
+import type { EventLoop } from "./event-loop.js";
 import type { SimNetwork } from "./network.js";
 
-/** Somebody who answers calls. */
 export interface Callee {
   readonly place: number;
-  /** The process that answers; undefined while none runs. */
-  readonly lane: () => Lane | undefined;
+  /** The serving process. Undefined while none runs. */
+  readonly loop: () => EventLoop | undefined;
   readonly answer: (call: NetworkCall, from: number) => Promise<object>;
 }
 
-/** See the file comment. */
 export class Routes {
   readonly #network: SimNetwork;
   readonly #callees = new Map<string, Callee>();
@@ -26,27 +24,27 @@ export class Routes {
     this.#network = network;
   }
 
-  /** Somebody answers at an address. */
+  /** Registers a server at an address. */
   add(address: string, callee: Callee): void {
     this.#callees.set(address, callee);
   }
 
-  /** The wire as the process in `lane` at a place sees it. */
-  from(place: number, lane: Lane): NodeNetwork {
-    const call = (one: NetworkCall): Promise<object> => this.call(place, lane, one);
+  /** Returns the network as one process at a place sees it. */
+  from(place: number, loop: EventLoop): NodeNetwork {
+    const call = (one: NetworkCall): Promise<object> => this.call(place, loop, one);
     return { callMaster: call, callNode: call };
   }
 
   /**
-   * A call there and its answer back. It never settles when either is lost: callers have
-   * deadlines.
+   * Sends a request and its response. If either is lost, the promise never settles, so callers need
+   * a deadline.
    */
-  call(from: number, lane: Lane, call: NetworkCall): Promise<object> {
+  call(from: number, loop: EventLoop, call: NetworkCall): Promise<object> {
     const callee = assertDefined(this.#callees.get(call.to), `somebody has ${call.to}`);
     return new Promise((resolve, reject) => {
       const back = (settle: () => void): void => {
         this.#network.carry(callee.place, from, () => {
-          lane.run(settle);
+          loop.run(settle);
         });
       };
       const refuse = (thrown: unknown): void => {
@@ -55,7 +53,7 @@ export class Routes {
         });
       };
       this.#network.carry(from, callee.place, () => {
-        const there = callee.lane();
+        const there = callee.loop();
         if (there === undefined) {
           refuse(new CallError(status.UNAVAILABLE, "connection refused"));
           return;

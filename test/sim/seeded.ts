@@ -1,11 +1,10 @@
 /**
- * Chance for the parts of a simulation. Each part draws from a stream of its own, named after it,
- * so that a fault that is left out changes what follows as little as possible.
+ * Seeded random numbers. Each part of a simulation has a separate named stream, so that dropping
+ * one fault changes as little of the run as possible.
  */
 import { assertDefined } from "../../src/base/assert.js";
 import { createRandom, type Random } from "../../src/base/random.js";
 
-/** The stream of the part `name` under a seed. */
 export function streamOf(seed: number, name: string): Random {
   let hash = 0x811c9dc5;
   for (let at = 0; at < name.length; at += 1) {
@@ -29,19 +28,18 @@ export function wholeBetween(random: Random, low: number, high: number): number 
   return low + random.below(high - low + 1);
 }
 
-/** A number around `mean` as waiting times are. */
+/** Returns an exponentially distributed number. */
 export function exponential(random: Random, mean: number): number {
   return -Math.log(1 - random.uint32() / 2 ** 32) * mean;
 }
 
-/** One of several. */
 export function pick<T>(random: Random, choices: readonly T[]): T {
   return assertDefined(choices[random.below(choices.length)], "there is something to choose from");
 }
 
 const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_";
 
-/** A text that nobody else draws, for all that a test can tell. */
+/** Returns a random text. Long ones are unique in practice. */
 export function drawText(random: Random, length: number): string {
   let text = "";
   for (let at = 0; at < length; at += 1) text += letters.charAt(random.below(64));

@@ -1,12 +1,11 @@
 /**
- * Makes a failing run small: leaves out faults and requests, many at once and then fewer, as long
- * as the same check still fails. What is left is not the smallest there is, but small enough to
- * read.
+ * Shrinks a failing run. It drops faults and requests, first many at once and then fewer, as long
+ * as the same check fails. The result is small enough to read, but not always minimal.
  */
 import type { SimMode } from "./mode.js";
 import { numbersOf } from "./plan.js";
 
-/** How often a run is repeated at most. */
+/** Maximum number of runs. */
 const attemptsMax = 200;
 
 /** Numbers that can be left out of the seed's plan without losing the failure of this check. */
@@ -23,7 +22,7 @@ export async function shrink(mode: SimMode, seed: number, checker: string): Prom
   return missingFrom(kept);
 }
 
-/** A small part of `all` that still fails, found in so many attempts at most. */
+/** Returns a small subset of `all` that still fails, after a limited number of attempts. */
 export async function reduce(
   all: readonly number[],
   attemptsCountMax: number,
@@ -40,7 +39,7 @@ export async function reduce(
       if (await fails(rest)) kept = rest;
       else at += size;
     }
-    // Pieces of one are tried again as long as that helps.
+    // Repeats the pass over single items until it drops none.
     if (size === 1 && kept.length === before) break;
     size = Math.max(1, Math.floor(size / 2));
   }

@@ -99,14 +99,19 @@ class Simulation extends StormRun<SwarmConfig, SimMaster, FaultKind> {
   #checkVotes({ lostAfterMs }: ReplacementConfig): VoteChecker {
     const { tickMs, electionTimeoutTicks } = this.config;
     const votes = new VoteChecker({
-      ...{ world: this.world, findings: this.findings, coverage: this.coverage },
-      ...{ reference: this.reference, raft: this.#raft, masters: () => this.masters },
-      ...{ electionTimeoutMs: electionTimeoutTicks * tickMs, lostAfterMs },
+      world: this.world,
+      findings: this.findings,
+      coverage: this.coverage,
+      reference: this.reference,
+      raft: this.#raft,
+      masters: () => this.masters,
+      electionTimeoutMs: electionTimeoutTicks * tickMs,
+      lostAfterMs,
       zoneOf: (place) => this.#zoneOf(place),
     });
     this.network.hasSearches = true;
-    this.network.onHeard = (place, from) => {
-      votes.onHeard(place, from);
+    this.network.onReceived = (place, from) => {
+      votes.onReceived(place, from);
     };
     this.network.onGone = (place, member) => {
       votes.onGone(place, member);
@@ -136,20 +141,28 @@ class Simulation extends StormRun<SwarmConfig, SimMaster, FaultKind> {
 
   #stage(): Stage {
     return new Stage({
-      ...{ config: this.config, world: this.world, findings: this.findings },
-      ...{ masters: this.masters, network: this.network, reference: this.reference },
-      ...{ raft: this.#raft, members: this.#members, coverage: this.coverage },
-      ...{ seed: this.seed, clients: this.clients, requests: this.calmRequests },
+      config: this.config,
+      world: this.world,
+      findings: this.findings,
+      masters: this.masters,
+      network: this.network,
+      reference: this.reference,
+      raft: this.#raft,
+      members: this.#members,
+      coverage: this.coverage,
+      seed: this.seed,
+      clients: this.clients,
+      requests: this.calmRequests,
       leader: () => this.leader(),
-      look: () => this.check(),
+      check: () => this.check(),
     });
   }
 
   protected checkMaster(master: SimMaster): void {
     const standing = master.standing();
     if (standing === undefined) return;
-    this.#raft.look(master.place, standing);
-    this.#votes?.look(master.place, standing);
+    this.#raft.check(master.place, standing);
+    this.#votes?.check(master.place, standing);
   }
 
   protected async calm(): Promise<void> {

@@ -1,4 +1,4 @@
-/** One seed in detail: its configuration, what was planned, what happened, and how it ended. */
+/** Prints one seed in detail: its configuration, plan, timeline and result. */
 import { formatNumbers, modeText, type SimArguments } from "./arguments.js";
 import { runSeed } from "./batch.js";
 import { formatCounts } from "./coverage.js";

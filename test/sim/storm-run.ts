@@ -90,7 +90,7 @@ export abstract class StormRun<
     this.intents = new NodeIntents({ masters, nodesCount, reference, coverage });
     this.masterDeps = {
       ...shared,
-      dialDataNode: (from, lane, address) => this.nodes.dial(from, lane, address),
+      dialDataNode: (from, loop, address) => this.nodes.dial(from, loop, address),
       onTouched: (place) => {
         if (this.#touched.at(-1) !== place) this.#touched.push(place);
       },
@@ -194,7 +194,7 @@ export abstract class StormRun<
 
   #checkNodesRegularly(): void {
     this.world.after(nodesCheckMs, () => {
-      this.nodes.look();
+      this.nodes.check();
       this.#checkNodesRegularly();
     });
   }

@@ -1,18 +1,16 @@
 /**
- * What a run finds wrong, kept instead of thrown: an error thrown into the product's callbacks
- * might be taken for one of its own. The first one counts; what follows it is mostly its
- * consequence.
+ * Violations are recorded instead of thrown, because the product could catch an error from a
+ * callback. Only the first one counts: later ones are usually its consequences.
  */
 
-/** Something that must never happen did, or something that must happen did not. */
+/** A failed check of safety or liveness. */
 export interface Violation {
-  /** Which check noticed it. */
+  /** Name of the check. */
   readonly checker: string;
   readonly text: string;
   readonly atMs: number;
 }
 
-/** See the file comment. */
 export class Findings {
   readonly #nowMs: () => number;
   readonly #onFirst: () => void;
@@ -27,25 +25,23 @@ export class Findings {
     return this.#first;
   }
 
-  /** Whether anything was found. */
   isFailed(): boolean {
     return this.#first !== undefined;
   }
 
-  /** Notes a violation. */
   add(checker: string, text: string): void {
     if (this.#first !== undefined) return;
     this.#first = { checker, text, atMs: this.#nowMs() };
     this.#onFirst();
   }
 
-  /** Notes a violation unless `holds`. */
+  /** Records a violation unless `holds`. */
   expect(holds: boolean, checker: string, text: () => string): void {
     if (!holds) this.add(checker, text());
   }
 }
 
-/** How often each kind of thing happened. */
+/** Counts events by name. */
 export class Coverage {
   readonly counts: Map<string, number> = new Map<string, number>();
 

@@ -1,6 +1,6 @@
 /**
- * Whether watches tell every version once, in order and as it was agreed upon, also when they are
- * taken up again elsewhere, and whether those that still run at the end have told the last one.
+ * Checks that watches deliver each committed version once and in order, also after they resume at
+ * another member. Watches that run at the end must have delivered the last version.
  */
 import type { ErrorCode } from "../../src/base/errors.js";
 import { hashState } from "../../src/state/hash.js";
@@ -12,7 +12,7 @@ import type { ClusterState } from "../../src/state/model.js";
 import type { Reference } from "./reference.js";
 import type { Coverage, Findings } from "./violation.js";
 
-/** One watch, over all members that it was taken up on. */
+/** One watch, across all members at which it has run. */
 export class SimWatch {
   readonly #checker: WatchChecker;
   readonly #name: string;
@@ -26,7 +26,7 @@ export class SimWatch {
     this.#name = name;
   }
 
-  /** Where it runs, or -1. */
+  /** Place of its current member, or -1. */
   get place(): number {
     return this.#place;
   }
@@ -35,7 +35,7 @@ export class SimWatch {
     return this.#version ?? 0;
   }
 
-  /** Goes on at this member where it stopped; `fromVersion` is for the first time. */
+  /** Resumes the watch at this member. `fromVersion` only applies to the first call. */
   resume(
     place: number,
     plane: Pick<ControlPlane, "watch" | "local">,
@@ -62,14 +62,14 @@ export class SimWatch {
     if (!isFirst) this.#checker.coverage.count("watch resumed");
   }
 
-  /** Stops listening; the process it ran in may be gone. */
+  /** Cancels the watch. Its process may have ended already. */
   stop(): void {
     this.#subscription?.close();
     this.#subscription = undefined;
     this.#place = -1;
   }
 
-  /** The process it ran in ended. */
+  /** Called when the process of its member has ended. */
   lost(): void {
     this.#subscription = undefined;
     this.#place = -1;
@@ -80,10 +80,10 @@ export class SimWatch {
     const version = delta.after.version;
     const { findings } = this.#checker;
     findings.expect(version === expected && delta.before.version === expected - 1, "watch", () => {
-      return `${this.#name} at m${String(this.#place)} was told ${String(version)} instead of ${String(expected)}`;
+      return `${this.#name} at m${String(this.#place)} received ${String(version)} instead of ${String(expected)}`;
     });
     this.#version = version;
-    this.#checker.told(this.#name, delta);
+    this.#checker.delivered(this.#name, delta);
   }
 
   #onSnapshot(state: ClusterState): void {
@@ -99,12 +99,11 @@ export class SimWatch {
   }
 }
 
-/** See the file comment. */
 export class WatchChecker {
   readonly findings: Findings;
   readonly coverage: Coverage;
   readonly #reference: Reference;
-  #told: (() => void)[] = [];
+  #pending: (() => void)[] = [];
 
   constructor(deps: {
     readonly findings: Findings;
@@ -116,28 +115,28 @@ export class WatchChecker {
     this.#reference = deps.reference;
   }
 
-  /** A watch was not taken up, as by a member that stops or takes no new versions. */
+  /** Called when a member rejects a watch. Only a member that stops or falls behind may do that. */
   refused(code: ErrorCode, message: string): void {
     this.coverage.count("watch refused");
     const mayRefuse = code === "stopping" || code === "falling_behind";
     this.findings.expect(mayRefuse, "watch", () => `a watch was refused: ${message}`);
   }
 
-  told(name: string, delta: PastDelta): void {
-    this.#told.push(() => {
+  delivered(name: string, delta: PastDelta): void {
+    this.#pending.push(() => {
       const { version } = delta.after;
       const agreed = this.#reference.version(version)?.items;
       const isSame = agreed !== undefined && areSame(agreed, itemDelta(delta));
       this.findings.expect(isSame, "watch", () => {
-        return `${name} was told version ${String(version)} with other changes`;
+        return `${name} received version ${String(version)} with other changes`;
       });
     });
   }
 
   startedOver(name: string, state: ClusterState): void {
-    // A member that has not found its cluster has nothing.
+    // A member without a cluster has no state.
     if (state.version === 0) return;
-    this.#told.push(() => {
+    this.#pending.push(() => {
       const agreed = this.#reference.version(state.version)?.hash;
       const isSame = agreed !== undefined && agreed === hashState(state, hashText);
       this.findings.expect(isSame, "watch", () => {
@@ -146,12 +145,12 @@ export class WatchChecker {
     });
   }
 
-  /** Judges what the event that just ended told. */
+  /** Checks the deliveries of the event that has just ended. */
   settle(): void {
-    if (this.#told.length === 0) return;
-    const told = this.#told;
-    this.#told = [];
-    for (const judge of told) judge();
+    if (this.#pending.length === 0) return;
+    const pending = this.#pending;
+    this.#pending = [];
+    for (const check of pending) check();
   }
 }
 

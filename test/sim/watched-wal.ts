@@ -1,7 +1,6 @@
 /**
- * The log as the member sees it in a simulation: the checkers see every batch that goes in and
- * every one that is reported durable, and, as with a log in a thread of its own, what comes while
- * a sync is under way waits for the next one.
+ * Wraps the log of a simulated member. The checkers see each appended batch and each durable one.
+ * As with a log in a worker thread, batches that arrive during a sync wait for the next sync.
  */
 import type { WalBatch } from "../../src/storage/wal/types.js";
 import type { Wal } from "../../src/storage/wal/wal.js";
@@ -10,7 +9,6 @@ import type { Coverage } from "./violation.js";
 
 type WalChecker = Pick<RaftChecker, "onAppend" | "onDurable">;
 
-/** Watches `wal` for the checkers. */
 export function watchedWal(
   wal: Wal,
   place: number,
@@ -24,7 +22,7 @@ class WatchedWal implements Wal {
   readonly #place: number;
   readonly #deps: { readonly checker: WalChecker; readonly coverage: Coverage };
   #waiting: (() => void)[] = [];
-  /** Of the newest batch under way. */
+  /** Sequence number of the newest batch in the current sync. */
   #underWaySeq = 0;
   #durableSeq = 0;
 
@@ -57,7 +55,7 @@ class WatchedWal implements Wal {
     this.#wal.onDurable((seq) => {
       this.#durableSeq = seq;
       this.#deps.checker.onDurable(this.#place, seq);
-      // What waits goes first: the callback may bring more.
+      // Waiting batches go first, because the callback may append more.
       if (seq === this.#underWaySeq) this.#release();
       callback(seq);
     });

@@ -1,25 +1,24 @@
-/** Starts processes that run parts of a batch, and hands on what they tell. */
+/** Starts the worker processes of a batch, and passes on their reports. */
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import type { SeedReport } from "./batch.js";
 
 const mainFile = fileURLToPath(new URL("main.ts", import.meta.url));
-/** Most of what a run allocates lives for some events: with more room less of it is ever copied. */
+/** Most objects live for a few events. With a larger young generation, fewer of them are copied. */
 const roomyHeap = [
   "--min-semi-space-size=64",
   "--max-semi-space-size=64",
   "--initial-old-space-size=512",
 ];
 
-/** A running worker. */
 export interface Worker {
-  /** Settles when it has ended; rejects when it did not end well. */
+  /** Resolves when the worker has exited. Rejects if it has failed. */
   readonly ended: Promise<void>;
   stop(): void;
 }
 
-/** Starts one; `onReport` is called for each seed. */
+/** Calls `onReport` for each seed. */
 export function startWorker(
   args: readonly string[],
   onReport: (report: SeedReport) => void,

@@ -2,7 +2,7 @@
 import type { TimerHandle } from "../../src/base/clock.js";
 import type { Random } from "../../src/base/random.js";
 import { isolated } from "./guard.js";
-import type { ClockFaults } from "./lane.js";
+import type { ClockFaults } from "./event-loop.js";
 import type { Outcome } from "./mode.js";
 import { SimNetwork, type WireConditions } from "./network.js";
 import { Routes } from "./routes.js";

@@ -1,15 +1,15 @@
 /**
- * Virtual time: one heap of events, run one after the other in one thread. Between two events all
- * promises settle, so that what a run does depends on its seed alone. Every event leaves a mark in
- * a hash: two runs of one seed are the same run when their hashes are equal.
+ * Virtual time: one heap of events, which run one after the other. All promise callbacks run
+ * between two events, so a run depends only on its seed. Each event is added to a hash, which shows
+ * whether two runs of a seed were equal.
  */
 import { assert } from "../../src/base/assert.js";
 import type { TimerHandle } from "../../src/base/clock.js";
 
-/** Something that happens at a moment, unless it is cancelled before. */
+/** A scheduled event. */
 class Occurrence implements TimerHandle {
   readonly timeMs: number;
-  /** Of two at one moment, the one that was planned first comes first. */
+  /** Events with equal times run in the order in which they were scheduled. */
   readonly order: number;
   run: (() => void) | undefined;
 
@@ -24,12 +24,12 @@ class Occurrence implements TimerHandle {
   }
 }
 
-/** A hash over everything that happened, in two 32-bit lanes. */
+/** A hash of all events, in two 32-bit halves. */
 export class Trace {
   #a = 0x811c9dc5;
   #b = 0x01000193;
 
-  /** Mixes a number in; its fraction counts in thousandths. */
+  /** Adds a number, with a precision of three decimal places. */
   add(value: number): void {
     const low = Math.floor(value * 1000) | 0;
     this.#a = Math.imul(this.#a ^ low, 0x01000193);
@@ -37,19 +37,17 @@ export class Trace {
     this.#b ^= this.#b >>> 15;
   }
 
-  /** Mixes a text in. */
   addText(text: string): void {
     for (let at = 0; at < text.length; at += 1) this.add(text.charCodeAt(at) / 1000);
   }
 
   /** 16 hexadecimal digits. */
   digest(): string {
-    const hex = (lane: number): string => (lane >>> 0).toString(16).padStart(8, "0");
+    const hex = (half: number): string => (half >>> 0).toString(16).padStart(8, "0");
     return hex(this.#a) + hex(this.#b);
   }
 }
 
-/** See the file comment. */
 export class World {
   readonly trace: Trace = new Trace();
   #nowMs = 0;
@@ -80,14 +78,16 @@ export class World {
     this.#stopped = true;
   }
 
-  /** Runs what happens up to `untilMs`, or until `look` says so, which looks after each event. */
-  run(untilMs: number, look: () => boolean): Promise<void> {
+  /**
+   * Runs the events up to `untilMs`. Calls `check` after each one, and stops if it returns true.
+   */
+  run(untilMs: number, check: () => boolean): Promise<void> {
     this.#stopped = false;
     return new Promise((resolve, reject) => {
-      // Each event needs a turn of its own, which none has inside of a promise's reaction.
+      // `endTurn` has no effect inside a promise callback, so the events must run outside of one.
       nextTurn(() => {
         try {
-          this.#runAll(untilMs, look);
+          this.#runAll(untilMs, check);
           resolve();
         } catch (thrown) {
           reject(thrown instanceof Error ? thrown : new Error(String(thrown)));
@@ -96,7 +96,7 @@ export class World {
     });
   }
 
-  #runAll(untilMs: number, look: () => boolean): void {
+  #runAll(untilMs: number, check: () => boolean): void {
     while (!this.#isStopped()) {
       const next = this.#heap[0];
       if (next === undefined || next.timeMs > untilMs) break;
@@ -109,7 +109,7 @@ export class World {
       this.trace.add(next.timeMs);
       run();
       endTurn();
-      if (look()) return;
+      if (check()) return;
     }
     if (!this.#isStopped()) this.#nowMs = Math.max(this.#nowMs, untilMs);
   }
@@ -156,13 +156,13 @@ function isBefore(a: Occurrence, b: Occurrence): boolean {
   return a.timeMs < b.timeMs || (a.timeMs === b.timeMs && a.order < b.order);
 }
 
-/** Taken before a run closes it. */
+/** Saved before `isolated` blocks it. */
 const nextTurn: typeof setImmediate = setImmediate;
 
 /**
- * What Node does at the end of each turn of its event loop: runs the reactions of all promises
- * until there are none, and tells of rejections that nobody handled. There is no documented way to
- * ask for it; awaiting it once an event costs a tenth of a run, and tells of rejections too late.
+ * Runs all pending promise callbacks and reports unhandled rejections, as Node.js does after each
+ * callback of its event loop. There is no documented API for this. An `await` after each event
+ * would cost a tenth of the run time, and report rejections too late.
  */
 const endTurn = Reflect.get(process, "_tickCallback") as () => void;
-assert(typeof endTurn === "function", "this release of Node ends a turn when it is asked to");
+assert(typeof endTurn === "function", "this release of Node.js has process._tickCallback");

@@ -14,7 +14,7 @@ import { Objects } from "../../../src/kubernetes/hooks/objects.js";
 import { createDirectService, type DirectCall } from "../../support/api/direct-service.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
 import { addressOf } from "../kubernetes/master.js";
-import { Lane } from "../lane.js";
+import { EventLoop } from "../event-loop.js";
 import { between, chance } from "../seeded.js";
 import type { Site } from "../site/site.js";
 import type { ChartChecker } from "./chart-checker.js";
@@ -58,7 +58,7 @@ export class Job {
   readonly #deps: JobDeps;
   readonly #revision: Revision;
   readonly #random: Random;
-  readonly #lane: Lane;
+  readonly #loop: EventLoop;
   #lastChange = "";
   #onEnd: (ending: Ending) => void = () => undefined;
 
@@ -66,7 +66,7 @@ export class Job {
     this.#deps = deps;
     this.#revision = revision;
     this.#random = random;
-    this.#lane = new Lane(deps.site.world, {
+    this.#loop = new EventLoop(deps.site.world, {
       random,
       faults: { rate: 1, wallOffsetMs: 0 },
       onTouched: () => undefined,
@@ -85,7 +85,7 @@ export class Job {
     const deps = {
       objects: new MasterObjects(kube, "default", this.#revision),
       calls: new MasterCalls((address) => this.#clientOf(address)),
-      clock: this.#lane.clock,
+      clock: this.#loop.clock,
       say: (line: string): void => {
         site.note(`the Job says: ${line}`);
         site.coverage.count(`Job: ${line.replace(/[:,.(].*| m-?\d.*| data-.*/s, "")}`);
@@ -109,8 +109,8 @@ export class Job {
   }
 
   #end(ending: Ending): void {
-    if (this.#lane.hasEnded) return;
-    this.#lane.end();
+    if (this.#loop.hasEnded) return;
+    this.#loop.end();
     this.#onEnd(ending);
   }
 
@@ -143,16 +143,16 @@ export class Job {
       );
       const master = [...workloads.pods.keys()].find(({ place }) => addressOf(place) === address);
       // A connection ends with its process.
-      const lane = master?.lane;
+      const loop = master?.loop;
       const deliver = (): Promise<object> =>
         new Promise((resolve, reject) => {
           if (master !== undefined && faults.unreachable.has(master)) return;
-          const service = master?.lane === lane ? this.#serviceOf(master) : undefined;
+          const service = master?.loop === loop ? this.#serviceOf(master) : undefined;
           const caller = { peerAddress: "10.2.0.1:40000", deadlineMs: timeoutMs };
           const { signal } = new AbortController();
           if (service === undefined) reject(networkError(status.UNAVAILABLE));
           else
-            lane?.run(
+            loop?.run(
               () => void service(method, request, { ...caller, signal }).then(resolve, reject),
             );
         });
@@ -168,19 +168,31 @@ export class Job {
   }
 
   #serviceOf(master: Master | undefined): DirectCall | undefined {
-    const { member, moveAdmin, controller, lane } = master ?? {};
-    if (!master || !member || !moveAdmin || !controller || !lane) return undefined;
+    const { member, moveAdmin, controller, loop } = master ?? {};
+    if (!master || !member || !moveAdmin || !controller || !loop) return undefined;
     const service =
       services.get(member) ??
       createDirectService({
-        ...{ controlPlane: member.controlPlane, clock: lane.clock, log: silentLogger, metrics },
-        ...{ memberAdmin: member.admin, upgradeAdmin: member.upgrade, moveAdmin },
-        ...{ nodeReports: controller, leaderQueries: controller.leader(), advertiseHost: "" },
+        controlPlane: member.controlPlane,
+        clock: loop.clock,
+        log: silentLogger,
+        metrics,
+        memberAdmin: member.admin,
+        upgradeAdmin: member.upgrade,
+        moveAdmin,
+        nodeReports: controller,
+        leaderQueries: controller.leader(),
+        advertiseHost: "",
         release: String(this.#deps.workloads.pods.get(master)?.featureVersion),
         newId: () => "",
         memberStatus: () => ({
-          ...{ isLeader: false, appliedIndex: 0, votersCount: 0, stateHash: "", isSuspect: false },
-          ...{ waitsBecause: member.waitsBecause, care: undefined },
+          isLeader: false,
+          appliedIndex: 0,
+          votersCount: 0,
+          stateHash: "",
+          isSuspect: false,
+          waitsBecause: member.waitsBecause,
+          care: undefined,
         }),
         passOn: () => Promise.reject(new Error("AdminService forwards no call")),
       });
@@ -192,13 +204,13 @@ export class Job {
     const { site, faults, checker } = this.#deps;
     const random = this.#random;
     return new Promise((resolve, reject) => {
-      if (this.#lane.hasEnded) return;
+      if (this.#loop.hasEnded) return;
       const isNew = change !== undefined && change !== this.#lastChange;
       // The polls of a move must not use up the count at once.
       if (isNew || (change !== undefined && chance(random, 0.1))) this.changesLeftCount -= 1;
       this.#lastChange = change ?? this.#lastChange;
       const isLast = this.changesLeftCount <= 0;
-      const timer = this.#lane.clock.after(timeoutMs, () => {
+      const timer = this.#loop.clock.after(timeoutMs, () => {
         reject(timeoutError());
       });
       if (isLast) this.kill();
@@ -210,7 +222,7 @@ export class Job {
         if (change !== undefined) checker.check(`the Job's ${change}`);
         const respond = (): void => {
           if (chance(random, faults.lossRate / 2)) return;
-          this.#lane.clock.after(between(random, 0.5, 10), () => {
+          this.#loop.clock.after(between(random, 0.5, 10), () => {
             timer.cancel();
             resolve(result);
           });

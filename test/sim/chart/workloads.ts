@@ -114,7 +114,7 @@ export class Workloads {
       else if (pod.owner.uid !== owner.uid) this.terminate(master);
     }
     const isSettled = (master: Master): boolean =>
-      this.pods.get(master)?.ending === undefined && (master.lane?.runningMs ?? 0) > readyMs;
+      this.pods.get(master)?.ending === undefined && (master.loop?.runningMs ?? 0) > readyMs;
     const outdated = wanted.findLast(
       (master) => this.pods.get(master)?.owner.spec?.template !== owner?.spec?.template,
     );

@@ -43,8 +43,17 @@ const destructions = [
 ] as const;
 type Destruction = (typeof destructions)[number];
 const aimedKinds = [
-  ...["rewrite", "rewrite", "rewriteEverywhere", "lateWrite", "lostAnswer", "writeEverywhere"],
-  ...["pod.kill", "pod.pause", "pod.cutOff", "moveAnywhere", "deleteLogObject"],
+  "rewrite",
+  "rewrite",
+  "rewriteEverywhere",
+  "lateWrite",
+  "lostAnswer",
+  "writeEverywhere",
+  "pod.kill",
+  "pod.pause",
+  "pod.cutOff",
+  "moveAnywhere",
+  "deleteLogObject",
 ];
 
 export const apiDisasters: Part = {

@@ -150,10 +150,10 @@ export class ApiRemedies {
   /** Condition: no pod can continue the cluster, not even after a rewrite that is under way. */
   #revive(machine: RaftMachine, withdraw: () => void): void {
     const site = this.#site;
-    const { lane } = machine;
+    const { loop } = machine;
     site.world.after(rewriteMs, () => {
       const hasPod = site.reachable("kubernetes").some(canContinue);
-      if (hasPod || machine.lane !== lane || machine.member?.running === undefined) {
+      if (hasPod || machine.loop !== loop || machine.member?.running === undefined) {
         withdraw();
         return;
       }

@@ -18,8 +18,8 @@ export class OldCopies {
 
   constructor(site: Site) {
     this.#site = site;
-    site.network.onHeard = (place, _, sender) => {
-      this.#onHeard(place, sender);
+    site.network.onReceived = (place, _, sender) => {
+      this.#onReceived(place, sender);
     };
   }
 
@@ -61,13 +61,13 @@ export class OldCopies {
     if (machine.standing()?.role === "leader") this.#onUndetected(transport);
   }
 
-  #onHeard(place: number, sender: FakeTransport): void {
+  #onReceived(place: number, sender: FakeTransport): void {
     const witnesses = this.#witnesses.get(sender.options.memberId);
     if (witnesses === undefined) return;
     const receiver = this.#site.machines[place];
     // A message of the process from before the reset is valid.
     const isWitness = witnesses.has(receiver?.transport?.options.memberId ?? 0);
-    if (isWitness && sender.lane.hasEnded) return;
+    if (isWitness && sender.loop.hasEnded) return;
     this.#site.findings.expect(!isWitness, "old copy", () => {
       return `m${String(place)} accepts m${String(sender.place)}, although it has recorded a later position`;
     });

@@ -312,11 +312,11 @@ class RaftDisasters {
     const isKnownOld = (one: RaftMachine): boolean =>
       incarnations.isOld(one) &&
       incarnations.lastRestart?.addresses.includes(one.peerAddress) === true;
-    const before = site.machines.filter(isKnownOld).map(({ lane }) => lane);
+    const before = site.machines.filter(isKnownOld).map(({ loop }) => loop);
     const leader = this.#operator.leader();
     if (before.length === 0 || leader === undefined) return;
     await site.pass(contactMs);
-    const running = site.machines.find((one) => isKnownOld(one) && before.includes(one.lane));
+    const running = site.machines.find((one) => isKnownOld(one) && before.includes(one.loop));
     site.findings.expect(running === undefined, "one cluster", () => {
       return `the old master ${String(running?.name)} keeps running on an intact network`;
     });

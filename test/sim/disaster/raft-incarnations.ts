@@ -30,7 +30,7 @@ export class Incarnations {
   readonly #announced = new Map<number, Restart>();
   readonly #begun = new Map<number, Restart | undefined>([[original.id, undefined]]);
   /** For each process, the incarnation in which it has had contact with a newer one. */
-  readonly #contacted = new WeakMap<FakeTransport["lane"], number>();
+  readonly #contacted = new WeakMap<FakeTransport["loop"], number>();
   #lastChosen = { atMs: -Infinity, term: 0 };
   #hadWrongClock = false;
   #isOver = false;
@@ -115,7 +115,7 @@ export class Incarnations {
 
   #isExempt(master: SiteMaster): boolean {
     if (this.isAffected(master)) return true;
-    const contactedIn = master.lane && this.#contacted.get(master.lane);
+    const contactedIn = master.loop && this.#contacted.get(master.loop);
     return this.isOld(master) && contactedIn !== this.#observe(master)?.id;
   }
 
@@ -125,8 +125,8 @@ export class Incarnations {
       return machine?.transport === transport ? this.#observe(machine) : undefined;
     });
     if (own === undefined || other === undefined || !isBefore(own, other)) return;
-    if (!this.#contacted.has(receiver.lane)) this.#site.coverage.count("old master contacted");
-    this.#contacted.set(receiver.lane, own.id);
+    if (!this.#contacted.has(receiver.loop)) this.#site.coverage.count("old master contacted");
+    this.#contacted.set(receiver.loop, own.id);
   }
 
   /** Returns the incarnation of a master that runs Raft, and notices a new one. */

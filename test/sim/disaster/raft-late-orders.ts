@@ -21,10 +21,10 @@ export class LateOrders {
     this.#site = site;
     this.#random = streamOf(site.seed, "late orders");
     site.nodes.onSent.push((place, call) => {
-      const lane = site.machines[place]?.lane;
-      if (lane === undefined || !orderMethods.has(call.method)) return;
+      const loop = site.machines[place]?.loop;
+      if (loop === undefined || !orderMethods.has(call.method)) return;
       this.#recent.push(() => {
-        site.masterDeps.routes.call(place, lane, call).catch(() => undefined);
+        site.masterDeps.routes.call(place, loop, call).catch(() => undefined);
       });
       if (this.#recent.length > ordersCountMax) this.#recent.shift();
     });

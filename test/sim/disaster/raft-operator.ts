@@ -223,7 +223,7 @@ export class RaftOperator {
     const leader = this.leader();
     const machine = this.#site.machines[master.place];
     if (leader === undefined || machine === undefined) return;
-    const hasWaited = (machine.lane?.runningMs ?? 0) > patienceMs;
+    const hasWaited = (machine.loop?.runningMs ?? 0) > patienceMs;
     const isUnlisted = hasWaited && message.includes("does not list this member");
     if (machine.exit === undefined && !isUnlisted) return;
     machine.install({ join: true, peers: [leader.peerAddress] });

@@ -2,7 +2,7 @@
 import type { Random } from "../../../src/base/random.js";
 import { reconcileRestoredCluster } from "../../../src/data-nodes/restored-cluster.js";
 import { MemoryDisk } from "../../support/storage/memory-disk.js";
-import { epochWallMs } from "../lane.js";
+import { epochWallMs } from "../event-loop.js";
 import type { RaftMachine } from "../site/raft-machine.js";
 import type { Site } from "../site/site.js";
 import { copyOf, prepareRestore, prepareRevival } from "./raft-disks.js";
@@ -13,12 +13,14 @@ export function connectDataNodes(
   machine: RaftMachine,
   onChosen: (epoch: number) => void = () => undefined,
 ): void {
-  machine.extraDeps = ({ lane, log }) => ({
+  machine.extraDeps = ({ loop, log }) => ({
     compareWithDataNodes: (cluster, leader, waiting) => {
       onChosen(leader.epoch);
       return reconcileRestoredCluster(cluster, leader, waiting, {
-        ...{ clock: lane.clock, log, arrivals: { all: () => [] } },
-        dialDataNode: (address) => nodes.dial(machine.place, lane, address),
+        clock: loop.clock,
+        log,
+        arrivals: { all: () => [] },
+        dialDataNode: (address) => nodes.dial(machine.place, loop, address),
       });
     },
   });

@@ -1,10 +1,9 @@
 /**
- * What one run of masters in Kubernetes mode is like, drawn from its seed: how many there are, how
- * small the log is, and what goes wrong between them and the API server.
+ * The configuration of a run in Kubernetes mode, drawn from its seed: the number of masters, the
+ * size of the log, and the faults between the masters and the API server.
  */
 import { between, chance, exponential, pick, streamOf, wholeBetween } from "../seeded.js";
 
-/** What can go wrong. */
 export const apiFaultKinds = [
   "kill",
   "killAll",
@@ -29,23 +28,21 @@ export const apiFaultKinds = [
   "nodeSilent",
 ] as const;
 
-/** See {@link apiFaultKinds}. */
 export type ApiFaultKind = (typeof apiFaultKinds)[number];
 
-/** See the file comment. */
 export interface KubernetesSwarmConfig {
   readonly mastersCount: number;
   readonly unusedCount: 0;
   readonly dataNodesCount: number;
   readonly goNodesCount: number;
-  /** Places in the log. */
+  /** Number of positions in the log. */
   readonly ringSize: number;
-  /** Of the way to the API server. */
+  /** Latency of the connection to the API server. */
   readonly latencyMinMs: number;
   readonly latencyMeanMs: number;
-  /** Clocks run fast or slow by up to this part. */
+  /** Maximum fraction by which a clock runs fast or slow. */
   readonly driftMax: number;
-  /** How long things go wrong. */
+  /** Duration of the phase with faults. */
   readonly stormMs: number;
   readonly requestEveryMs: number;
   readonly faultEveryMs: number;
@@ -55,7 +52,6 @@ export interface KubernetesSwarmConfig {
   readonly valueLengthMax: number;
 }
 
-/** The configuration of a seed. */
 export function drawKubernetesConfig(seed: number): KubernetesSwarmConfig {
   const random = streamOf(seed, "kubernetes config");
   return {

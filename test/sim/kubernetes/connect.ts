@@ -1,7 +1,7 @@
 /** Connects a simulated process to the model of the API server. */
 import { ModelClient } from "../../support/kubernetes/model-client.js";
 import type { ModelServer } from "../../support/kubernetes/model-server.js";
-import type { Lane } from "../lane.js";
+import type { EventLoop } from "../event-loop.js";
 import { streamOf } from "../seeded.js";
 import type { Coverage } from "../violation.js";
 import type { World } from "../world.js";
@@ -15,14 +15,14 @@ interface ConnectDeps {
 }
 
 /** `name` identifies the process, and selects its random numbers. */
-export function connect(lane: Lane, name: string, deps: ConnectDeps): ModelClient {
+export function connect(loop: EventLoop, name: string, deps: ConnectDeps): ModelClient {
   const { seed, world, server, coverage, config } = deps;
   const client = new ModelClient({
     server,
-    clock: lane.clock,
+    clock: loop.clock,
     random: streamOf(seed, `${name}/wire`),
     run: (callback) => {
-      lane.run(callback);
+      loop.run(callback);
     },
     wire: {
       after: (delayMs, callback) => world.after(delayMs, callback),

@@ -1,8 +1,7 @@
-/** What a batch of runs in Kubernetes mode must have seen; a smaller one proves nothing about it. */
+/** Events that a large batch of the mode `kubernetes` must contain. */
 import { requiredOfNewIndices } from "../coverage.js";
 import { apiFaultKinds } from "./config.js";
 
-/** See the file comment. */
 export const requiredOfKubernetes: readonly string[] = [
   ...apiFaultKinds.map((kind) => `fault: ${kind}`),
   ...requiredOfNewIndices,

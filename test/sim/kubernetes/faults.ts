@@ -1,6 +1,6 @@
 /**
- * Carries out what a plan says goes wrong between masters and the API server, and takes it back.
- * Every fault is survivable: nothing that was stored is changed or deleted.
+ * Injects the planned faults between the masters and the API server, and ends them. No fault
+ * changes or deletes a stored object, so any loss is a bug.
  */
 import type { DataNodes } from "../data-nodes.js";
 import type { OperationKind } from "../fault-kinds.js";
@@ -13,16 +13,14 @@ import type { ModelServer } from "../../support/kubernetes/model-server.js";
 import type { ApiFaultKind } from "./config.js";
 import type { KubernetesMaster } from "./master.js";
 
-/** What a plan of this mode may hold. */
 export type ApiFault = Fault<ApiFaultKind | OperationKind>;
 
 /** A master that is connected to the API server. */
 export type ApiMaster = Pick<
   KubernetesMaster,
-  "place" | "client" | "lane" | "clockFaults" | "start" | "stop" | "crash" | "transfer"
+  "place" | "client" | "loop" | "clockFaults" | "start" | "stop" | "crash" | "transfer"
 >;
 
-/** What faults meet. */
 export interface ApiFaultTargets {
   readonly world: World;
   readonly server: ModelServer;
@@ -30,7 +28,7 @@ export interface ApiFaultTargets {
   readonly nodes: DataNodes;
   readonly intents: NodeIntents;
   readonly coverage: Coverage;
-  /** A connection on which nothing goes wrong. */
+  /** Conditions of a connection without faults. */
   readonly calm: ConnectionFaults;
   /** The place of the leader, or undefined. */
   readonly leader: () => number | undefined;
@@ -38,17 +36,16 @@ export interface ApiFaultTargets {
 
 type Undo = () => void;
 
-/** See the file comment. */
 export class ApiFaults {
   readonly #targets: ApiFaultTargets;
-  /** How to take back what is in force. */
+  /** Functions that end the active faults. */
   readonly #undos = new Set<Undo>();
 
   constructor(targets: ApiFaultTargets) {
     this.#targets = targets;
   }
 
-  /** Lets the fault happen, and end when its time has passed. */
+  /** Injects the fault, and schedules its end. */
   inflict(fault: ApiFault): void {
     const undo = this.#begin(fault);
     if (undo === undefined) return;
@@ -58,7 +55,7 @@ export class ApiFaults {
     });
   }
 
-  /** Takes back everything that is in force. */
+  /** Ends all active faults. */
   heal(): void {
     const undos = [...this.#undos];
     this.#undos.clear();
@@ -85,19 +82,19 @@ function masterOf({ masters, leader }: ApiFaultTargets, fault: ApiFault): ApiMas
   return master;
 }
 
-/** Cuts the ways of some processes to the API server. */
+/** Cuts the connections of some processes to the API server. */
 function cut(clients: readonly (ModelClient | undefined)[], isReset: boolean): Undo {
   for (const client of clients) client?.cut();
   return () => {
     for (const client of clients) {
-      // A connection that was silent for long may be given up before it is whole again.
+      // A connection that was silent for long may be closed before the fault ends.
       if (isReset) client?.reset("the connection was reset");
       client?.heal();
     }
   };
 }
 
-/** Makes something common on the way of a process. Of two that overlap, the first end counts. */
+/** Changes the conditions of a connection. If two such faults overlap, the first end ends both. */
 function spoil(targets: ApiFaultTargets, fault: ApiFault, faults: Partial<ConnectionFaults>): Undo {
   const { client } = masterOf(targets, fault);
   const before = Object.keys(faults).map((name) => [
@@ -132,9 +129,9 @@ const effects: Readonly<Record<ApiFaultKind, Effect>> = {
     };
   },
   pause: (targets, fault) => {
-    const { lane } = masterOf(targets, fault);
-    lane?.pause();
-    return () => lane?.resume();
+    const { loop } = masterOf(targets, fault);
+    loop?.pause();
+    return () => loop?.resume();
   },
   transfer: ({ masters, leader }) => {
     masters[leader() ?? 0]?.transfer();

@@ -1,7 +1,6 @@
 /**
- * One simulated master in Kubernetes mode: a place on which one process after the other runs the
- * real member, controller and API. It keeps nothing between them; all that it knows is on the API
- * server.
+ * One simulated master in Kubernetes mode, whose processes run the real member, controller and API.
+ * It has no disk: all its data is on the API server.
  */
 import { assertDefined } from "../../../src/base/assert.js";
 import { MasterError } from "../../../src/base/errors.js";
@@ -19,7 +18,7 @@ import type { ModelClient } from "../../support/kubernetes/model-client.js";
 import type { ModelServer } from "../../support/kubernetes/model-server.js";
 import { mustMakeLine } from "../../support/log-lines.js";
 import type { DirectCall } from "../../support/api/direct-service.js";
-import { Lane, type ClockFaults } from "../lane.js";
+import { EventLoop, type ClockFaults } from "../event-loop.js";
 import type { MasterPlace } from "../place.js";
 import type { Routes } from "../routes.js";
 import { drawText, streamOf } from "../seeded.js";
@@ -29,7 +28,6 @@ import type { World } from "../world.js";
 import type { KubernetesSwarmConfig } from "./config.js";
 import { connect } from "./connect.js";
 
-/** What all masters share. */
 export interface KubernetesMasterDeps {
   readonly seed: number;
   readonly config: Pick<KubernetesSwarmConfig, "ringSize" | "latencyMinMs" | "latencyMeanMs">;
@@ -38,8 +36,8 @@ export interface KubernetesMasterDeps {
   readonly findings: Findings;
   readonly coverage: Coverage;
   readonly routes: Routes;
-  readonly dialDataNode: (place: number, lane: Lane, address: string) => DataNodeClient;
-  /** A process of this place ran. */
+  readonly dialDataNode: (place: number, loop: EventLoop, address: string) => DataNodeClient;
+  /** Called when a process at this place runs a callback. */
   readonly onTouched: (place: number) => void;
   readonly onEnded: (place: number) => void;
 }
@@ -49,14 +47,13 @@ export type LogLevel = "info" | "warn" | "error";
 const transferWaitMs = 5000;
 
 interface Process {
-  readonly lane: Lane;
+  readonly loop: EventLoop;
   readonly client: ModelClient;
   member: KubernetesMember | undefined;
   controller: Controller | undefined;
   service: DirectCall | undefined;
 }
 
-/** See the file comment. */
 export class KubernetesMaster implements MasterPlace {
   readonly place: number;
   readonly clockFaults: ClockFaults;
@@ -64,7 +61,7 @@ export class KubernetesMaster implements MasterPlace {
   readonly #grpcAddress: string;
   #process: Process | undefined;
   #startsCount = 0;
-  /** While it is off nothing starts it. */
+  /** If true, no process is started automatically. */
   #isOff = false;
 
   constructor(place: number, clockFaults: ClockFaults, deps: KubernetesMasterDeps) {
@@ -74,7 +71,7 @@ export class KubernetesMaster implements MasterPlace {
     this.#grpcAddress = addressOf(place);
     deps.routes.add(this.#grpcAddress, {
       place,
-      lane: () => (this.#process?.service !== undefined && this.isRouted() ? this.lane : undefined),
+      loop: () => (this.#process?.service !== undefined && this.isRouted() ? this.loop : undefined),
       answer: (call, from) => {
         const service = assertDefined(this.#process?.service, "only a running master answers");
         return answerCall(service, call, from);
@@ -94,11 +91,11 @@ export class KubernetesMaster implements MasterPlace {
     return this.#process?.controller;
   }
 
-  get lane(): Lane | undefined {
-    return this.#process?.lane;
+  get loop(): EventLoop | undefined {
+    return this.#process?.loop;
   }
 
-  /** The process's way to the API server. */
+  /** The connection of the current process to the API server. */
   get client(): ModelClient | undefined {
     return this.#process?.client;
   }
@@ -110,7 +107,7 @@ export class KubernetesMaster implements MasterPlace {
     const { seed, world, coverage } = this.#deps;
     this.#startsCount += 1;
     const name = `k${String(this.place)}/${String(this.#startsCount)}`;
-    const lane = new Lane(world, {
+    const loop = new EventLoop(world, {
       random: streamOf(seed, `${name}/timers`),
       faults: this.clockFaults,
       onTouched: () => {
@@ -120,9 +117,9 @@ export class KubernetesMaster implements MasterPlace {
         this.#onFatal(process, thrown);
       },
     });
-    const client = connect(lane, name, this.#deps);
+    const client = connect(loop, name, this.#deps);
     const process: Process = {
-      lane,
+      loop,
       client,
       member: undefined,
       controller: undefined,
@@ -130,38 +127,38 @@ export class KubernetesMaster implements MasterPlace {
     };
     this.#process = process;
     coverage.count("master started");
-    lane.soon(() => {
+    loop.soon(() => {
       this.#run(process, name).catch((thrown: unknown) => {
         this.#onFatal(process, thrown);
       });
     });
   }
 
-  /** The process ends without a word; what it had sent may still arrive. */
+  /** Ends the process without a shutdown. Requests in flight may still arrive. */
   crash(): void {
     this.#isOff = true;
     if (this.#process !== undefined) this.#end(this.#process);
   }
 
-  /** Stops in good order, as on SIGTERM. */
+  /** Shuts down gracefully, as on SIGTERM. */
   stop(): void {
     const process = this.#process;
     const member = process?.member;
     if (process === undefined || member === undefined) return;
     this.#isOff = true;
-    process.lane.run(() => {
+    process.loop.run(() => {
       this.#stop(process, member).catch((thrown: unknown) => {
         this.#onFatal(process, thrown);
       });
     });
   }
 
-  /** An operator asks for another leader, whichever. */
+  /** Requests a transfer of the leadership to any other master. */
   transfer(): void {
     const { coverage, findings } = this.#deps;
-    const { lane, member } = this.#process ?? {};
-    lane?.run(() => {
-      const options = { deadlineMs: lane.clock.monotonicMs() + transferWaitMs };
+    const { loop, member } = this.#process ?? {};
+    loop?.run(() => {
+      const options = { deadlineMs: loop.clock.monotonicMs() + transferWaitMs };
       member?.admin.administer({ kind: "transfer", memberId: 0 }, options).then(
         () => {
           coverage.count("transfer done");
@@ -181,7 +178,7 @@ export class KubernetesMaster implements MasterPlace {
   }
 
   /** Returns the API that a new member uses. */
-  protected apiOf(client: ModelClient, _lane: Lane): KubeApi {
+  protected apiOf(client: ModelClient, _loop: EventLoop): KubeApi {
     return client;
   }
 
@@ -203,7 +200,7 @@ export class KubernetesMaster implements MasterPlace {
 
   async #run(process: Process, name: string): Promise<void> {
     const { seed, config, routes, dialDataNode } = this.#deps;
-    const { lane, client } = process;
+    const { loop, client } = process;
     const random = streamOf(seed, name);
     const log = this.#logger();
     const newUuid = (): string => drawText(random, 22);
@@ -220,11 +217,11 @@ export class KubernetesMaster implements MasterPlace {
         ...this.moreOptions(),
       },
       {
-        kube: this.apiOf(client, lane),
-        clock: lane.clock,
+        kube: this.apiOf(client, loop),
+        clock: loop.clock,
         random,
         logger: log,
-        soon: lane.soon,
+        soon: loop.soon,
         newUuid,
         newId: () => random.uint32() * 1024 + random.below(1024) + 1,
         newClusterUuid: () => `cluster-${newUuid()}`,
@@ -237,7 +234,7 @@ export class KubernetesMaster implements MasterPlace {
     const { controlPlane } = member;
     const { controller, service } = openServices({
       place: this.place,
-      lane,
+      loop,
       random,
       log,
       controlPlane,
@@ -252,7 +249,7 @@ export class KubernetesMaster implements MasterPlace {
       clusterName: "sim",
       clusterUuid: () => member.clusterUuid,
       log,
-      clock: lane.clock,
+      clock: loop.clock,
       featureVersion: () => member.foundingFeatureVersion,
     });
     await member.listen();
@@ -265,21 +262,21 @@ export class KubernetesMaster implements MasterPlace {
     process.controller?.close();
     await member.close();
     this.#deps.coverage.count("master stopped in good order");
-    if (!process.lane.hasEnded) this.#end(process);
+    if (!process.loop.hasEnded) this.#end(process);
   }
 
   #end(process: Process): void {
-    if (process.lane.hasEnded) return;
-    process.lane.end();
+    if (process.loop.hasEnded) return;
+    process.loop.end();
     process.client.close();
     this.#process = undefined;
     this.#deps.onEnded(this.place);
-    // Somebody wanted it to run again while it was still stopping.
+    // `start` was called during the shutdown.
     if (!this.#isOff) this.start();
   }
 
   #onFatal(process: Process, thrown: unknown): void {
-    if (process.lane.hasEnded) return;
+    if (process.loop.hasEnded) return;
     const text = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown);
     if (this.expectsExit(thrown)) this.#isOff = true;
     else this.#deps.findings.add("process died", `m${String(this.place)}: ${text}`);

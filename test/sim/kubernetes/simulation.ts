@@ -5,7 +5,7 @@
 import { calm } from "../../support/kubernetes/model-client.js";
 import { ModelServer } from "../../support/kubernetes/model-server.js";
 import { calmRequestNoMin } from "../calm-requests.js";
-import { epochWallMs } from "../lane.js";
+import { epochWallMs } from "../event-loop.js";
 import type { Outcome } from "../mode.js";
 import { drawPlan, without } from "../plan.js";
 import { chance } from "../seeded.js";

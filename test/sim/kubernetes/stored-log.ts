@@ -1,20 +1,19 @@
 /**
- * The log as the API server has it. What was stored there is agreed upon, at that moment and by
- * nobody's leave, so the reference applies it. Checks that positions follow each other, and that
- * nothing is written over which is in no snapshot yet.
+ * The log on the API server. An entry is committed as soon as it is stored, so the reference
+ * applies it then. Checks that positions are consecutive, and that only entries in a snapshot are
+ * overwritten.
  */
 import { decodeBatch } from "../../../src/kubernetes/log/log-ring.js";
 import type { ObjectEvent } from "../../support/kubernetes/collection.js";
 import type { Reference } from "../reference.js";
 import type { Coverage, Findings } from "../violation.js";
 
-/** See the file comment. */
 export class StoredLog {
   readonly #ringSize: number;
   readonly #reference: Reference;
   readonly #findings: Findings;
   readonly #coverage: Coverage;
-  /** Entries up to each position. */
+  /** Number of entries up to each position. */
   readonly #logIndices: number[] = [0];
   #snapshotPosition = 0;
 
@@ -36,13 +35,15 @@ export class StoredLog {
     return this.#logIndices.length - 1;
   }
 
-  /** The hash of the state that is agreed upon at a position; undefined when nobody wrote it. */
+  /**
+   * Returns the hash of the committed state at a position, or undefined if it was never written.
+   */
   hashAt(position: number): string | undefined {
     const logIndex = this.#logIndices[position];
     return logIndex === undefined ? undefined : this.#reference.hashAt(logIndex);
   }
 
-  /** The server stored or deleted an object. */
+  /** Called when the server has stored or deleted an object. */
   onStored({ path, type, object }: ObjectEvent): void {
     const spec = (object.spec ?? {}) as { readonly position?: number; readonly chunks?: number };
     if (path.endsWith("/quidditchsnapshots") && spec.chunks !== undefined) {
@@ -59,7 +60,7 @@ export class StoredLog {
     else this.#append(position, data);
   }
 
-  /** Somebody saved room: nobody needs the entries of that position any more. */
+  /** Called when a master drops the entries of a position to save space. */
   #empty(position: number): void {
     this.#coverage.count("place emptied");
     this.#findings.expect(position <= this.#snapshotPosition, "log floor", () => {

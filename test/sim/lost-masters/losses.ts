@@ -24,7 +24,6 @@ interface LossesDeps {
   readonly leader: () => number | undefined;
 }
 
-/** See the file comment. */
 export class Losses {
   readonly #deps: LossesDeps;
   readonly #lost = new Set<SimMaster>();
@@ -42,11 +41,11 @@ export class Losses {
     world.after(proposeEveryMs, () => {
       this.configure(lostAfterMs);
     });
-    const { lane, member } = masters[leader() ?? 0] ?? {};
-    if (lane === undefined || member === undefined) return;
+    const { loop, member } = masters[leader() ?? 0] ?? {};
+    if (loop === undefined || member === undefined) return;
     const changes = { [lostAfterSetting]: `${String(lostAfterMs / 1000)}s` };
-    lane.run(() => {
-      budgetedPlane(member.controlPlane, lane.clock)
+    loop.run(() => {
+      budgetedPlane(member.controlPlane, loop.clock)
         .propose({ kind: "cluster.settings", changes }, { budgetMs: 2000, origin: "operator" })
         .catch(() => undefined);
     });

@@ -222,9 +222,16 @@ export function simulateScenario(seed: number, scenario: Scenario): Promise<Outc
   const { votersCount, sparesCount, hasUnusedMachine = false, script } = scenario;
   const config: SwarmConfig = {
     ...drawConfig(seed),
-    ...{ mastersCount: votersCount, unusedCount: Number(hasUnusedMachine) },
-    ...{ dataNodesCount: 0, goNodesCount: 0, tickMs: 100, electionTimeoutTicks: 10 },
-    ...{ lossRate: 0, faults: [], stormMs: 120_000, requestEveryMs: 800 },
+    mastersCount: votersCount,
+    unusedCount: Number(hasUnusedMachine),
+    dataNodesCount: 0,
+    goNodesCount: 0,
+    tickMs: 100,
+    electionTimeoutTicks: 10,
+    lossRate: 0,
+    faults: [],
+    stormMs: 120_000,
+    requestEveryMs: 800,
     replacement: { sparesCount, lostAfterMs, hasZones: false, losesFounders: false },
   };
   return simulateWith(seed, config, { ...drawPlan(seed, config), faults: [] }, script);

@@ -38,7 +38,7 @@ interface StageDeps {
   readonly requests: CalmRequests;
   readonly leader: () => number | undefined;
   /** Runs all checks after an event. Returns true after a violation. */
-  readonly look: () => boolean;
+  readonly check: () => boolean;
 }
 
 /** Number of the machine that is no member at first. */
@@ -218,9 +218,9 @@ export class Stage {
   }
 
   async #run(ms: number, isDone: () => boolean): Promise<void> {
-    const { world, reference, findings, look } = this.#deps;
+    const { world, reference, findings, check } = this.#deps;
     await world.run(world.nowMs + ms, () => {
-      const isFailed = look();
+      const isFailed = check();
       this.votersCounts.add(reference.membershipNow.voters.length);
       return isFailed || isDone();
     });

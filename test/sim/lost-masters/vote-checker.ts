@@ -6,7 +6,7 @@ import { noteOfEntry } from "../../../src/cluster/machine/member-directory.js";
 import type { MemberPosition } from "../../../src/cluster/raft/member-options.js";
 import { decodeMembershipChange } from "../../../src/raft/membership.js";
 import type { Entry, MemberId, Message } from "../../../src/raft/types.js";
-import type { Lane } from "../lane.js";
+import type { EventLoop } from "../event-loop.js";
 import type { SimMaster } from "../master.js";
 import type { RaftChecker } from "../raft-checker.js";
 import type { Reference } from "../reference.js";
@@ -28,9 +28,9 @@ interface Contact {
   away: Absence;
 }
 
-/** What one process has received, and what it has led. */
+/** The contacts and leaderships of one process. */
 interface Watched {
-  readonly lane: Lane;
+  readonly loop: EventLoop;
   readonly contacts: Map<MemberId, Contact>;
   term: number;
   isLeader: boolean;
@@ -73,7 +73,6 @@ const clockFactor = 0.94;
 const checkMs = 1000;
 const never: Absence = { inTermMs: 0, sinceChangeMs: 0 };
 
-/** See the file comment. */
 export class VoteChecker {
   readonly #deps: VoteCheckerDeps;
   readonly #watched = new Map<number, Watched>();
@@ -107,11 +106,11 @@ export class VoteChecker {
     }
   }
 
-  onHeard(place: number, from: MemberId): void {
+  onReceived(place: number, from: MemberId): void {
     const watched = this.#at(place);
     if (watched === undefined) return;
     const away = this.#absenceOf(watched, from);
-    const lastMs = watched.lane.runningMs;
+    const lastMs = watched.loop.runningMs;
     watched.contacts.set(from, { lastMs, isGone: false, away });
   }
 
@@ -120,11 +119,11 @@ export class VoteChecker {
     const contact = watched?.contacts.get(member);
     if (watched === undefined || contact === undefined) return;
     const away = this.#absenceOf(watched, member);
-    watched.contacts.set(member, { lastMs: watched.lane.runningMs, isGone: true, away });
+    watched.contacts.set(member, { lastMs: watched.loop.runningMs, isGone: true, away });
   }
 
   /** Notices new leaders, and how far their logs are. */
-  look(place: number, { role, term, appliedLogIndex, lastLogIndex }: MemberPosition): void {
+  check(place: number, { role, term, appliedLogIndex, lastLogIndex }: MemberPosition): void {
     const watched = this.#at(place);
     if (watched === undefined) return;
     this.#highestTerm = Math.max(this.#highestTerm, term);
@@ -135,7 +134,7 @@ export class VoteChecker {
     }
     Object.assign(watched, { isLeader, term, appliedLogIndex });
     if (!isLeader || watched.lasts.at(-1)?.logIndex === lastLogIndex) return;
-    watched.lasts.push({ atMs: watched.lane.runningMs, logIndex: lastLogIndex });
+    watched.lasts.push({ atMs: watched.loop.runningMs, logIndex: lastLogIndex });
   }
 
   /** The leader at this place has appended a change of the members. */
@@ -210,9 +209,9 @@ export class VoteChecker {
   }
 
   /** A new voter has the log that the leader had one check earlier. */
-  #checkLog(place: number, { lane, lasts }: Watched, id: MemberId): void {
+  #checkLog(place: number, { loop, lasts }: Watched, id: MemberId): void {
     const { raft, reference, findings } = this.#deps;
-    const beforeMs = lane.runningMs - checkMs / clockFactor - 50;
+    const beforeMs = loop.runningMs - checkMs / clockFactor - 50;
     const needed = lasts.findLast(({ atMs }) => atMs <= beforeMs)?.logIndex ?? 0;
     const disk = raft.diskOf(id)?.log;
     const term = reference.termAt(needed) ?? raft.logAt(place)?.termAt(needed);
@@ -244,10 +243,10 @@ export class VoteChecker {
     const [from, to] = [taken[0], gained[0]].map((id) => this.#zoneOf(id));
     const isSpread = to !== undefined && votersIn(to) === 0 && votersIn(from) > 1;
     // A lost member in such a zone is replaced like any other.
-    return isSpread && before.every((id) => this.#isHeardByLeader(id));
+    return isSpread && before.every((id) => this.#hasLeaderContact(id));
   }
 
-  #isHeardByLeader(id: MemberId): boolean {
+  #hasLeaderContact(id: MemberId): boolean {
     const leaders = [...this.#watched].filter(
       ([, { isLeader, term }]) => isLeader && term === this.#highestTerm,
     );
@@ -260,18 +259,18 @@ export class VoteChecker {
   }
 
   /** `factor` scales the timeout. The default is the timeout on the fastest clock. */
-  #isAway({ contacts, lane }: Watched, id: MemberId, factor = clockFactor): boolean {
+  #isAway({ contacts, loop }: Watched, id: MemberId, factor = clockFactor): boolean {
     const contact = contacts.get(id);
     if (contact === undefined || contact.isGone) return true;
-    return lane.runningMs - contact.lastMs >= this.#deps.electionTimeoutMs * factor;
+    return loop.runningMs - contact.lastMs >= this.#deps.electionTimeoutMs * factor;
   }
 
   #absenceOf(watched: Watched, id: MemberId): Absence {
-    const { contacts, lane, termStartMs, changedMs } = watched;
+    const { contacts, loop, termStartMs, changedMs } = watched;
     const { lastMs, isGone, away } = contacts.get(id) ?? { lastMs: 0, isGone: true, away: never };
     const timeoutMs = isGone ? 0 : this.#deps.electionTimeoutMs * clockFactor;
     const leftMs = timeoutAtMs(watched, lastMs, timeoutMs);
-    const since = (atMs: number): number => Math.max(0, lane.runningMs - Math.max(atMs, leftMs));
+    const since = (atMs: number): number => Math.max(0, loop.runningMs - Math.max(atMs, leftMs));
     return {
       inTermMs: away.inTermMs + since(termStartMs),
       sinceChangeMs: away.sinceChangeMs + since(changedMs),
@@ -289,18 +288,18 @@ export class VoteChecker {
 
   /** Undefined while no process runs there. */
   #at(place: number): Watched | undefined {
-    const lane = this.#deps.masters()[place]?.lane;
+    const loop = this.#deps.masters()[place]?.loop;
     const known = this.#watched.get(place);
-    if (lane === undefined) return undefined;
-    const offsetMs = this.#deps.world.nowMs - lane.runningMs;
-    if (known?.lane === lane) {
+    if (loop === undefined) return undefined;
+    const offsetMs = this.#deps.world.nowMs - loop.runningMs;
+    if (known?.loop === loop) {
       const lastedMs = offsetMs - known.offsetMs;
-      if (lastedMs > 1) known.pauses.push({ atMs: lane.runningMs, lastedMs });
+      if (lastedMs > 1) known.pauses.push({ atMs: loop.runningMs, lastedMs });
       known.offsetMs = offsetMs;
       return known;
     }
     const counts = { term: 0, isLeader: false, appliedLogIndex: 0, termStartMs: 0, changedMs: 0 };
-    const watched = { lane, contacts: new Map(), lasts: [], offsetMs, pauses: [], ...counts };
+    const watched = { loop, contacts: new Map(), lasts: [], offsetMs, pauses: [], ...counts };
     this.#watched.set(place, watched);
     return watched;
   }
@@ -320,13 +319,13 @@ function survivedLosses(voters: readonly MemberId[], isAway: (id: MemberId) => b
 }
 
 function startTerm(watched: Watched): void {
-  watched.termStartMs = watched.lane.runningMs;
+  watched.termStartMs = watched.loop.runningMs;
   watched.changedMs = watched.termStartMs;
   for (const contact of watched.contacts.values()) contact.away = never;
 }
 
 function noteChange(watched: Watched): void {
-  watched.changedMs = watched.lane.runningMs;
+  watched.changedMs = watched.loop.runningMs;
   for (const contact of watched.contacts.values()) {
     contact.away = { ...contact.away, sinceChangeMs: 0 };
   }

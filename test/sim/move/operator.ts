@@ -185,7 +185,7 @@ function freeMachine(site: Site): RaftMachine | undefined {
   );
 }
 
-function isNeverAdded({ lineage, options, lane, fromKubernetes }: RaftMachine): boolean {
+function isNeverAdded({ lineage, options, loop, fromKubernetes }: RaftMachine): boolean {
   const waits = options.join && !fromKubernetes && lineage === undefined;
-  return waits && (lane?.runningMs ?? 0) > 2 * budgetMs;
+  return waits && (loop?.runningMs ?? 0) > 2 * budgetMs;
 }

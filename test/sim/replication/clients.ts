@@ -17,7 +17,10 @@ export type History = Operation<DocumentCall, DocumentAnswer>[];
 
 /** Most calls use the first few IDs. The others keep their values for a long time. */
 export const documentIds: readonly string[] = [
-  ...["a", "b", "\uff5e", "😀"],
+  "a",
+  "b",
+  "\uff5e",
+  "😀",
   ...Array.from({ length: 20 }, (_, at) => `d${at}`),
 ];
 const actions = ["index", "index", "create", "update", "upsert", "upsert", "delete"] as const;

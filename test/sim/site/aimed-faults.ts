@@ -91,11 +91,11 @@ function open(site: Site): ActivePart {
       });
     }),
     freezePods: () => {
-      const lanes = pods.flatMap(({ lane }) => lane ?? []);
-      if (lanes.length > 0) coverage.count("pods frozen");
-      for (const lane of lanes) lane.pause();
+      const loops = pods.flatMap(({ loop }) => loop ?? []);
+      if (loops.length > 0) coverage.count("pods frozen");
+      for (const loop of loops) loop.pause();
       return () => {
-        for (const lane of lanes) lane.resume();
+        for (const loop of loops) loop.resume();
       };
     },
     transfers: () => {

@@ -147,8 +147,8 @@ function asApiMaster(machine: RaftMachine): ApiMaster {
     get client() {
       return machine.client;
     },
-    get lane() {
-      return machine.lane;
+    get loop() {
+      return machine.loop;
     },
     start: machine.start.bind(machine),
     stop: machine.stop.bind(machine),

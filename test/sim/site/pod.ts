@@ -7,7 +7,7 @@ import type { KubeApi } from "../../../src/kubernetes/client/types.js";
 import type { KubernetesMemberOptions } from "../../../src/kubernetes/log/kubernetes-member.js";
 import type { ModelClient } from "../../support/kubernetes/model-client.js";
 import { KubernetesMaster, type LogLevel } from "../kubernetes/master.js";
-import type { Lane } from "../lane.js";
+import type { EventLoop } from "../event-loop.js";
 import type { Exit } from "../master.js";
 import type { SiteMaster } from "./site-master.js";
 import type { SiteContext } from "./site-context.js";
@@ -56,8 +56,8 @@ export class Pod extends KubernetesMaster implements SiteMaster {
     return { featureVersion: this.#site.featureVersion };
   }
 
-  protected override apiOf(client: ModelClient, lane: Lane): KubeApi {
-    return watchedApi(client, { site: this.#site, master: this, lane });
+  protected override apiOf(client: ModelClient, loop: EventLoop): KubeApi {
+    return watchedApi(client, { site: this.#site, master: this, loop });
   }
 
   /** Data nodes must not register with the empty cluster that these masters found before a move. */

@@ -112,11 +112,11 @@ export class RaftMachine extends SimMaster implements SiteMaster {
   protected override moreDeps(parts: ProcessParts, disk: Disk): Partial<OpenDeps> {
     const site = this.#site;
     this.#parts = parts;
-    this.client = connect(parts.lane, parts.name, site.masterDeps);
+    this.client = connect(parts.loop, parts.name, site.masterDeps);
     const takeOverCluster: OpenDeps["takeOver"] = async (self, waiting) => {
-      const { lane, random, onFatal } = parts;
+      const { loop, random, onFatal } = parts;
       const newUuid = (): string => drawText(random, 22);
-      const deps = { log: this.#openLog(parts), clock: lane.clock, newUuid, onFatal, ...waiting };
+      const deps = { log: this.#openLog(parts), clock: loop.clock, newUuid, onFatal, ...waiting };
       const taken = await takeOver({ ...self, grpcAddress: this.options.grpcAddress }, deps);
       this.hasTakenOver = true;
       site.onTakenOver(self.memberId, taken.state.cluster.version);
@@ -130,11 +130,11 @@ export class RaftMachine extends SimMaster implements SiteMaster {
   }
 
   protected override onListening(member: RaftMember, parts: ProcessParts): void {
-    if (parts.lane.hasEnded) return;
+    if (parts.loop.hasEnded) return;
     this.moveAdmin = new MoveToKubernetes({
       side: raftSideOf(member),
       openLog: () => this.#openLog(parts),
-      clock: parts.lane.clock,
+      clock: parts.loop.clock,
       logger: this.#moveLogger(parts),
       onFatal: parts.onFatal,
     });
@@ -146,7 +146,7 @@ export class RaftMachine extends SimMaster implements SiteMaster {
   }
 
   /** As with the systemd unit, a master stays down after the statuses 78 and 79. */
-  protected override judgeExit(exit: Exit): "restart" | "stay down" | undefined {
+  protected override reactionTo(exit: Exit): "restart" | "stay down" | undefined {
     this.exit = exit;
     if (!this.#site.onExit(this, exit)) return undefined;
     const needsOperator = exit.code === exitCode.config || exit.code === exitCode.dataRefused;
@@ -159,7 +159,7 @@ export class RaftMachine extends SimMaster implements SiteMaster {
   }
 
   #openLog(parts: ProcessParts): ApiLog {
-    const { lane, random, onFatal } = parts;
+    const { loop, random, onFatal } = parts;
     const site = this.#site;
     const { nodeId, grpcAddress } = this.options;
     const client = assertDefined(this.client, "a running process has a connection");
@@ -168,19 +168,19 @@ export class RaftMachine extends SimMaster implements SiteMaster {
       { namespace: "default", cluster: "sim", ringSize: site.config.ringSize },
       { memberId, nodeId, grpcAddress, httpAddress: "", release: "sim" },
       {
-        kube: watchedApi(client, { site, master: this, lane }),
-        clock: lane.clock,
+        kube: watchedApi(client, { site, master: this, loop }),
+        clock: loop.clock,
         logger: this.#moveLogger(parts),
-        soon: lane.soon,
+        soon: loop.soon,
         newUuid: () => drawText(random, 22),
         onFatal,
       },
     );
   }
 
-  #moveLogger({ log, lane }: ProcessParts): Logger {
+  #moveLogger({ log, loop }: ProcessParts): Logger {
     const note = (fields: LogFields, text: string): void => {
-      if (lane.hasEnded) return;
+      if (loop.hasEnded) return;
       log.info(fields, text);
       this.#site.triggers.fire("moveLog", this);
     };

@@ -185,9 +185,16 @@ function noLeaderAdvice({ member, side }: SiteMaster): string | undefined {
     return undefined;
   }
   const masters = view.members.map(({ nodeId, suffrage }) => ({
-    ...{ nodeId, isVoter: suffrage === "voter", isAnswering: nodeId === view.seenBy, silence: "" },
-    ...{ isSpare: false, hasSilentApi: false, isPlaceholder: false, lagEntriesCount: 0 },
-    ...{ disk: "unknown" as const, own: undefined },
+    nodeId,
+    isVoter: suffrage === "voter",
+    isAnswering: nodeId === view.seenBy,
+    silence: "",
+    isSpare: false,
+    hasSilentApi: false,
+    isPlaceholder: false,
+    lagEntriesCount: 0,
+    disk: "unknown" as const,
+    own: undefined,
   }));
   const facts: Partial<ClusterFacts> = { leaderId: "", home: "raft", masters };
   return masterFindings(facts as ClusterFacts).find(({ kind }) => kind === "no_leader")?.advice;

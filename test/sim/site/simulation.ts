@@ -132,7 +132,7 @@ class SiteSimulation {
     const { world, nodes, history } = this.#site;
     world.after(nodesCheckMs, () => {
       if (history.lossesCount > 0) return;
-      nodes.look();
+      nodes.check();
       this.#checkNodes();
     });
   }

@@ -3,7 +3,7 @@ import type { MasterError } from "../../../src/base/errors.js";
 import type { AdministerOptions, ClusterMember } from "../../../src/cluster/member.js";
 import type { RequestFault } from "../../support/kubernetes/model-client.js";
 import type { KubernetesMasterDeps } from "../kubernetes/master.js";
-import type { ClockFaults } from "../lane.js";
+import type { ClockFaults } from "../event-loop.js";
 import type { Exit, MasterDeps } from "../master.js";
 import type { SiteConfig } from "./config.js";
 import type { History } from "./history.js";

@@ -2,7 +2,7 @@
 import type { ClusterMember, MoveAdmin } from "../../../src/cluster/member.js";
 import type { Home } from "../../../src/state/model.js";
 import type { ModelClient } from "../../support/kubernetes/model-client.js";
-import type { Lane } from "../lane.js";
+import type { EventLoop } from "../event-loop.js";
 import type { Exit } from "../master.js";
 
 export interface SiteMaster {
@@ -10,7 +10,7 @@ export interface SiteMaster {
   readonly side: Home;
   readonly place: number;
   readonly isUp: boolean;
-  readonly lane: Lane | undefined;
+  readonly loop: EventLoop | undefined;
   readonly member: ClusterMember | undefined;
   readonly moveAdmin: MoveAdmin | undefined;
   /** Connection to the API server. */

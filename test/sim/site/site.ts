@@ -9,7 +9,7 @@ import type { RequestFault } from "../../support/kubernetes/model-client.js";
 import { ModelServer } from "../../support/kubernetes/model-server.js";
 import { DataNodes } from "../data-nodes.js";
 import type { KubernetesMasterDeps } from "../kubernetes/master.js";
-import { epochWallMs } from "../lane.js";
+import { epochWallMs } from "../event-loop.js";
 import type { Exit, MasterDeps } from "../master.js";
 import { WorldRun } from "../world-run.js";
 import { firstPodPlace, machinesCount, type SiteConfig } from "./config.js";
@@ -85,7 +85,7 @@ export class Site extends WorldRun<SiteConfig> implements SiteContext {
       config,
       server: this.server,
       checker: this.entries,
-      dialDataNode: (from, lane, address) => this.nodes.dial(from, lane, address),
+      dialDataNode: (from, loop, address) => this.nodes.dial(from, loop, address),
       wasRemoved: (memberId) => this.#removedIds.has(memberId),
       onTouched: (place) => this.#touched.add(place),
       onEnded: (place) => {
@@ -181,16 +181,16 @@ export class Site extends WorldRun<SiteConfig> implements SiteContext {
 
   /** Sends a call to a master. It is lost if the master does not run. */
   call<T>(master: SiteMaster, budgetMs: number, call: MasterCall<T>): void {
-    const { lane, member, place } = master;
+    const { loop, member, place } = master;
     const { send, onDone, onFailed, onLost = () => undefined } = call;
-    if (lane === undefined || member === undefined) {
+    if (loop === undefined || member === undefined) {
       onLost();
       return;
     }
     const open = { place, onLost };
     this.#openCalls.add(open);
-    lane.run(() => {
-      const options = { deadlineMs: lane.clock.monotonicMs() + budgetMs, origin: "sim" };
+    loop.run(() => {
+      const options = { deadlineMs: loop.clock.monotonicMs() + budgetMs, origin: "sim" };
       send(member, options).then(
         (answer) => {
           if (this.#openCalls.delete(open)) onDone?.(answer, member);

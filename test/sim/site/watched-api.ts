@@ -2,7 +2,7 @@
 import type { KubeApi } from "../../../src/kubernetes/client/types.js";
 import type { ModelClient } from "../../support/kubernetes/model-client.js";
 import { isReserved } from "../disaster/stored-objects.js";
-import type { Lane } from "../lane.js";
+import type { EventLoop } from "../event-loop.js";
 import type { SiteMaster } from "./site-master.js";
 import type { SiteContext, WriteKind } from "./site-context.js";
 
@@ -13,13 +13,13 @@ export function watchedApi(
   {
     site,
     master,
-    lane,
-  }: { readonly site: SiteContext; readonly master: SiteMaster; readonly lane: Lane },
+    loop,
+  }: { readonly site: SiteContext; readonly master: SiteMaster; readonly loop: EventLoop },
 ): KubeApi {
   return {
     call: (method, path, options) => {
       // The error handlers of a killed process still run, but must not send requests.
-      if (lane.hasEnded) return new Promise(() => undefined);
+      if (loop.hasEnded) return new Promise(() => undefined);
       if (method !== "GET" && logPaths.test(path)) {
         master.onApiWrite();
         client.spoilNext(site.faultOfWrite(master, kindOf(path, options.body)));

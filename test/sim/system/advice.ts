@@ -9,9 +9,18 @@ import { type Scene, shardsCountOf, type Step } from "./scene.js";
 const lossFlag = "--accept-data-loss";
 
 export const requiredOfAdvice: readonly string[] = [
-  ...["index adopt", "index discard", "index settings", "node include", "node list"],
-  ...["node remove", "node rollout", "node undrain", "settings set", "settings unset"],
-  ...["shard explain", "shard retry"],
+  "index adopt",
+  "index discard",
+  "index settings",
+  "node include",
+  "node list",
+  "node remove",
+  "node rollout",
+  "node undrain",
+  "settings set",
+  "settings unset",
+  "shard explain",
+  "shard retry",
 ].map((command) => `advice: ${command}`);
 
 /** A command must succeed, or name the flag with which it does. */

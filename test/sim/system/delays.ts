@@ -69,7 +69,7 @@ export class Delays {
     findings.expect(
       !isEarly || !this.#isAnnounced(nodeId, state),
       "delayed",
-      text("status said otherwise"),
+      text("status has announced a longer delay"),
     );
     coverage.count("copy rebuilt after its delay");
   }

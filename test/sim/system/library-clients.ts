@@ -44,7 +44,10 @@ export const requiredOfLibraryClients: readonly string[] = [
   ...["updated", "deleted", "conflict", "repeated", "unknown", "blocked"].map(
     (result) => `write: ${result}`,
   ),
-  ...["read: found", "read: missing", "search: unavailable", "claim: complete search"],
+  "read: found",
+  "read: missing",
+  "search: unavailable",
+  "claim: complete search",
   "write with a new ID",
 ];
 
@@ -132,7 +135,10 @@ export class LibraryClients {
       const stormyMs = number === readerNumber ? [20_000] : [200, 8000];
       const agesMs = number === clientsCount - 1 ? [0] : isCalm() ? [200] : stormyMs;
       return new Client(this.#scene, {
-        ...{ number, index, history, random: createRandom(random.uint32()) },
+        number,
+        index,
+        history,
+        random: createRandom(random.uint32()),
         routingAgeMsMax: pick(random, agesMs),
         routerClock: withSlowPolls(this.#scene.cluster.clock),
         ids: () => this.#idsOf(index),

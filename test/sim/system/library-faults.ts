@@ -20,8 +20,12 @@ interface Place {
 const divergedEvent = "append: STATE_DIVERGED";
 
 export const requiredOfLibraryFaults: readonly string[] = [
-  ...["append: repaired", "recovery: repair", "recovery: snapshot", "log: shard-failed"],
-  ...["promotion during a resync", "unnoticed restart of a primary"],
+  "append: repaired",
+  "recovery: repair",
+  "recovery: snapshot",
+  "log: shard-failed",
+  "promotion during a resync",
+  "unnoticed restart of a primary",
 ];
 
 /** Returns one of the library's shards with the most active copies. */

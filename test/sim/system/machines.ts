@@ -47,7 +47,7 @@ export class Machines {
     return this.#ids;
   }
 
-  /** Returns the ID of a new machine. Those that join a running cluster run the library. */
+  /** Returns the ID of a new machine. Machines that join a running cluster run the library. */
   add(): string {
     const scene = this.#scene;
     const { cluster, config } = scene;

@@ -54,9 +54,19 @@ export class Masters {
 
   #view(): MembersView {
     const members = ["m1", "m2", emptiedId].map((nodeId, at): MemberView => ({
-      ...{ memberId: at + 1, nodeId, peerAddress: `${nodeId}:9300`, grpcAddress: `${nodeId}:9301` },
-      ...{ suffrage: "voter", isLeader: at === 0, promotes: false, replaces: 0 },
-      ...{ term: 1, lastLogIndex: 1, commitLogIndex: 1, appliedLogIndex: 1, lagEntriesCount: 0 },
+      memberId: at + 1,
+      nodeId,
+      peerAddress: `${nodeId}:9300`,
+      grpcAddress: `${nodeId}:9301`,
+      suffrage: "voter",
+      isLeader: at === 0,
+      promotes: false,
+      replaces: 0,
+      term: 1,
+      lastLogIndex: 1,
+      commitLogIndex: 1,
+      appliedLogIndex: 1,
+      lagEntriesCount: 0,
       lastContactMs: nodeId === this.#waiting?.nodeId ? undefined : 0,
     }));
     const { clusterUuid } = this.#scene.state;

@@ -34,8 +34,14 @@ const actions: Readonly<Record<string, Action>> = {
 const kinds = [
   ...Object.keys(actions),
   ...Object.keys(claimActions),
-  ...["CreateIndex", "CreateIndex", "SetNodeIntent", "SetNodeIntent", "destroyEmptyNodes"],
-  ...["followAdvice", "followAdvice", "followAdvice"],
+  "CreateIndex",
+  "CreateIndex",
+  "SetNodeIntent",
+  "SetNodeIntent",
+  "destroyEmptyNodes",
+  "followAdvice",
+  "followAdvice",
+  "followAdvice",
 ];
 const choices = { kinds, drills: Object.keys(drills) };
 const libraryChoices = {

@@ -93,7 +93,7 @@ export abstract class FakeNetwork {
   /** Delivers a request and its response as one frame each. */
   call<T>(from: FakeTransport, { address, timeoutMs, lost, serve }: PeerCall<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      const timer = from.lane.clock.after(timeoutMs, () => {
+      const timer = from.loop.clock.after(timeoutMs, () => {
         reject(lost());
       });
       const respond = <V>(sender: FakeTransport, settle: (value: V) => void, value: V): void => {
@@ -111,10 +111,10 @@ export abstract class FakeNetwork {
       this.deliver(from, receiver, () => {
         attempt().then(
           (response) => {
-            if (!receiver.lane.hasEnded) respond(receiver, resolve, response);
+            if (!receiver.loop.hasEnded) respond(receiver, resolve, response);
           },
           (thrown: unknown) => {
-            if (receiver.lane.hasEnded) return;
+            if (receiver.loop.hasEnded) return;
             respond(receiver, reject, thrown instanceof Error ? thrown : lost());
           },
         );

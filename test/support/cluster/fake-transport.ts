@@ -41,8 +41,8 @@ import {
 /** Maximum time for which the receiver of a snapshot waits for the next chunk. */
 const chunkTimeoutMs = 3000;
 
-/** The process that owns a transport. Its callbacks wait while it is paused. */
-interface HostProcess {
+/** The event loop of the process that owns a transport. Its callbacks wait during a pause. */
+interface HostLoop {
   readonly clock: Clock;
   readonly isRunning: boolean;
   readonly hasEnded: boolean;
@@ -53,7 +53,7 @@ interface HostProcess {
 export class FakeTransport implements Transport {
   readonly options: GrpcTransportOptions;
   readonly handlers: PeerHandlers;
-  readonly lane: HostProcess;
+  readonly loop: HostLoop;
   readonly place: number;
   readonly #network: FakeNetwork;
   /** Peers whose hello was accepted. */
@@ -70,12 +70,12 @@ export class FakeTransport implements Transport {
   constructor(
     options: GrpcTransportOptions,
     handlers: PeerHandlers,
-    deps: { readonly network: FakeNetwork; readonly lane: HostProcess; readonly place: number },
+    deps: { readonly network: FakeNetwork; readonly loop: HostLoop; readonly place: number },
   ) {
     this.options = options;
     this.handlers = handlers;
     this.#network = deps.network;
-    this.lane = deps.lane;
+    this.loop = deps.loop;
     this.place = deps.place;
   }
 
@@ -246,7 +246,7 @@ export class FakeTransport implements Transport {
     if (other === undefined) {
       this.#dropped += 1;
       if (this.#network.refusesFrame()) {
-        this.lane.soon(() => {
+        this.loop.soon(() => {
           this.handlers.onUnreachable(to);
         });
       }

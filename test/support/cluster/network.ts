@@ -32,7 +32,7 @@ export class MemoryNetwork extends FakeNetwork {
   }
 
   deliver(from: FakeTransport, to: FakeTransport, arrive: () => void): void {
-    if (this.#areConnected(from, to)) to.lane.soon(arrive);
+    if (this.#areConnected(from, to)) to.loop.soon(arrive);
   }
 
   /** Probes and snapshots have no timeout, because a real disk is slow in virtual time. */
@@ -69,7 +69,7 @@ export class MemoryNetwork extends FakeNetwork {
   }
 
   protected reset(_: FakeTransport, peer: FakeTransport, notice: () => void): void {
-    peer.lane.soon(notice);
+    peer.loop.soon(notice);
   }
 
   #forward<T>(from: FakeTransport, call: PeerCall<T>): Promise<T> {

@@ -306,7 +306,7 @@ export class SimCluster {
             }),
           ),
         createTransport: (options, handlers) => {
-          const deps = { network: this.network, lane, place: at };
+          const deps = { network: this.network, loop: lane, place: at };
           transport = new FakeTransport(options, handlers, deps);
           const running = this.#running[at];
           if (running?.lane === lane) running.transport = transport;

@@ -89,73 +89,73 @@ const create = entryOf(1, 1, indexCreate("logs"), 1);
 function commitFirst(): void {
   append(0, 1, [create], true);
   append(1, 1, [create], true);
-  raft.look(0, statusOf(0, { role: "leader", commitLogIndex: 1 }));
+  raft.check(0, statusOf(0, { role: "leader", commitLogIndex: 1 }));
 }
 
 const found = (): string | undefined => findings.first?.checker;
 
 describe("the masters' checker", () => {
-  it("has nothing against a commit that two of three have on disk", () => {
+  it("accepts a commit that two of three have on disk", () => {
     commitFirst();
-    raft.look(1, statusOf(1, { commitLogIndex: 1, appliedLogIndex: 1 }));
+    raft.check(1, statusOf(1, { commitLogIndex: 1, appliedLogIndex: 1 }));
     expect(found()).toBeUndefined();
     expect(reference.lastLogIndex).toBe(1);
   });
 
-  it("notices a commit that only one has on disk", () => {
+  it("detects a commit that only one has on disk", () => {
     append(0, 1, [create], true);
     append(1, 1, [create], false);
-    raft.look(0, statusOf(0, { role: "leader", commitLogIndex: 1 }));
+    raft.check(0, statusOf(0, { role: "leader", commitLogIndex: 1 }));
     expect(found()).toBe("commit on a quorum's disks");
   });
 
-  it("notices two leaders in a term", () => {
-    raft.look(0, statusOf(0, { role: "leader" }));
-    raft.look(1, statusOf(1, { role: "leader" }));
+  it("detects two leaders in a term", () => {
+    raft.check(0, statusOf(0, { role: "leader" }));
+    raft.check(1, statusOf(1, { role: "leader" }));
     expect(found()).toBe("one leader per term");
   });
 
-  it("notices a leader that lacks what was committed", () => {
+  it("detects a leader that lacks what was committed", () => {
     commitFirst();
-    raft.look(2, statusOf(2, { role: "leader", term: 2 }));
+    raft.check(2, statusOf(2, { role: "leader", term: 2 }));
     expect(found()).toBe("leader completeness");
   });
 
   it("accepts the late leader of an earlier term", () => {
     append(0, 1, [create], true);
     append(1, 1, [create], true);
-    raft.look(0, statusOf(0, { role: "leader", term: 3, commitLogIndex: 1 }));
-    raft.look(2, statusOf(2, { role: "leader", term: 2 }));
+    raft.check(0, statusOf(0, { role: "leader", term: 3, commitLogIndex: 1 }));
+    raft.check(2, statusOf(2, { role: "leader", term: 2 }));
     expect(found()).toBeUndefined();
   });
 
-  it("notices another entry at the same position and term", () => {
+  it("detects another entry at the same position and term", () => {
     append(0, 1, [create], true);
     append(1, 1, [entryOf(1, 1, indexCreate("books"), 2)], true);
     expect(found()).toBe("log matching");
   });
 
-  it("notices a committed entry that is another one elsewhere", () => {
+  it("detects a committed entry that is another one elsewhere", () => {
     commitFirst();
     append(2, 1, [entryOf(1, 2, indexCreate("books"), 2)], true);
-    raft.look(2, statusOf(2, { term: 2, commitLogIndex: 1 }));
+    raft.check(2, statusOf(2, { term: 2, commitLogIndex: 1 }));
     expect(found()).toBe("committed never changes");
   });
 
-  it("notices a state that differs", () => {
+  it("detects a state that differs", () => {
     commitFirst();
     const stateHash = "0".repeat(32);
-    raft.look(1, statusOf(1, { commitLogIndex: 1, appliedLogIndex: 1, stateHash }));
+    raft.check(1, statusOf(1, { commitLogIndex: 1, appliedLogIndex: 1, stateHash }));
     expect(found()).toBe("equal states");
   });
 
-  it("notices a disk that lost what it said to hold", () => {
+  it("detects a disk that has lost durable entries", () => {
     append(0, 1, [create], true);
     raft.onOpened(0, 11, { ...nothingRecovered, hardState: { term: 1, vote: 11, commit: 0 } });
     expect(found()).toBe("durable log");
   });
 
-  it("lets a disk lose what it never said to hold", () => {
+  it("accepts the loss of entries that were not durable", () => {
     append(0, 1, [create], false);
     raft.onOpened(0, 11, nothingRecovered);
     expect(found()).toBeUndefined();
@@ -170,13 +170,13 @@ describe("the masters' checker", () => {
     expect(found()).toBe(checker);
   });
 
-  it("notices promises that are not on disk yet", () => {
+  it("detects promises that are not on disk yet", () => {
     const vote: Message = { kind: "voteResponse", from: 12, to: 11, term: 1, reject: false };
     raft.onSent(1, [vote]);
     expect(found()).toBe("promise before disk");
   });
 
-  it("notices an acknowledged entry in whose place the disk still holds an older one", () => {
+  it("detects an acknowledged entry in whose place the disk still holds an older one", () => {
     const acknowledged: Message = {
       kind: "appendResponse",
       from: 12,
@@ -195,7 +195,7 @@ describe("the masters' checker", () => {
     expect(found()).toBe("promise before disk");
   });
 
-  it("lets a leader whose term is over hear of what the next one has cut", () => {
+  it("accepts a late acknowledgement of entries that the next leader has truncated", () => {
     const acknowledged: Message = {
       kind: "appendResponse",
       from: 12,
@@ -214,7 +214,7 @@ describe("the masters' checker", () => {
     expect(found()).toBe("promise before disk");
   });
 
-  it("notices a second vote in a term", () => {
+  it("detects a second vote in a term", () => {
     const vote: Message = { kind: "voteResponse", from: 12, to: 11, term: 1, reject: false };
     append(1, 1, [], true);
     raft.onSent(1, [vote]);
@@ -237,7 +237,7 @@ describe("the catalogue's checker", () => {
     catalogue.applied(logs, done, reference.state);
   });
 
-  it("has nothing against an index that is there, and is not made twice", () => {
+  it("accepts an index that exists and is not created twice", () => {
     const exists = { ok: false, code: "index_already_exists", message: "", details: {} } as const;
     catalogue.applied(logs, exists, reference.state);
     expect(found()).toBeUndefined();
@@ -265,19 +265,19 @@ describe("the clients' checker", () => {
     clients.settle();
   };
 
-  it("has nothing against the right answer", () => {
+  it("accepts the right answer", () => {
     commitFirst();
     acknowledge(1);
     expect(found()).toBeUndefined();
   });
 
-  it("notices an answer with another version", () => {
+  it("detects an answer with another version", () => {
     commitFirst();
     acknowledge(2);
     expect(found()).toBe("right answer");
   });
 
-  it("notices an acknowledged write that is not committed", () => {
+  it("detects an acknowledged write that is not committed", () => {
     append(0, 1, [create], true);
     const result = { ok: true, indexUuid: "", items: [] } as const;
     clients.wrote(1, clients.invoke(), { version: 1, result });
@@ -285,16 +285,16 @@ describe("the clients' checker", () => {
     expect(found()).toBe("acknowledged is committed");
   });
 
-  it("notices a request that was applied twice", () => {
+  it("detects a request that was applied twice", () => {
     commitFirst();
     const again = entryOf(2, 1, indexCreate("logs"), 1);
     append(0, 2, [again], true);
     append(1, 2, [again], true);
-    raft.look(0, statusOf(0, { role: "leader", commitLogIndex: 2 }));
+    raft.check(0, statusOf(0, { role: "leader", commitLogIndex: 2 }));
     expect(found()).toBe("once only");
   });
 
-  it("notices a read that is older than what somebody knew before", () => {
+  it("detects a read that is older than an earlier response", () => {
     const before = reference.state;
     commitFirst();
     acknowledge(1);
@@ -304,14 +304,14 @@ describe("the clients' checker", () => {
     expect(found()).toBe("linearizable");
   });
 
-  it("notices what was refused and is there all the same", () => {
+  it("detects a rejected request that is committed", () => {
     clients.failed(1, "no_leader");
     commitFirst();
     clients.finish();
     expect(found()).toBe("nothing was proposed");
   });
 
-  it("lets be there what might be there", () => {
+  it("accepts a committed request whose outcome was unknown", () => {
     clients.failed(1, "leader_lost");
     commitFirst();
     clients.finish();

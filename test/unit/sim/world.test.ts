@@ -1,20 +1,20 @@
-/** Virtual time, processes in it, and the walls around it. */
+/** Virtual time, simulated processes, and the isolation of a run. */
 import { describe, expect, it } from "vitest";
 
 import { createRandom } from "../../../src/base/random.js";
 import { isolated } from "../../sim/guard.js";
-import { Lane } from "../../sim/lane.js";
+import { EventLoop } from "../../sim/event-loop.js";
 import { World } from "../../sim/world.js";
 
 const onward = (): boolean => false;
 
-function laneIn(world: World, rate = 1): Lane {
+function loopIn(world: World, rate = 1): EventLoop {
   const faults = { rate, wallOffsetMs: 0 };
   const onTouched = (): void => undefined;
   const onThrown = (thrown: unknown): void => {
     throw thrown;
   };
-  return new Lane(world, { random: createRandom(1), faults, onTouched, onThrown });
+  return new EventLoop(world, { random: createRandom(1), faults, onTouched, onThrown });
 }
 
 describe("the world", () => {
@@ -76,13 +76,13 @@ describe("the world", () => {
 });
 
 describe("a process", () => {
-  it("gets what came while it stood still, in order, one in a turn", async () => {
+  it("runs the callbacks of a pause in order, one per event", async () => {
     const world = new World();
-    const lane = laneIn(world);
+    const loop = loopIn(world);
     const seen: string[] = [];
-    lane.pause();
+    loop.pause();
     for (const name of ["a", "b", "c"]) {
-      lane.run(() => {
+      loop.run(() => {
         seen.push(name);
         Promise.resolve().then(
           () => seen.push(`${name} settled`),
@@ -92,39 +92,39 @@ describe("a process", () => {
     }
     await world.run(5, onward);
     expect(seen).toEqual([]);
-    lane.resume();
-    lane.run(() => seen.push("late"));
+    loop.resume();
+    loop.run(() => seen.push("late"));
     await world.run(10, onward);
     expect(seen).toEqual(["a", "a settled", "b", "b settled", "c", "c settled", "late"]);
   });
 
-  it("is called by nobody after its end", async () => {
+  it("runs no callback after its end", async () => {
     const world = new World();
-    const lane = laneIn(world);
+    const loop = loopIn(world);
     const seen: string[] = [];
-    lane.clock.after(1, () => seen.push("timer"));
-    lane.soon(() => seen.push("soon"));
-    lane.end();
-    lane.run(() => seen.push("call"));
+    loop.clock.after(1, () => seen.push("timer"));
+    loop.soon(() => seen.push("soon"));
+    loop.end();
+    loop.run(() => seen.push("call"));
     await world.run(10, onward);
     expect(seen).toEqual([]);
   });
 
-  it("has a clock of its own speed", async () => {
+  it("has a clock that can run at another speed", async () => {
     const world = new World();
-    const lane = laneIn(world, 2);
+    const loop = loopIn(world, 2);
     let firedMs = 0;
-    lane.clock.after(100, () => {
+    loop.clock.after(100, () => {
       firedMs = world.nowMs;
     });
     await world.run(200, onward);
     expect(firedMs).toBeGreaterThanOrEqual(50);
     expect(firedMs).toBeLessThan(52);
-    expect(lane.clock.monotonicMs()).toBe(400);
+    expect(loop.clock.monotonicMs()).toBe(400);
   });
 });
 
-describe("the walls", () => {
+describe("the isolation", () => {
   it.each([
     { label: "Date.now", touch: () => Date.now() },
     { label: "Math.random", touch: () => Math.random() },
@@ -132,7 +132,7 @@ describe("the walls", () => {
     { label: "setTimeout", touch: () => setTimeout(() => undefined, 0) },
     { label: "setImmediate", touch: () => setImmediate(() => undefined) },
     { label: "crypto.randomUUID", touch: () => globalThis.crypto.randomUUID() },
-  ])("refuse $label and tell of it", async ({ label, touch }) => {
+  ])("blocks $label and reports its use", async ({ label, touch }) => {
     const touched: string[] = [];
     const attempt = isolated(
       async () => {
@@ -146,7 +146,7 @@ describe("the walls", () => {
     expect(touch()).toBeDefined();
   });
 
-  it("say what a bug wanted to throw in a turn of its own", async () => {
+  it("reports the error that a timer would have thrown", async () => {
     const touched: string[] = [];
     await isolated(
       async () => {

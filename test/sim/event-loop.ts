@@ -1,31 +1,29 @@
 /**
- * One process of the simulation: everything that would call into it goes through here, so that it
- * can stand still, run on a clock that is fast, slow or wrong, or end without a word.
+ * The event loop of one simulated process. All callbacks of the process run through it, so the
+ * process can be paused or killed, and its clock can be fast, slow or wrong.
  */
 import { assert } from "../../src/base/assert.js";
 import type { Clock } from "../../src/base/clock.js";
 import type { Random } from "../../src/base/random.js";
 import type { World } from "./world.js";
 
-/** How long the next turn of an event loop takes to come. */
+/** Delay until the next iteration of the event loop. */
 const turnMs = 0.01;
-/** Timers are late by up to this. */
+/** Maximum time by which a timer is late. */
 const timerSlackMs = 1;
-/** The first moment of every run, by the wall clock. */
+/** Wall-clock time at the start of every run. */
 export const epochWallMs = 1_750_000_000_000;
 
-/** How a process sees time. */
 export interface ClockFaults {
-  /** Length of its second in seconds. */
+  /** Speed of the clock. 1 is exact. */
   rate: number;
-  /** What its wall clock is wrong by. */
+  /** Error of the wall clock. */
   wallOffsetMs: number;
 }
 
-/** See the file comment. */
-export class Lane {
+export class EventLoop {
   readonly clock: Clock;
-  /** Calls back in the next turn of the process's event loop. */
+  /** Runs the callback in the next iteration. */
   readonly soon: (callback: () => void) => void;
   readonly #world: World;
   readonly #onTouched: () => void;
@@ -43,9 +41,9 @@ export class Lane {
     deps: {
       readonly random: Random;
       readonly faults: ClockFaults;
-      /** Something ran in this process. */
+      /** Called before each callback. */
       readonly onTouched: () => void;
-      /** Something was thrown that nobody caught, which is the end of a process. */
+      /** Called with an uncaught exception, which ends a real process. */
       readonly onThrown: (thrown: unknown) => void;
     },
   ) {
@@ -66,7 +64,7 @@ export class Lane {
       },
     };
     this.soon = (callback) => {
-      // Turns keep the order in which they were asked for.
+      // Callbacks run in the order in which they were scheduled.
       this.#lastTurnMs = Math.max(this.#lastTurnMs, world.nowMs) + turnMs / 100;
       world.after(this.#lastTurnMs - world.nowMs + turnMs, () => {
         this.run(callback);
@@ -88,7 +86,7 @@ export class Lane {
     return this.#state === "ended";
   }
 
-  /** Calls back now, when the process goes on, or never. */
+  /** Runs the callback now, or after a pause. Drops it if the process has ended. */
   run(callback: () => void): void {
     if (this.#state === "ended") return;
     if (this.#state === "paused" || this.#releasing) {
@@ -104,7 +102,7 @@ export class Lane {
     this.#pausedAtMs = this.#world.nowMs;
   }
 
-  /** Timers that fell due and what arrived meanwhile come in the order in which they did. */
+  /** Runs the callbacks that became due during the pause, in their order. */
   resume(): void {
     if (this.#state !== "paused") return;
     this.#state = "running";
@@ -127,7 +125,7 @@ export class Lane {
     }
   }
 
-  /** One held callback in a turn of its own, then the next. */
+  /** Runs each held callback in a separate event. */
   #release(): void {
     const next = this.#held.shift();
     this.#releasing = next !== undefined;
