@@ -6,6 +6,7 @@
  */
 import { Gauge } from "prom-client";
 
+import { severities } from "../base/finding-kinds/section.js";
 import { clusterHealth, indexHealth, type ShardTotals } from "../state/health.js";
 import type { ClusterState, IndexRecord } from "../state/model.js";
 import type { ShardFigures } from "../placement/view/leader-stats.js";
@@ -93,7 +94,7 @@ function exposeFindings({ metrics, findings }: Deps): void {
     registers: [metrics.registry],
     async collect() {
       const report = await findings(false);
-      for (const severity of ["critical", "warning", "info"] as const) {
+      for (const severity of severities) {
         const found = report.findings.filter((finding) => finding.severity === severity);
         this.set({ severity }, found.length);
       }

@@ -4,7 +4,7 @@
  * proposal, because applying an entry must not depend on the memory of a member.
  */
 import { MasterError } from "../base/errors.js";
-import type { Finding } from "../base/finding.js";
+import { type Finding, newFinding } from "../base/finding.js";
 import { type Command, dryRun } from "../state/commands.js";
 import type { IndexPurge } from "../state/commands/deleted-indices.js";
 import type { ClusterState } from "../state/model.js";
@@ -133,15 +133,12 @@ export function memoryFindings(state: ClusterState, capacityBytes: number): Find
   const bytes = stateBytes(state);
   if (100 * bytes < memoryWarningPercent * capacityBytes) return [];
   return [
-    {
-      kind: "master_memory_low",
-      subjects: [],
-      severity: "warning",
+    newFinding("master_memory_low", {
       text: `The cluster state has about ${mebibytes(bytes)}, and its memory holds ${mebibytes(capacityBytes)}`,
       consequences: ["At the limit, deleted indices are purged early, and then growth is rejected"],
       advice: "Delete indices or templates, or give all masters more memory",
       commands: ["index list", "index deleted"],
-    },
+    }),
   ];
 }
 

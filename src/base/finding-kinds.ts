@@ -1,73 +1,36 @@
 /**
- * The kinds of findings that this release reports. Scripts depend on these names. Each kind needs
- * an entry in test/support/finding-texts.ts, from which docs/findings.md is generated.
+ * The table of findings: every kind that this release reports, with the facts that depend only on
+ * the kind. Scripts depend on the names of the kinds.
  */
+import { assertDefined } from "./assert.js";
+import { type CertificateKind, certificateKinds } from "./finding-kinds/certificates.js";
+import { type ClusterKind, clusterKinds } from "./finding-kinds/cluster.js";
+import { type CopyKind, copyKinds } from "./finding-kinds/copies.js";
+import { type DataNodeKind, dataNodeKinds } from "./finding-kinds/data-nodes.js";
+import { type LossKind, lossKinds } from "./finding-kinds/losses.js";
+import { type MasterKind, masterKinds } from "./finding-kinds/masters.js";
+import type { KindFacts, KindFlags, Section } from "./finding-kinds/section.js";
+
+/** docs/findings.md is generated from these sections, with their titles and in their order. */
+export const findingSections: Readonly<Record<string, Section>> = {
+  Cluster: clusterKinds,
+  Masters: masterKinds,
+  Certificates: certificateKinds,
+  "Data nodes": dataNodeKinds,
+  "Indices and copies": copyKinds,
+  "Simulated losses": lossKinds,
+};
+
 export type FindingKind =
-  // Cluster
-  | "no_leader"
-  | "no_cluster"
-  | "cluster_moving"
-  | "cluster_moved"
-  | "cluster_read_only"
-  | "setting_without_effect"
-  | "upgrade_unfinished"
-  | "older_release"
-  | "backup_overdue"
-  // Masters
-  | "master_lost"
-  | "master_not_restored"
-  | "no_spare_master"
-  | "masters_replaced_automatically"
-  | "replacement_waits_for_upgrade"
-  | "master_behind"
-  | "master_api_unreachable"
-  | "master_waiting"
-  | "master_data_distrusted"
-  | "master_state_differs"
-  | "old_master"
-  | "master_disk_nearly_full"
-  | "master_disk_full"
-  | "master_memory_low"
-  | "master_warning"
-  | "master_report"
-  // Certificates
-  | "certificate_expires_soon"
-  | "certificate_expired"
-  | "certificate_not_yet_valid"
-  | "certificate_distrusted"
-  | "certificate_rejected"
-  | "peer_distrusted"
-  // Data nodes
-  | "no_data_nodes"
-  | "node_lost"
-  | "node_unhealthy"
-  | "node_removed"
-  | "node_restarting"
-  | "node_of_other_cluster"
-  | "node_cannot_register"
-  | "node_cannot_report"
-  | "node_cannot_copy"
-  | "data_disk_nearly_full"
-  | "node_address_changed"
-  | "data_disk_full"
-  | "node_intent"
-  | "node_drained"
-  | "old_node_intent"
-  // Indices and copies
-  | "shards_unusable"
-  | "copies_recovering"
-  | "copies_unassigned"
-  | "too_few_nodes"
-  | "copy_failed"
-  | "copies_not_opened"
-  | "copying_delayed"
-  | "allocation_disabled"
-  | "index_allocation_disabled"
-  | "indices_blocked"
-  | "index_purged_early"
-  | "dangling_indices"
-  | "unused_copies"
-  // Simulated losses
-  | "zone_loss_risk"
-  | "node_loss_risk"
-  | "loss_check_incomplete";
+  ClusterKind | MasterKind | CertificateKind | DataNodeKind | CopyKind | LossKind;
+
+const factsByKind = new Map(Object.values(findingSections).flatMap((one) => Object.entries(one)));
+
+export function factsOf(kind: FindingKind): KindFacts {
+  return assertDefined(factsByKind.get(kind), "each kind of finding is in a section");
+}
+
+/** Returns false for an unknown kind, which a master of another release can send. */
+export function hasFlag({ kind }: { readonly kind: string }, flag: keyof KindFlags): boolean {
+  return factsByKind.get(kind)?.[flag] === true;
+}

@@ -2,13 +2,8 @@
  * A finding is a condition of the cluster that an operator should know about. `quidditch-admin
  * status`, the dashboard, the metrics and the REST API all show the same findings.
  */
-import type { FindingKind } from "./finding-kinds.js";
-
-/**
- * `critical`: documents cannot be read or written, or the cluster has no leader. `warning`: one
- * more routine event can do harm, or an operator must act. `info`: nothing needs to be done.
- */
-export type Severity = "critical" | "warning" | "info";
+import { factsOf, type FindingKind } from "./finding-kinds.js";
+import type { Severity } from "./finding-kinds/section.js";
 
 export interface Finding {
   /** Kind of condition, for scripts. A master of another release can send a kind not listed. */
@@ -29,6 +24,21 @@ export interface Finding {
   readonly commands: readonly string[];
   /** Wall clock time in ms at which the condition began, if its source knows it. */
   readonly startedMs?: number;
+}
+
+/** Omitted fields are empty, and the severity is the highest one of the kind. */
+export function newFinding(
+  kind: FindingKind,
+  fields: Pick<Finding, "text"> & Partial<Omit<Finding, "kind">>,
+): Finding {
+  const [severity] = factsOf(kind).severities;
+  return { kind, subjects: [], severity, consequences: [], advice: "", commands: [], ...fields };
+}
+
+/** Converts the severity of a gRPC message. An unknown one, from a newer release, is a warning. */
+export function severityOf(wireName: string): Severity {
+  if (wireName === "SEVERITY_CRITICAL") return "critical";
+  return wireName === "SEVERITY_INFO" ? "info" : "warning";
 }
 
 /** Summary of all findings, which `status` and the dashboard show first. */

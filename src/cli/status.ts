@@ -10,8 +10,8 @@ import { leaderWaitMs, masterSilentMs, memberSilentMs, ownViewMs } from "./limit
 import type { MasterClient } from "./master-client.js";
 import { isOnKubernetes, isVoter } from "./members-view.js";
 import { durationText } from "../base/text.js";
-import type { FindingKind } from "../base/finding-kinds.js";
-import { type Finding, type Heading, headingOf } from "../base/finding.js";
+import { type FindingKind, hasFlag } from "../base/finding-kinds.js";
+import { type Finding, type Heading, headingOf, severityOf } from "../base/finding.js";
 import { orDash, timeText } from "./table.js";
 import type { Colour } from "./terminal.js";
 import type { Finding__Output } from "../net/protocol/gen/quidditch/master/Finding.js";
@@ -241,7 +241,7 @@ async function readFindings(context: CommandContext): Promise<Report> {
 }
 
 function isLeaderless({ findings }: Report): boolean {
-  return findings.some(({ kind }) => ["no_leader", "no_cluster", "cluster_moved"].includes(kind));
+  return findings.some((one) => hasFlag(one, "isLeaderless"));
 }
 
 /**
@@ -284,11 +284,6 @@ function finding(
 
 function headingFor({ findings }: Report): ReturnType<typeof headingOf> {
   return headingOf(findings.map(({ severity }) => ({ severity: severityOf(severity) })));
-}
-
-function severityOf(severity: string): "critical" | "warning" | "info" {
-  if (severity === "SEVERITY_CRITICAL") return "critical";
-  return severity === "SEVERITY_INFO" ? "info" : "warning";
 }
 
 /**

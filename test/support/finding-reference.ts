@@ -1,14 +1,14 @@
-/** Generates docs/findings.md from the table in finding-texts.ts. */
-import { headingOf, type Severity } from "../../src/base/finding.js";
-import { findingTexts, type FindingText } from "./finding-texts.js";
+/** Generates docs/findings.md from the table of findings. */
+import { findingSections } from "../../src/base/finding-kinds.js";
+import type { KindFacts, Severity } from "../../src/base/finding-kinds/section.js";
+import { headingOf } from "../../src/base/finding.js";
 import { withGeneratedPart } from "./markdown.js";
 
 /** Keeps the introduction of the page, and replaces the rest. @throws if the heading is missing */
 export async function findingReference(page: string): Promise<string> {
-  const entries = Object.entries(findingTexts);
-  const sections = [...new Set(entries.map(([, { section }]) => section))].map((title) => ({
+  const sections = Object.entries(findingSections).map(([title, section]) => ({
     title,
-    kinds: entries.filter(([, { section }]) => section === title),
+    kinds: Object.entries(section),
   }));
   const overview = sections.map(({ title, kinds }) => {
     const links = kinds.map(([kind]) => `[\`${kind}\`](#${kind})`);
@@ -21,7 +21,7 @@ export async function findingReference(page: string): Promise<string> {
   ]);
 }
 
-function kindBlocks([kind, { severities, cause, remedy }]: [string, FindingText]): string[] {
+function kindBlocks([kind, { severities, cause, remedy }]: [string, KindFacts]): string[] {
   const items = [
     `- **Severity:** ${severities.map(severityText).join(" or ")}`,
     `- **Cause:** ${cause}`,

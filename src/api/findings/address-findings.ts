@@ -1,5 +1,5 @@
 /** The finding for data nodes whose new address Go coordination nodes do not know. */
-import type { Finding } from "../../base/finding.js";
+import { type Finding, newFinding } from "../../base/finding.js";
 import { delaysEndMs, isRecent } from "../../state/coordination-nodes.js";
 import { addressOf } from "../../state/node-attributes.js";
 import type { ClusterFacts } from "./facts.js";
@@ -19,10 +19,8 @@ export function addressFindings({
       ? `Data node ${first.nodeId} has moved from ${first.addressChange?.from ?? ""} to ${addressOf(first)}`
       : `Data nodes ${listed(subjects)} have new addresses`;
   return [
-    {
-      kind: "node_address_changed",
+    newFinding("node_address_changed", {
       subjects,
-      severity: "warning",
       text,
       consequences: [
         "Go coordination nodes keep the old address, so their searches silently omit the primaries there",
@@ -30,6 +28,6 @@ export function addressFindings({
       advice:
         "Restart all Go coordination nodes. This finding ends when one of them calls the new address, or after a day",
       commands: ["node list"],
-    },
+    }),
   ];
 }

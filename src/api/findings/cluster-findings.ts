@@ -2,7 +2,8 @@
  * Turns the facts (the cluster state and the health of masters and data nodes, collected by
  * monitor.ts) into findings (problems that `status` shows, with advice), the most severe first.
  */
-import type { Finding, Severity } from "../../base/finding.js";
+import { severities } from "../../base/finding-kinds/section.js";
+import { type Finding, newFinding } from "../../base/finding.js";
 import { noClusterYetPrefix } from "../../cluster/member.js";
 import { clusterHealth } from "../../state/health.js";
 import { copyFindings } from "./copy-findings.js";
@@ -19,8 +20,6 @@ import { durationText } from "../../base/text.js";
 import { timeText } from "./time-text.js";
 import type { ClusterState } from "../../state/model.js";
 
-const ranks: Readonly<Record<Severity, number>> = { critical: 0, warning: 1, info: 2 };
-
 export function clusterFindings(facts: ClusterFacts): Finding[] {
   const { state, movedTo } = facts;
   if (movedTo !== undefined) return [clusterMovedFinding(movedTo, facts)];
@@ -35,7 +34,7 @@ export function clusterFindings(facts: ClusterFacts): Finding[] {
     ...protectionFindings(state),
     ...lossFindings(facts.losses, (loss) => hasHappened(loss, state)),
     ...backupFindings(facts),
-  ].sort((a, b) => ranks[a.severity] - ranks[b.severity]);
+  ].sort((a, b) => severities.indexOf(a.severity) - severities.indexOf(b.severity));
   const isCritical = findings.some(({ severity }) => severity === "critical");
   const { redShards } = clusterHealth(state);
   return redShards === 0 || isCritical ? findings : [redShardsFinding(redShards), ...findings];
@@ -43,15 +42,10 @@ export function clusterFindings(facts: ClusterFacts): Finding[] {
 
 /** Fallback that keeps the status critical if shards are red and no other finding explains it. */
 function redShardsFinding(redShardsCount: number): Finding {
-  return {
-    kind: "shards_unusable",
-    subjects: [],
-    severity: "critical",
+  return newFinding("shards_unusable", {
     text: `${counted(redShardsCount, "shard has", "shards have")} no usable copy`,
-    consequences: [],
-    advice: "",
     commands: ["shard explain", "index list"],
-  };
+  });
 }
 
 /** The last resort, by the backend to which the cluster has moved. */
@@ -65,15 +59,9 @@ const lostSideAdvice = {
 } as const;
 
 function clusterMovedFinding(movedTo: string, { pendingMove, home, state }: ClusterFacts): Finding {
-  const finding = {
-    kind: "cluster_moved",
-    subjects: [],
-    severity: "critical",
-    consequences: [],
-  } as const;
   if (pendingMove === undefined) {
     const text = `These masters no longer serve the cluster: ${movedTo}`;
-    return { ...finding, text, advice: lostSideAdvice[home], commands: [] };
+    return newFinding("cluster_moved", { text, advice: lostSideAdvice[home] });
   }
   const text = "These masters accept no changes, because a move to the other mode has not ended";
   const { blockedBecause } = pendingMove;
@@ -81,30 +69,31 @@ function clusterMovedFinding(movedTo: string, { pendingMove, home, state }: Clus
     const commands = [
       home === "raft" ? "cluster rewrite" : "cluster move --cancel --accept-data-loss",
     ];
-    return { ...finding, text, advice: `The move cannot continue: ${blockedBecause}`, commands };
+    return newFinding("cluster_moved", {
+      text,
+      advice: `The move cannot continue: ${blockedBecause}`,
+      commands,
+    });
   }
   const advice =
     state.backendMove?.phase === "cancelling"
       ? "The move is being cancelled, which needs the Kubernetes API. This command shows the progress"
       : "Start the masters of the new mode, or cancel the move";
-  return { ...finding, text, advice, commands: ["cluster move --cancel"] };
+  return newFinding("cluster_moved", { text, advice, commands: ["cluster move --cancel"] });
 }
 
 /** Only a warning while the cluster has a leader, because a routine repair must not page anyone. */
 function noClusterFinding({ waitsBecause, reachedLeaderId }: ClusterFacts): Finding {
   const reason = waitsBecause?.replace(noClusterYetPrefix, "");
-  return {
-    kind: "no_cluster",
-    subjects: [],
+  return newFinding("no_cluster", {
     severity: reachedLeaderId === undefined ? "critical" : "warning",
     text: `This master is not part of a cluster yet: ${reason ?? "it has received no cluster state"}`,
-    consequences: [],
     advice:
       reachedLeaderId === undefined
         ? ""
         : `The leader of the cluster is ${reachedLeaderId}. For the state of the cluster, run \`status\` there`,
     commands: ["member list"],
-  };
+  });
 }
 
 const hourMs = 3_600_000;
@@ -136,16 +125,13 @@ export function backupFindings({
   const last = timeText(lastMs);
   const usual = durationText(intervalMs);
   return [
-    {
-      kind: "backup_overdue",
-      subjects: [],
-      severity: "warning",
+    newFinding("backup_overdue", {
       text: `The last backup was created at ${last}, and the usual interval is ${usual}`,
       consequences: ["If all masters lose their data, later changes of the cluster state are lost"],
       advice: "Check why the regular backups have stopped, and create one now",
       commands: ["backup create DIR"],
       startedMs,
-    },
+    }),
   ];
 }
 

@@ -4,7 +4,7 @@
  * only totals for the rest (`others`). Copies on lost nodes are reported by node-findings.ts
  * instead, which uses `consequencesOf` from this file.
  */
-import type { Finding } from "../../base/finding.js";
+import { type Finding, newFinding } from "../../base/finding.js";
 import { compareStrings } from "../../base/sorted.js";
 import { durationText } from "../../base/text.js";
 import { allocationSettings } from "../../state/allocation-settings.js";
@@ -168,15 +168,13 @@ function emptyClusterFindings({ state, missing }: ClusterFacts): Finding[] {
   const hasNode = [...state.nodes.values()].some((node) => node.nodeType === "data");
   if (hasNode) return [];
   return [
-    {
-      kind: "no_data_nodes",
-      subjects: [],
+    newFinding("no_data_nodes", {
       severity: "warning",
       text: "There is no data node",
       consequences: ["New indices cannot store documents"],
       advice: "Start data nodes that connect to these masters: see docs/data-nodes.md",
       commands: ["node list"],
-    },
+    }),
   ];
 }
 

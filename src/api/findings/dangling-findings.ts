@@ -2,7 +2,7 @@
  * Findings about dangling shards, which data nodes hold but the cluster neither uses nor deletes,
  * for example after an old backup was restored.
  */
-import type { Finding } from "../../base/finding.js";
+import { type Finding, newFinding } from "../../base/finding.js";
 import { indexNamesOfAlias } from "../../state/health.js";
 import type { ClusterState } from "../../state/model.js";
 import type { ClusterFacts, DanglingShards, UnusedCopy } from "./facts.js";
@@ -38,27 +38,26 @@ export function danglingFindings({ dangling, state }: ClusterFacts): Finding[] {
   if (firstName !== undefined) {
     const indices = counted(indicesCount, "index", "indices");
     const names = listed(indexNames, indicesCount - indexNames.length);
-    findings.push({
-      kind: "dangling_indices",
-      subjects: indexNames,
-      severity: "warning",
-      text: `Data nodes hold shards of ${indices} that the cluster does not know: ${names}`,
-      consequences: ["Their documents cannot be searched"],
-      ...remedyFor(firstName, dangling.firstUuids ?? [], state),
-    });
+    findings.push(
+      newFinding("dangling_indices", {
+        subjects: indexNames,
+        text: `Data nodes hold shards of ${indices} that the cluster does not know: ${names}`,
+        consequences: ["Their documents cannot be searched"],
+        ...remedyFor(firstName, dangling.firstUuids ?? [], state),
+      }),
+    );
   }
   if (unusedExample === undefined) return findings;
   const { indexName, shard, nodeId } = unusedExample;
   const copies = counted(unusedCount, "copy that is", "copies that are");
-  findings.push({
-    kind: "unused_copies",
-    subjects: [indexName],
-    severity: "warning",
-    text: `Data nodes hold ${copies} not in use, such as shard ${String(shard)} of index ${indexName} on ${nodeId}`,
-    consequences: ["They can have documents that the copies in use lack"],
-    advice: "",
-    commands: [`shard explain ${indexName} ${String(shard)}`],
-  });
+  findings.push(
+    newFinding("unused_copies", {
+      subjects: [indexName],
+      text: `Data nodes hold ${copies} not in use, such as shard ${String(shard)} of index ${indexName} on ${nodeId}`,
+      consequences: ["They can have documents that the copies in use lack"],
+      commands: [`shard explain ${indexName} ${String(shard)}`],
+    }),
+  );
   return findings;
 }
 

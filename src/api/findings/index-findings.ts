@@ -1,5 +1,5 @@
 /** Findings about whole indices: write blocks of the leader, and purges before their time. */
-import type { Finding } from "../../base/finding.js";
+import { type Finding, newFinding } from "../../base/finding.js";
 import { floodBlockSetting } from "../../state/settings-table.js";
 import { timeText } from "./time-text.js";
 import type { ClusterState } from "../../state/model.js";
@@ -33,15 +33,12 @@ function blockFindings({ indices }: ClusterState): Finding[] {
   const subjects = names.sort().slice(0, namedIndicesMax);
   const shown = listed(subjects, names.length - subjects.length);
   return [
-    {
-      kind: "indices_blocked",
+    newFinding("indices_blocked", {
       subjects,
-      severity: "warning",
       text: `${counted(names.length, "index rejects", "indices reject")} documents because of a full disk: ${shown}`,
-      consequences: [],
       advice: "The block ends when all disks of the index are below the high watermark",
       commands: ["node list"],
-    },
+    }),
   ];
 }
 
@@ -51,18 +48,15 @@ function purgeFindings({ purges }: ClusterState, nowMs: number): Finding[] {
   if (last === undefined) return [];
   const others = early.length - 1;
   return [
-    {
-      kind: "index_purged_early",
+    newFinding("index_purged_early", {
       subjects: [last.indexName],
-      severity: "info",
       text: `The deleted index ${last.indexName} cannot be restored: it was ${purgeText(last)}`,
       consequences:
         others === 0
           ? []
           : [`${counted(others, "other index was", "other indices were")} purged early, too`],
-      advice: "",
       commands: ["index deleted"],
       startedMs: last.atMs,
-    },
+    }),
   ];
 }

@@ -3,7 +3,7 @@
  * replace, restart or exclude a node.
  */
 import type { FindingKind } from "../../base/finding-kinds.js";
-import type { Finding, Severity } from "../../base/finding.js";
+import { type Finding, newFinding } from "../../base/finding.js";
 import { durationText } from "../../base/text.js";
 import { isEmptying } from "../../placement/rules/node-selection.js";
 import { isRemoved } from "../../state/absence.js";
@@ -58,11 +58,9 @@ function intentFinding(facts: ClusterFacts, intent: NodeIntent): Finding {
     isEmptying(intent) && facts.dataNodes.get(nodeId)?.copiesCount === 0 && obstacle === undefined;
   const stuck = stuckTexts(facts, intent);
   const needsAction = ageMs >= forgottenAfterMs[kind] || isDone || stuck.length > 0;
-  const severity: Severity = needsAction ? "warning" : "info";
-  return {
-    kind: kindOf(isDone, needsAction),
+  return newFinding(kindOf(isDone, needsAction), {
     subjects: [nodeId],
-    severity,
+    severity: needsAction ? "warning" : "info",
     text,
     consequences: ["It gets no new copies", ...stuck, ...copiesLeftTexts(facts, intent)],
     advice: needsAction
@@ -71,7 +69,7 @@ function intentFinding(facts: ClusterFacts, intent: NodeIntent): Finding {
     commands: [isEmptying(intent) ? `node undrain ${nodeId}` : `node include ${nodeId}`],
     ...retirementAdvice(facts, intent),
     startedMs: sinceMs,
-  };
+  });
 }
 
 function retirementAdvice(

@@ -3,7 +3,7 @@
  * shards would lose all copies or could not be rebuilt, `status` shows a finding.
  */
 import { MasterError } from "../../base/errors.js";
-import type { Finding } from "../../base/finding.js";
+import { type Finding, newFinding } from "../../base/finding.js";
 import { historyDaysMax, type Usage } from "../../placement/explain/growth.js";
 import type { Loss, LossReport, LossRisk } from "../../placement/explain/loss-check.js";
 import type { ClusterView } from "../../placement/view/cluster-view.js";
@@ -145,15 +145,10 @@ export function lossFindings(
     risk && !isOmitted(risk) ? riskFinding(risk, result) : [],
   );
   if (result.isComplete) return findings;
-  const incomplete: Finding = {
-    kind: "loss_check_incomplete",
-    subjects: [],
-    severity: "info",
+  const incomplete = newFinding("loss_check_incomplete", {
     text: "The hourly simulation of losses reached its limit, so it skipped some nodes or zones",
-    consequences: [],
-    advice: "",
     commands: ["plan --remove-node NODE"],
-  };
+  });
   return [...findings, incomplete];
 }
 
@@ -161,8 +156,7 @@ function riskFinding(risk: LossRisk, { checkedMs, forecastDays }: LossResult): F
   const { label, name, others, isExpected, reason, deletedIndexNames: deleted } = risk;
   const isZone = label !== "";
   const also = forecastDays === undefined ? "" : ` within ${String(forecastDays)} days`;
-  return {
-    kind: isZone ? "zone_loss_risk" : "node_loss_risk",
+  return newFinding(isZone ? "zone_loss_risk" : "node_loss_risk", {
     subjects: [risk, ...others].map((loss) => loss.name).sort(),
     severity: isExpected ? "info" : "warning",
     text: `If ${nameOf(risk)} is lost${whenText(risk.days, checkedMs)}, ${harmText(risk)}`,
@@ -181,7 +175,7 @@ function riskFinding(risk: LossRisk, { checkedMs, forecastDays }: LossResult): F
       isZone ? `plan --remove-zone ${label}=${name}` : `plan --remove-node ${name}`,
       "node list",
     ],
-  };
+  });
 }
 
 function nameOf({ label, name }: Loss): string {

@@ -6,8 +6,8 @@
  * majority. A spare is a Raft learner that is kept to replace a lost voter automatically. `silence`
  * is the reason why a master's API does not answer.
  */
-import type { FindingKind } from "../../base/finding-kinds.js";
-import type { Finding } from "../../base/finding.js";
+import { hasFlag } from "../../base/finding-kinds.js";
+import { type Finding, newFinding } from "../../base/finding.js";
 import type { OldMaster, WaitingMaster } from "../../cluster/member.js";
 import { compareStrings } from "../../base/sorted.js";
 import type { ClusterFacts, MasterFacts } from "./facts.js";
@@ -65,10 +65,7 @@ function leaderFindings(facts: ClusterFacts): Finding[] {
     silent.length === 0 || isOnKubernetes ? (facts.waitsBecause ?? "") : votesText(votes);
   const names = listed(silent.map((master) => master.nodeId));
   return [
-    {
-      kind: "no_leader",
-      subjects: [],
-      severity: "critical",
+    newFinding("no_leader", {
       text: reason === "" ? "There is no leader" : `There is no leader: ${reason}`,
       consequences: [
         ...silent.map(silenceText),
@@ -82,7 +79,7 @@ function leaderFindings(facts: ClusterFacts): Finding[] {
       commands: ["member list"],
       ...certificateRemedy(facts),
       ...(facts.leaderLostMs !== undefined && { startedMs: facts.leaderLostMs }),
-    },
+    }),
   ];
 }
 
@@ -94,7 +91,7 @@ function certificateRemedy({
   masters,
 }: ClusterFacts): Pick<Finding, "advice" | "commands"> | undefined {
   const own = masters.flatMap((master) => master.own ?? []);
-  const rejected = own.filter(({ kind }) => rejectedCertificateKinds.has(kind));
+  const rejected = own.filter((finding) => hasFlag(finding, "isRejectedByPeers"));
   const silent = masters.filter(({ silence }) => isCertificateProblem(silence));
   if (rejected.length + silent.length === 0) return undefined;
   const renewals = [
@@ -106,12 +103,6 @@ function certificateRemedy({
     commands: [...new Set(renewals), "member list"],
   };
 }
-
-const rejectedCertificateKinds: ReadonlySet<FindingKind> = new Set([
-  "certificate_expired",
-  "certificate_not_yet_valid",
-  "certificate_distrusted",
-]);
 
 function silenceText({ nodeId, silence }: MasterFacts): string {
   return `Master ${nodeId} does not answer${silence === "" ? "" : `: ${silence}`}`;
@@ -129,8 +120,7 @@ function lostMasterFindings(facts: ClusterFacts): Finding[] {
     const consequences = cannotLoseVoter && !isSpare ? [consequence] : [];
     const waiting = facts.waitingMasters?.find((one) => one.nodeId === nodeId);
     if (waiting !== undefined) return { ...emptyDiskFinding(waiting), consequences };
-    return {
-      kind: isPlaceholder ? "master_not_restored" : "master_lost",
+    return newFinding(isPlaceholder ? "master_not_restored" : "master_lost", {
       subjects: [nodeId],
       severity: isSpare ? "info" : "warning",
       text: isPlaceholder
@@ -144,22 +134,20 @@ function lostMasterFindings(facts: ClusterFacts): Finding[] {
         isReplaceable(facts, master) && !isReplacedSoon(facts, master)
           ? ["member list", `member replace ${nodeId} HOST:9300`]
           : ["member list"],
-    };
+    });
   });
   const { voters } = votes;
   const isLossReported = silent.some(({ isSpare }) => !isSpare);
   if (isLossReported || !cannotLoseVoter || voters.length === 0) return findings;
   return [
     ...findings,
-    {
-      kind: "no_spare_master",
+    newFinding("no_spare_master", {
       subjects: voters.map((master) => master.nodeId).sort(),
-      severity: "warning",
       text: `The cluster has only ${counted(voters.length, "voting master")}`,
       consequences: ["The cluster stops if a master is lost"],
       advice: "Add masters until there are three, and start each with --join",
       commands: ["member add HOST:9300"],
-    },
+    }),
   ];
 }
 
@@ -187,25 +175,16 @@ function replacementFindings({
 }: ClusterFacts): Finding[] {
   const [text, ...consequences] = automaticChanges.map((sentence) => sentence.replace(/\.$/, ""));
   if (leaderId === "" || masters.every((master) => master.isAnswering)) return [];
-  const shared = { subjects: [], commands: ["member list"] };
-  const blocked: Finding = {
-    ...shared,
-    kind: "replacement_waits_for_upgrade",
-    severity: "warning",
+  const commands = ["member list"];
+  const blocked = newFinding("replacement_waits_for_upgrade", {
     text: "The masters run different releases, so a lost master is not replaced",
-    consequences: [],
     advice: "Start the lost master, or install the same release on all masters",
-  };
-  const changes: Finding[] =
+    commands,
+  });
+  const changes =
     text === undefined
       ? []
-      : [
-          {
-            ...shared,
-            ...{ kind: "masters_replaced_automatically", severity: "info" },
-            ...{ text, consequences, advice: "" },
-          },
-        ];
+      : [newFinding("masters_replaced_automatically", { text, consequences, commands })];
   return [...(waitsForUpgrade ? [blocked] : []), ...changes];
 }
 
@@ -250,10 +229,8 @@ function diskFindings(facts: ClusterFacts): Finding[] {
     if (subjects.length === 0) return [];
     const masters = subjects.length === 1 ? "master" : "masters";
     return [
-      {
-        kind: disk === "full" ? "master_disk_full" : "master_disk_nearly_full",
+      newFinding(disk === "full" ? "master_disk_full" : "master_disk_nearly_full", {
         subjects,
-        severity: "warning",
         text: `The disk of the data directory is ${disk === "full" ? "full" : "nearly full"} on ${masters} ${listed(subjects)}`,
         consequences: [
           isRejecting
@@ -261,8 +238,7 @@ function diskFindings(facts: ClusterFacts): Finding[] {
             : "If most masters have no free disk space, the cluster rejects changes",
         ],
         advice: "Free disk space there",
-        commands: [],
-      },
+      }),
     ];
   });
 }
@@ -274,30 +250,25 @@ function lagFindings({ masters }: ClusterFacts): Finding[] {
     .sort();
   if (subjects.length === 0) return [];
   return [
-    {
-      kind: "master_behind",
+    newFinding("master_behind", {
       subjects,
-      severity: "warning",
       text: `${counted(subjects.length, "master is", "masters are")} more than ${String(lagEntriesMax)} log entries behind: ${listed(subjects)}`,
-      consequences: [],
-      advice: "",
       commands: ["member list"],
-    },
+    }),
   ];
 }
 
 function silentApiFindings({ masters }: ClusterFacts): Finding[] {
   return masters
     .filter((master) => master.hasSilentApi)
-    .map(({ nodeId, silence }) => ({
-      kind: "master_api_unreachable",
-      subjects: [nodeId],
-      severity: "warning",
-      text: `Master ${nodeId} does not answer on its API port${silence === "" ? "" : `: ${silence}`}`,
-      consequences: ["Data nodes and clients cannot use this master"],
-      advice: "",
-      commands: ["member list"],
-    }));
+    .map(({ nodeId, silence }) =>
+      newFinding("master_api_unreachable", {
+        subjects: [nodeId],
+        text: `Master ${nodeId} does not answer on its API port${silence === "" ? "" : `: ${silence}`}`,
+        consequences: ["Data nodes and clients cannot use this master"],
+        commands: ["member list"],
+      }),
+    );
 }
 
 /** Returns the findings that the masters report about themselves, merging identical ones. */
@@ -323,15 +294,11 @@ function reportedFindings({ masters }: ClusterFacts): Finding[] {
 function upgradeFindings({ canFinishUpgrade }: ClusterFacts): Finding[] {
   if (!canFinishUpgrade) return [];
   return [
-    {
-      kind: "upgrade_unfinished",
-      subjects: [],
-      severity: "warning",
+    newFinding("upgrade_unfinished", {
       text: "All masters run the new release, but the upgrade is not finished",
       consequences: ["The cluster does not use the features of the new release"],
-      advice: "",
       commands: ["upgrade finish"],
-    },
+    }),
   ];
 }
 
@@ -341,62 +308,37 @@ type OwnFindingsDeps = Pick<
 >;
 
 /** Returns the findings of a member about itself, which the leader adds to its report. */
-export function ownFindings({
-  memberStatus,
-  moveAdmin,
-  warnings,
-  distrustedPeers,
-  ownFindings: sources,
-}: OwnFindingsDeps): Finding[] {
+export function ownFindings(deps: OwnFindingsDeps): Finding[] {
+  const distrusted = deps.distrustedPeers?.() ?? [];
+  const warned = (deps.warnings?.() ?? []).map((text) =>
+    newFinding(distrusted.includes(text) ? "peer_distrusted" : "master_warning", { text }),
+  );
+  return [...statusFindings(deps), ...warned, ...(deps.ownFindings?.() ?? [])];
+}
+
+function statusFindings({ memberStatus, moveAdmin }: OwnFindingsDeps): Finding[] {
   const { isSuspect, waitsBecause, care } = memberStatus();
   const differingCount = care?.differingMembersCount ?? 0;
-  const finding = (
-    kind: FindingKind,
-    text: string,
-    rest: Partial<Pick<Finding, "severity" | "advice" | "commands">> = {},
-  ): Finding => ({
-    ...{ kind, text, subjects: [], consequences: [], severity: "warning" },
-    ...{ advice: "", commands: [], ...rest },
-  });
-  const conditions: readonly (readonly [holds: boolean, finding: () => Finding])[] = [
-    [
-      isSuspect,
-      () =>
-        finding(
-          "master_data_distrusted",
-          "Its data is damaged or outdated, and it copies everything from the other masters",
-        ),
-    ],
-    [
-      waitsBecause !== undefined,
-      () =>
-        finding("master_waiting", `It does not take part in the cluster: ${waitsBecause ?? ""}`),
-    ],
-    [
-      differingCount > 0,
-      () =>
-        finding(
-          "master_state_differs",
-          `Its state differs from that of ${counted(differingCount, "other master")}`,
-          { advice: "Keep all masters running until the difference is resolved" },
-        ),
-    ],
-    [
-      moveAdmin?.isMoving === true,
-      () =>
-        finding("cluster_moving", "It is moving the cluster between Raft and Kubernetes", {
-          severity: "info",
-          advice: "Keep all masters running until the move has ended",
-        }),
-    ],
-  ];
-  const own = conditions.flatMap(([holds, make]) => (holds ? [make()] : []));
-  const distrusted = distrustedPeers?.() ?? [];
-  const warned = (warnings?.() ?? []).map((text) =>
-    finding(distrusted.includes(text) ? "peer_distrusted" : "master_warning", text),
-  );
-  const old = (care?.oldMasters ?? []).map(oldMasterFinding);
-  return [...own, ...old, ...warned, ...(sources?.() ?? [])];
+  const own: Finding[] = [];
+  if (isSuspect) {
+    const text = "Its data is damaged or outdated, and it copies everything from the other masters";
+    own.push(newFinding("master_data_distrusted", { text }));
+  }
+  if (waitsBecause !== undefined) {
+    const text = `It does not take part in the cluster: ${waitsBecause}`;
+    own.push(newFinding("master_waiting", { text }));
+  }
+  if (differingCount > 0) {
+    const text = `Its state differs from that of ${counted(differingCount, "other master")}`;
+    const advice = "Keep all masters running until the difference is resolved";
+    own.push(newFinding("master_state_differs", { text, advice }));
+  }
+  if (moveAdmin?.isMoving === true) {
+    const text = "It is moving the cluster between Raft and Kubernetes";
+    const advice = "Keep all masters running until the move has ended";
+    own.push(newFinding("cluster_moving", { text, advice }));
+  }
+  return [...own, ...(care?.oldMasters ?? []).map(oldMasterFinding)];
 }
 
 function oldMasterFinding({ nodeId, address, rejoins }: OldMaster): Finding {
@@ -416,15 +358,6 @@ function oldMasterFinding({ nodeId, address, rejoins }: OldMaster): Finding {
   };
 }
 
-/** While a master has one of these findings, the other masters must keep running. */
-const stopObstacleKinds: ReadonlySet<FindingKind> = new Set([
-  "master_data_distrusted",
-  "master_waiting",
-  "master_state_differs",
-  "cluster_moving",
-  "certificate_expired",
-]);
-
 /**
  * Returns the problems of this master that make it unsafe to stop another one. `upgrade check`
  * shows them. They are plain texts, so that older releases without support for findings can show
@@ -433,7 +366,7 @@ const stopObstacleKinds: ReadonlySet<FindingKind> = new Set([
 export function stopObstacles(
   deps: OwnFindingsDeps & Pick<ServerDeps, "certificateLeftMs">,
 ): string[] {
-  const own = ownFindings(deps).filter(({ kind }) => stopObstacleKinds.has(kind));
+  const own = ownFindings(deps).filter((finding) => hasFlag(finding, "isStopObstacle"));
   const { care } = deps.memberStatus();
   const leftMs = deps.certificateLeftMs?.() ?? Infinity;
   const fullness = care?.diskCritical === true ? "full, and it accepts no changes" : "nearly full";

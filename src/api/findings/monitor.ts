@@ -25,9 +25,7 @@ import type { MemberLink, MemberReport } from "./member-link.js";
 import { type CauseGroup, groupMissingCopies } from "./missing-copies.js";
 import { ownFindings } from "./master-findings.js";
 import { pendingOperations } from "./pending.js";
-import { type ShardAdvice, ShardAdvisor } from "./shard-advice.js";
-import type { AllocationDeps } from "../grpc/allocation-deps.js";
-import { LocalApi } from "../grpc/local-api.js";
+import type { ShardAdvice, ShardAdvisor } from "./shard-advice.js";
 
 type Deps = Pick<
   ServerDeps,
@@ -389,18 +387,3 @@ export type WithFindings = Required<Pick<ServerDeps, "findings">> & {
   readonly advisor: ShardAdvisor;
   readonly monitor: FindingsMonitor;
 };
-
-export function withFindings<Deps extends AllocationDeps>(
-  deps: Deps,
-  link: MemberLink,
-): Deps & WithFindings & Pick<ServerDeps, "lossReport"> {
-  const advisor = new ShardAdvisor({ ...deps, api: new LocalApi(deps) });
-  const monitor = new FindingsMonitor({ ...deps, advisor }, link);
-  return {
-    ...deps,
-    advisor,
-    monitor,
-    findings: (isForwarded) => monitor.report(isForwarded),
-    lossReport: () => monitor.losses.result,
-  };
-}

@@ -6,7 +6,7 @@ import type { NodeConnectionProblem } from "../../placement/view/leader-stats.js
 import { connectionErrorText } from "../../base/status-text.js";
 import { durationText } from "../../base/text.js";
 import type { FindingKind } from "../../base/finding-kinds.js";
-import type { Finding } from "../../base/finding.js";
+import { type Finding, newFinding } from "../../base/finding.js";
 import { sortedBy, sortedStrings } from "../../base/sorted.js";
 import { hasCapability, type ClusterState, type NodeRecord } from "../../state/model.js";
 import { addressOf } from "../../state/node-attributes.js";
@@ -242,7 +242,7 @@ function warning(
   subjects: readonly string[],
   texts: Pick<Finding, "text" | "consequences" | "advice">,
 ): Finding {
-  return { kind, subjects, severity: "warning", ...texts, commands: ["node list"] };
+  return newFinding(kind, { subjects, ...texts, commands: ["node list"] });
 }
 
 function reasonsOf(problems: readonly NodeConnectionProblem[]): string {

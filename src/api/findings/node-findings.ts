@@ -6,7 +6,7 @@
 import { durationText } from "../../base/text.js";
 import { timeText } from "./time-text.js";
 import type { FindingKind } from "../../base/finding-kinds.js";
-import type { Finding } from "../../base/finding.js";
+import { type Finding, newFinding } from "../../base/finding.js";
 import { allocationSettings } from "../../state/allocation-settings.js";
 import { massLossDelayMs } from "../../state/mass-loss.js";
 import {
@@ -76,10 +76,8 @@ function massLossFindings({ state, missing, massLossEndsMs, nowMs }: ClusterFact
   const end = timeText(endMs);
   const waitingCount = groups.reduce((sum, { canWaitCount }) => sum + canWaitCount, 0);
   return [
-    {
-      kind: "copying_delayed",
+    newFinding("copying_delayed", {
       subjects: groups.map(({ nodeId }) => nodeId).sort(),
-      severity: "warning",
       text: `Many data nodes were lost at once, so copying is delayed until ${end} (${durationText(endMs - nowMs)} left)`,
       consequences: [
         `${counted(waitingCount, "copy waits", "copies wait")} for ${counted(groups.length, "data node")} to return`,
@@ -87,7 +85,7 @@ function massLossFindings({ state, missing, massLossEndsMs, nowMs }: ClusterFact
       ],
       ...adviceToEndDelay(state),
       startedMs: Math.min(...groups.map(({ sinceMs }) => sinceMs)),
-    },
+    }),
   ];
 }
 
@@ -231,15 +229,13 @@ function unopenedFindings({ dataNodes }: ClusterFacts): Finding[] {
   const count = slow.reduce((sum, [, { unopenedCount = 0 }]) => sum + unopenedCount, 0);
   const nodes = `${nodesText(subjects)} ${subjects.length === 1 ? "has" : "have"}`;
   return [
-    {
-      kind: "copies_not_opened",
+    newFinding("copies_not_opened", {
       subjects,
-      severity: "warning",
       text: `${nodes} not opened ${counted(count, "copy", "copies")} for a long time`,
       consequences: ["These copies may not serve requests, even if their index is green"],
       advice: "Check the log and the disk there. If the node makes no progress, restart it",
       commands: ["node safe-to-restart"],
-    },
+    }),
   ];
 }
 
@@ -260,7 +256,7 @@ function diskFindings(facts: ClusterFacts): Finding[] {
     const subjects = nodes.map(({ nodeId }) => nodeId).sort();
     if (subjects.length === 0) return [];
     const text = `${texts.text} ${listed(subjects)}`;
-    return [{ kind, subjects, severity: "warning", ...texts, text, commands: ["node list"] }];
+    return [newFinding(kind, { subjects, ...texts, text, commands: ["node list"] })];
   };
   return [
     ...finding("data_disk_full", flooded, {

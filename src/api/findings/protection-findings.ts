@@ -1,5 +1,5 @@
 /** Findings about a read-only cluster, and about protective settings that have no effect yet. */
-import type { Finding } from "../../base/finding.js";
+import { type Finding, newFinding } from "../../base/finding.js";
 import type { ClusterState } from "../../state/model.js";
 import { changeBlock, unenforcedKeys } from "../../state/protections.js";
 import { replicaRangeOf } from "../../state/replica-expansion.js";
@@ -19,28 +19,23 @@ function readOnlyFindings(state: ClusterState): Finding[] {
   const key = changeBlock(state)?.details["setting"];
   if (key === undefined) return [];
   return [
-    {
-      kind: "cluster_read_only",
-      subjects: [],
-      severity: "warning",
+    newFinding("cluster_read_only", {
       text: "The cluster is read-only",
       consequences: ["Clients cannot change documents, indices, templates and settings"],
-      advice: "",
       commands: [`settings unset ${String(key)}`],
-    },
+    }),
   ];
 }
 
 function clusterFindings(state: ClusterState): Finding[] {
-  return unenforcedKeys(state).map((key) => ({
-    kind: "setting_without_effect",
-    subjects: [key],
-    severity: "warning",
-    text: `An earlier release stored a setting without an effect: ${key}`,
-    consequences: [],
-    advice,
-    commands: [`settings set ${key}=${state.settings[key] ?? ""}`],
-  }));
+  return unenforcedKeys(state).map((key) =>
+    newFinding("setting_without_effect", {
+      subjects: [key],
+      text: `An earlier release stored a setting without an effect: ${key}`,
+      advice,
+      commands: [`settings set ${key}=${state.settings[key] ?? ""}`],
+    }),
+  );
 }
 
 function expansionFindings({ indices }: ClusterState): Finding[] {
@@ -52,16 +47,14 @@ function expansionFindings({ indices }: ClusterState): Finding[] {
   const shown = names.sort().slice(0, namedIndicesMax);
   if (shown.length === 0) return [];
   return [
-    {
-      kind: "setting_without_effect",
+    newFinding("setting_without_effect", {
       subjects: [key],
-      severity: "warning",
       text: `An earlier release stored a setting without an effect: ${key}`,
       consequences: [`The replicas of ${listed(shown, names.length - shown.length)} do not expand`],
       advice,
       commands: shown.map(
         (name) => `index settings ${name} ${key}=${indices.get(name)?.settings.custom[key] ?? ""}`,
       ),
-    },
+    }),
   ];
 }

@@ -3,7 +3,7 @@
  * why a node does not join.
  */
 import type { Clock } from "../../base/clock.js";
-import type { Finding } from "../../base/finding.js";
+import { type Finding, newFinding } from "../../base/finding.js";
 import { sortedStrings } from "../../base/sorted.js";
 import { hasCapability, type NodeRecord } from "../../state/model.js";
 import { listed } from "./words.js";
@@ -132,15 +132,14 @@ function findingFor(refusal: RefusedNode, nodes: readonly NodeRecord[]): Finding
   const { cause, host, nodeId, reason, remedy } = refusal;
   if (nodeId === undefined) return anonymousPeerFinding(refusal, nodes);
   const what = cause === "registration" ? "The registration" : "The certificate";
-  return {
-    kind: refusalKind,
+  return newFinding(refusalKind, {
     subjects: [nodeId],
     severity: "warning",
     text: `${what} of data node ${nodeId} at ${host} is rejected: ${reason}`,
     consequences: ["It cannot register or send heartbeats"],
     advice: remedyText(remedy),
     commands: cause === "certificate" ? [`tls issue node ${nodeId}`] : [],
-  };
+  });
 }
 
 /** Without a certificate, only the address identifies the peer, which may not be a data node. */
@@ -152,8 +151,7 @@ function anonymousPeerFinding(
   const names = sortedStrings(candidates.map(({ nodeId }) => nodeId));
   const isKnown = names.length > 0;
   const who = isKnown ? `${host}, the address of ${listed(names)},` : host;
-  return {
-    kind: refusalKind,
+  return newFinding(refusalKind, {
     subjects: isKnown ? names : [host],
     severity: isKnown ? "warning" : "info",
     text: `Connections from ${who} are refused: ${reason}`,
@@ -162,8 +160,7 @@ function anonymousPeerFinding(
       cause === "plain_text"
         ? "Start the data node with --ca, --cert and --key, or set tls.mode to optional on the masters"
         : remedyText(remedy),
-    commands: [],
-  };
+  });
 }
 
 function remedyText(clause = ""): string {

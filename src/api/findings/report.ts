@@ -3,7 +3,7 @@
  * show, and its conversion to and from gRPC messages.
  */
 import type { FindingKind } from "../../base/finding-kinds.js";
-import type { Finding, Severity } from "../../base/finding.js";
+import { type Finding, severityOf } from "../../base/finding.js";
 import type {
   Finding as Message,
   Finding__Output,
@@ -33,11 +33,6 @@ const messageSeverities = {
   critical: "SEVERITY_CRITICAL",
 } as const;
 
-const severities: Readonly<Record<string, Severity>> = {
-  SEVERITY_INFO: "info",
-  SEVERITY_CRITICAL: "critical",
-};
-
 type Content = Omit<Finding, "startedMs">;
 
 export function toMessage(finding: Finding): Message {
@@ -66,12 +61,11 @@ function contentMessage(finding: Content): Message {
   };
 }
 
-/** An unknown severity, sent by a newer release, counts as a warning. */
 function contentOf(message: Finding__Output): Content {
   const { kind, subjects, severity, text, consequences, advice, commands } = message;
   return {
     // An unknown kind, sent by a newer release, is passed on unchanged.
     ...{ kind: kind as FindingKind, subjects, text, consequences, advice, commands },
-    severity: severities[severity] ?? "warning",
+    severity: severityOf(severity),
   };
 }

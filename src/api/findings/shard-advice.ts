@@ -2,15 +2,11 @@
  * Explains why a shard has unassigned copies and how to fix it, for `status` and the dashboard.
  * Calls ExplainShard on the leader and caches the result.
  */
-import { Metadata } from "@grpc/grpc-js";
-
-import type { Caller } from "../../security/access/callers.js";
 import { Cache } from "../../base/cache.js";
 import type { Clock } from "../../base/clock.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
 import { clusterHealth } from "../../state/health.js";
 import type { ExplainShardResponse__Output } from "../../net/protocol/gen/quidditch/master/ExplainShardResponse.js";
-import type { LocalApi } from "../grpc/local-api.js";
 
 export interface Shard {
   readonly indexName: string;
@@ -32,23 +28,21 @@ const cacheTtlMs = 5_000;
 const fastNodesMax = 200;
 const slowCacheTtlMs = 60_000;
 const cachedShardsMax = 12;
-const budgetMs = 1_500;
 
-const caller: Caller = { name: "findings", via: "plain", roles: ["reader"] };
+interface Deps {
+  readonly clock: Clock;
+  readonly controlPlane: ControlPlane;
+  readonly explainShard: (
+    request: { readonly index_name: string; readonly shard_id: number; readonly nodes_max: number },
+    signal: AbortSignal,
+  ) => Promise<ExplainShardResponse__Output>;
+}
 
 export class ShardAdvisor {
-  readonly #deps: {
-    readonly clock: Clock;
-    readonly controlPlane: ControlPlane;
-    readonly api: LocalApi;
-  };
+  readonly #deps: Deps;
   readonly #answers: Cache<ExplainShardResponse__Output>;
 
-  constructor(deps: {
-    readonly clock: Clock;
-    readonly controlPlane: ControlPlane;
-    readonly api: LocalApi;
-  }) {
+  constructor(deps: Deps) {
     this.#deps = deps;
     this.#answers = new Cache(deps.clock, { ttlMs: cacheTtlMs, countMax: cachedShardsMax });
   }
@@ -60,17 +54,12 @@ export class ShardAdvisor {
 
   /** Returns undefined if ExplainShard fails, for example because there is no leader. */
   async of(shard: Shard, signal?: AbortSignal): Promise<ShardAdvice | undefined> {
-    const { controlPlane, api, clock } = this.#deps;
+    const { controlPlane, explainShard } = this.#deps;
     const request = { index_name: shard.indexName, shard_id: shard.shard, nodes_max: 1 };
     const isRed = clusterHealth(controlPlane.local().state).redShards > 0;
     const key = JSON.stringify([controlPlane.leader().epoch, isRed, request]);
     const explain = (): Promise<ExplainShardResponse__Output> =>
-      api.call("ExplainShard", request, {
-        ...{ peerHost: "", origin: caller.name, caller, metadata: new Metadata(), requestId: "" },
-        signal: signal ?? new AbortController().signal,
-        deadlineMs: clock.monotonicMs() + budgetMs,
-        callerDeadlineMs: undefined,
-      });
+      explainShard(request, signal ?? new AbortController().signal);
     try {
       return toAdvice(
         await this.#answers.get(key, explain, this.isSlow ? slowCacheTtlMs : cacheTtlMs),

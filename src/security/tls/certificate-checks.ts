@@ -8,6 +8,7 @@
  */
 import type { X509Certificate } from "node:crypto";
 
+import type { FindingKind } from "../../base/finding-kinds.js";
 import { comparableSerial, renewalOf } from "./identity.js";
 import {
   type FileProblem,
@@ -254,11 +255,7 @@ function areEqual(one: X509Certificate, other: X509Certificate): boolean {
 }
 
 export interface ValidityProblem extends FileProblem {
-  readonly kind:
-    | "certificate_expired"
-    | "certificate_not_yet_valid"
-    | "certificate_expires_soon"
-    | "certificate_distrusted";
+  readonly kind: FindingKind;
   readonly startedMs?: number;
 }
 

@@ -4,7 +4,6 @@ import { status } from "@grpc/grpc-js";
 import type { FindingsMonitor } from "../../../src/api/findings/monitor.js";
 import type { FindingsReport } from "../../../src/api/findings/report.js";
 import { ShardAdvisor } from "../../../src/api/findings/shard-advice.js";
-import type { LocalApi } from "../../../src/api/grpc/local-api.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
 import { danglingOn } from "../../../src/state/absence.js";
 import type { Command } from "../../../src/state/commands.js";
@@ -172,10 +171,9 @@ export class Scene extends ControllerRun<SystemConfig> {
   /** Each explanation has a new advisor, so that none comes from a cache. */
   #newExplainingMonitor(): FindingsMonitor {
     const { cluster, masters } = this;
-    const call = (method: string, request: object): Promise<object> =>
-      this.#service(method, request, newCaller());
-    const api = { call } as unknown as LocalApi;
-    const deps = { clock: cluster.clock, controlPlane: cluster.plane, api };
+    const explainShard = (request: object): Promise<never> =>
+      this.#service("ExplainShard", request, newCaller()) as Promise<never>;
+    const deps = { clock: cluster.clock, controlPlane: cluster.plane, explainShard };
     return monitorOf(cluster, {
       memberAdmin: masters.admin,
       advisor: { isSlow: false, of: (shard) => new ShardAdvisor(deps).of(shard) },

@@ -14,7 +14,7 @@ import type {
   ShardGrid,
   UnassignedGroup,
 } from "../../../src/api/http/dashboard/answers.js";
-import { withFindings } from "../../../src/api/findings/monitor.js";
+import { withFindings } from "../../../src/api/grpc/with-findings.js";
 import { createHttpServer, type HttpServer } from "../../../src/api/http/server.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { AllocationScene } from "../../support/api/allocation-scene.js";

@@ -1,5 +1,5 @@
 /**
- * After a change to test/support/finding-texts.ts, this writes docs/findings.md again:
+ * After a change to src/base/finding-kinds/, this writes docs/findings.md again:
  * `UPDATE_GOLDEN=1 npm test -- test/unit/docs/finding-reference.test.ts`
  */
 import { readFileSync, readdirSync, writeFileSync } from "node:fs";
@@ -7,16 +7,16 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
 
+import { findingSections } from "../../../src/base/finding-kinds.js";
 import { callOf } from "../../../src/cli/command.js";
 import { commands } from "../../../src/cli/commands.js";
 import { findingReference } from "../../support/finding-reference.js";
-import { findingTexts } from "../../support/finding-texts.js";
 
 const { UPDATE_GOLDEN: update } = globalThis.process.env;
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 const path = join(root, "docs/findings.md");
-const kindsFile = "base/finding-kinds.ts";
-const kinds = Object.keys(findingTexts).sort();
+const entries = Object.values(findingSections).flatMap((one) => Object.entries(one));
+const kinds = entries.map(([kind]) => kind);
 
 function sourceOf(file: string): string {
   return readFileSync(join(root, "src", file), "utf8");
@@ -29,24 +29,24 @@ it("matches the texts of the findings", async () => {
   else expect(page, "run this test with UPDATE_GOLDEN=1").toBe(generated);
 });
 
-it("describes every kind of the type", () => {
-  expect(kinds).toEqual(
-    sourceOf(kindsFile)
-      .match(/(?<=\| ")\w+/g)
-      ?.sort(),
-  );
+it("has each kind in only one section", () => {
+  expect(kinds).toEqual([...new Set(kinds)]);
 });
 
-it("describes only kinds that occur in the product", () => {
-  const sources = readdirSync(join(root, "src"), { recursive: true, encoding: "utf8" })
-    .filter((file) => file.endsWith(".ts") && file !== kindsFile)
-    .map(sourceOf);
-  expect(kinds.filter((kind) => !sources.some((text) => text.includes(`"${kind}"`)))).toEqual([]);
+it("describes only kinds that the product reports", () => {
+  // Some error codes and placement rules have the name of a kind, so only files that import the
+  // types of findings count. A comparison with a kind does not report it.
+  const reported = readdirSync(join(root, "src"), { recursive: true, encoding: "utf8" })
+    .filter((file) => file.endsWith(".ts"))
+    .map(sourceOf)
+    .filter((text) => /base\/finding(-kinds)?\.js/.test(text))
+    .flatMap((text) => text.match(/(?<=(?<![=!]== |case )")\w+(?=")/g) ?? []);
+  expect(kinds.filter((kind) => !reported.includes(kind))).toEqual([]);
 });
 
 it("advises only commands and flags that exist", () => {
-  const lines = Object.values(findingTexts).flatMap(
-    ({ remedy }) => remedy.match(/(?<=`quidditch-admin )[^`]+/g) ?? [],
+  const lines = entries.flatMap(
+    ([, { remedy }]) => remedy.match(/(?<=`quidditch-admin )[^`]+/g) ?? [],
   );
   expect(lines.length).toBeGreaterThan(20);
   const unknown = lines.filter((line) => {

@@ -1,6 +1,7 @@
 /** Routes for probes, load balancers and Prometheus. They work without a leader. */
 import type { Registry } from "prom-client";
 
+import { hasFlag } from "../../../base/finding-kinds.js";
 import type { ControlPlane } from "../../../cluster/control-plane.js";
 import { clusterMovedRejection } from "../../../state/outcome.js";
 import type { MemberStatus } from "../../deps.js";
@@ -86,7 +87,7 @@ export const probeRoutes: readonly ApiRoute[] = [
  * the leader.
  */
 function certificateProblems({ ownFindings }: Pick<HttpDeps, "ownFindings">): string[] {
-  const findings = (ownFindings?.() ?? []).filter(({ kind }) => kind.startsWith("certificate_"));
+  const findings = (ownFindings?.() ?? []).filter((one) => hasFlag(one, "isListedByReady"));
   return findings.map(({ text }) => text);
 }
 

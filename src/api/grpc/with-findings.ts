@@ -1,0 +1,38 @@
+/** Creates the monitor of findings, and lets it call ExplainShard through the local API. */
+import { Metadata } from "@grpc/grpc-js";
+
+import type { Caller } from "../../security/access/callers.js";
+import type { ServerDeps } from "../deps.js";
+import type { MemberLink } from "../findings/member-link.js";
+import { FindingsMonitor, type WithFindings } from "../findings/monitor.js";
+import { ShardAdvisor } from "../findings/shard-advice.js";
+import type { AllocationDeps } from "./allocation-deps.js";
+import { LocalApi } from "./local-api.js";
+
+const explainBudgetMs = 1_500;
+const caller: Caller = { name: "findings", via: "plain", roles: ["reader"] };
+
+export function withFindings<Deps extends AllocationDeps>(
+  deps: Deps,
+  link: MemberLink,
+): Deps & WithFindings & Pick<ServerDeps, "lossReport"> {
+  const api = new LocalApi(deps);
+  const advisor = new ShardAdvisor({
+    ...deps,
+    explainShard: (request, signal) =>
+      api.call("ExplainShard", request, {
+        ...{ peerHost: "", origin: caller.name, caller, metadata: new Metadata(), requestId: "" },
+        signal,
+        deadlineMs: deps.clock.monotonicMs() + explainBudgetMs,
+        callerDeadlineMs: undefined,
+      }),
+  });
+  const monitor = new FindingsMonitor({ ...deps, advisor }, link);
+  return {
+    ...deps,
+    advisor,
+    monitor,
+    findings: (isForwarded) => monitor.report(isForwarded),
+    lossReport: () => monitor.losses.result,
+  };
+}

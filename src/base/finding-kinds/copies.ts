@@ -1,0 +1,130 @@
+import type { Section } from "./section.js";
+
+export type CopyKind =
+  | "shards_unusable"
+  | "copies_recovering"
+  | "copies_unassigned"
+  | "too_few_nodes"
+  | "copy_failed"
+  | "copies_not_opened"
+  | "copying_delayed"
+  | "allocation_disabled"
+  | "index_allocation_disabled"
+  | "indices_blocked"
+  | "index_purged_early"
+  | "dangling_indices"
+  | "unused_copies";
+
+export const copyKinds: Section<CopyKind> = {
+  shards_unusable: {
+    severities: ["critical"],
+    cause: "Some shards have no usable copy, and no other finding has the severity `act now`.",
+    remedy:
+      "`quidditch-admin shard explain` names the node or setting that each shard waits for. " +
+      "Start that node before you do anything else.",
+  },
+  copies_recovering: {
+    severities: ["critical", "info"],
+    cause: "Copies are being built. The severity is `act now` while a shard has no usable copy.",
+    remedy: "Wait. `quidditch-admin shard recoveries` shows the progress.",
+  },
+  copies_unassigned: {
+    severities: ["critical", "warning"],
+    cause:
+      "Some copies cannot be allocated to any data node. The severity is `act now` if a shard " +
+      "has no usable copy.",
+    remedy:
+      "Follow the remedy in the message. `quidditch-admin shard explain INDEX SHARD` shows the " +
+      "rule that rejects each node. See also [copies that cannot be " +
+      "allocated](placement.md#copies-that-cannot-be-allocated).",
+  },
+  too_few_nodes: {
+    severities: ["warning"],
+    cause: "An index has more copies of each shard than there are data nodes that are not offline.",
+    remedy:
+      "Add data nodes, or run `quidditch-admin index settings INDEX number_of_replicas=N` with " +
+      "a lower number.",
+  },
+  copy_failed: {
+    severities: ["critical", "warning"],
+    cause:
+      "A copy has failed [`index.allocation.max_retries`](settings.md#index-settings) times, so " +
+      "the leader no longer retries it. The severity is `act now` if a shard has no usable copy.",
+    remedy: "Correct the cause in the message. Then run `quidditch-admin shard retry INDEX SHARD`.",
+  },
+  copies_not_opened: {
+    severities: ["warning"],
+    cause:
+      "A data node has reported started copies as initializing for 10 minutes. They may not " +
+      "serve requests, even if their index is green.",
+    remedy:
+      "Check the log and the disk of the node. If it makes no progress, check `quidditch-admin " +
+      "node safe-to-restart NODE`, and restart it.",
+  },
+  copying_delayed: {
+    severities: ["warning"],
+    cause:
+      "Many data nodes were lost at once, so the leader waits longer before it rebuilds their " +
+      "copies. The message has the end of the delay.",
+    remedy:
+      "Bring the nodes back. If they will not return, [end the " +
+      "delay](node-loss.md#many-nodes-at-once).",
+  },
+  allocation_disabled: {
+    severities: ["critical", "warning"],
+    cause:
+      "`cluster.routing.allocation.enable` is not `all`, so some copies are not allocated or " +
+      "would not be replaced. The severity is `act now` if a shard has no usable copy for this " +
+      "reason.",
+    remedy:
+      "After the maintenance, run `quidditch-admin settings unset " +
+      "cluster.routing.allocation.enable`. Next time, [let the setting " +
+      "expire](undo.md#let-a-setting-expire).",
+  },
+  index_allocation_disabled: {
+    severities: ["critical", "warning"],
+    cause:
+      "`index.routing.allocation.enable` prevents the allocation of missing copies. The " +
+      "severity is `act now` if a shard has no usable copy.",
+    remedy:
+      "Reset the setting with `quidditch-admin index settings INDEX routing.allocation.enable=`.",
+  },
+  indices_blocked: {
+    severities: ["warning"],
+    cause:
+      "Indices reject documents, because `index.blocks.read_only_allow_delete` is set. The " +
+      "leader sets it when a disk with one of their copies is full.",
+    remedy:
+      "Delete data, or add data nodes. The block ends when all disks of the index are below the " +
+      "high watermark.",
+  },
+  index_purged_early: {
+    severities: ["info"],
+    cause:
+      "Within the last day, the leader [purged a deleted " +
+      "index](undo.md#restore-a-deleted-index) before its time, so it cannot be restored. The " +
+      "message has the reason.",
+    remedy:
+      "No action is needed. `quidditch-admin index deleted` lists the indices that you can " +
+      "still restore.",
+  },
+  dangling_indices: {
+    severities: ["warning"],
+    cause:
+      "Data nodes hold shards of indices that the cluster does not know, for example after an " +
+      "old backup was restored. Their documents cannot be searched.",
+    remedy:
+      "To use the documents, run `quidditch-admin index adopt INDEX --shards N`. To delete " +
+      "them, run `quidditch-admin index discard INDEX --accept-data-loss`. The message says if " +
+      "a name conflict or a Go data node needs other steps.",
+  },
+  unused_copies: {
+    severities: ["warning"],
+    cause:
+      "Data nodes hold copies that the cluster replaced while these nodes were down. They can " +
+      "have documents that the copies in use lack.",
+    remedy:
+      "Run `quidditch-admin shard explain INDEX SHARD`, and [choose the copy to " +
+      "keep](backup.md#a-data-node-that-came-back-late).",
+  },
+};
