@@ -43,7 +43,7 @@ import { createDirectService } from "./support/api/direct-service.js";
 import { FakeControlPlane } from "./support/api/fake-control-plane.js";
 import { testDeps } from "./support/api/grpc-harness.js";
 import { indexNameOf, largeState } from "./support/api/large-state.js";
-import { ManualClock } from "./support/api/manual-clock.js";
+import { VirtualClock } from "./support/virtual-clock.js";
 import { indexCreate, intentSet } from "./support/state/commands.js";
 
 const minuteMs = 60_000;
@@ -415,7 +415,7 @@ describe("a large state", patient, () => {
   });
 
   it("is read by monitors until the master falls over (os#494, es#9375, es#50241)", async () => {
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const plane = new FakeControlPlane(clock);
     plane.state = largeState({ indices: 3_000, shardsPerIndex: 50, nodes: 100 });
     // Each look at it finds it a millisecond later: whoever works in slices has to give way often.
@@ -423,7 +423,7 @@ describe("a large state", patient, () => {
       wallMs: () => clock.wallMs(),
       after: (delayMs, callback) => clock.after(delayMs, callback),
       monotonicMs: () => {
-        clock.advance(1);
+        clock.advanceSync(1);
         return clock.monotonicMs();
       },
     };

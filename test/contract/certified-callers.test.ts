@@ -9,7 +9,7 @@ import { createHttpServer } from "../../src/api/http/server.js";
 import type { DaemonTls } from "../../src/daemon/daemon-tls.js";
 import { wire } from "../../src/net/protocol/load.js";
 import { FakeLog, GrpcHarness } from "../support/api/grpc-harness.js";
-import { ManualClock } from "../support/api/manual-clock.js";
+import { VirtualClock } from "../support/virtual-clock.js";
 import { Certificates, type Holder } from "../support/security/tls/certificates.js";
 
 const certificates = new Certificates();
@@ -99,7 +99,7 @@ describe("over gRPC", () => {
   });
 
   it.each(["is over", "was revoked"])("a watch ends when its certificate %s", async (why) => {
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const { tls, clientOf } = await startGrpc(clock);
     const client = clientOf("reader");
     const watch = client.WatchClusterState({});
@@ -109,9 +109,9 @@ describe("over gRPC", () => {
     await new Promise((resolve) => {
       watch.once("metadata", resolve);
     });
-    clock.advance(39 * dayMs);
+    clock.advanceSync(39 * dayMs);
     expect(await codeOf(client, "GetClusterState")).toBe(status.OK);
-    if (why === "is over") clock.advance(2 * dayMs);
+    if (why === "is over") clock.advanceSync(2 * dayMs);
     else certificates.revoke("reader");
     await tls.reload();
     expect(await ended).toMatchObject({ code: status.UNAVAILABLE });

@@ -83,9 +83,9 @@ describe("over gRPC", () => {
     await new Promise((resolve) => {
       watch.once("metadata", resolve);
     });
-    harness.clock.advance(tokenCheckIntervalMs);
+    harness.clock.advanceSync(tokenCheckIntervalMs);
     harness.controlPlane.accept({ kind: "token.delete", name: "grafana" });
-    harness.clock.advance(tokenCheckIntervalMs);
+    harness.clock.advanceSync(tokenCheckIntervalMs);
     expect(await ended).toMatchObject({
       code: status.UNAUTHENTICATED,
       details: "the token grafana has expired or was revoked",

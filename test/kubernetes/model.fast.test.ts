@@ -1,15 +1,15 @@
 import { describe, expect, it } from "vitest";
 import { createRandom } from "../../src/base/random.js";
 import type { KubeResponse } from "../../src/kubernetes/client/types.js";
-import { VirtualTime } from "../support/devnode/virtual-time.js";
+import { VirtualClock } from "../support/virtual-clock.js";
 import { ModelClient } from "../support/kubernetes/model-client.js";
 import { ModelServer } from "../support/kubernetes/model-server.js";
 import { apiServerContract } from "./api-server.suite.js";
 
 const path = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
 
-function open(seed = 1): { time: VirtualTime; server: ModelServer; client: ModelClient } {
-  const time = new VirtualTime();
+function open(seed = 1): { time: VirtualClock; server: ModelServer; client: ModelClient } {
+  const time = VirtualClock.repeatable();
   const server = new ModelServer(() => time.wallMs());
   return {
     time,
@@ -21,7 +21,7 @@ function open(seed = 1): { time: VirtualTime; server: ModelServer; client: Model
 apiServerContract("the model", () => {
   const { time, server, client } = open();
   const until = async (what: string, probe: () => boolean): Promise<void> => {
-    if (!(await time.passUntil(probe, 10_000))) throw new Error(`never: ${what}`);
+    if (!(await time.advanceUntil(probe, 10_000))) throw new Error(`never: ${what}`);
   };
   return Promise.resolve({
     api: client,
@@ -65,11 +65,11 @@ describe("a connection to the model", () => {
     const { time, server, client } = open();
     client.cut();
     const answer = create(client, "late");
-    await time.pass(5000);
+    await time.advance(5000);
     expect(await answer).toContain("did not answer");
     expect(server.version).toBe(100);
     client.heal();
-    await time.pass(10);
+    await time.advance(10);
     expect(server.version).toBe(101);
   });
 
@@ -77,17 +77,17 @@ describe("a connection to the model", () => {
     const { time, server, client } = open();
     client.faults.requestLossRate = 1;
     const lost = create(client, "lost");
-    await time.pass(2000);
+    await time.advance(2000);
     expect(await lost).toContain("did not answer");
     expect(server.version).toBe(100);
     Object.assign(client.faults, { requestLossRate: 0, answerLossRate: 1 });
     const unheard = create(client, "unheard");
-    await time.pass(2000);
+    await time.advance(2000);
     expect(await unheard).toContain("did not answer");
     expect(server.version).toBe(101);
     Object.assign(client.faults, { answerLossRate: 0, repeatRate: 1 });
     const answers = Array.from({ length: 20 }, (_, at) => create(client, `twice-${String(at)}`));
-    await time.pass(100);
+    await time.advance(100);
     expect(new Set(await Promise.all(answers))).toEqual(new Set([201, 409]));
     expect(server.version).toBe(121);
   });
@@ -96,20 +96,20 @@ describe("a connection to the model", () => {
     const { time, server, client } = open();
     const ends: (number | string)[] = [];
     client.watch(path, "100", { onObject: () => undefined, onEnd: (why) => ends.push(why) });
-    await time.pass(10);
+    await time.advance(10);
     server.stall();
     const waiting = create(client, "waiting");
-    await time.pass(10);
+    await time.advance(10);
     server.stop();
     expect(await waiting).toContain("reset");
     expect(ends).toEqual(["the connection was reset"]);
     const refused = create(client, "refused");
-    await time.pass(10);
+    await time.advance(10);
     expect(await refused).toContain("refused");
     server.start();
     server.resume();
     const created = create(client, "created");
-    await time.pass(10);
+    await time.advance(10);
     expect(await created).toBe(201);
     expect(server.version).toBe(101);
   });
@@ -118,7 +118,7 @@ describe("a connection to the model", () => {
     const { time, server, client } = open();
     server.throttledCount = 1;
     const answer = client.call("GET", path, { timeoutMs: 1000 });
-    await time.pass(10);
+    await time.advance(10);
     expect(await answer).toMatchObject({ status: 429, retryAfterMs: 1000 });
   });
 
@@ -127,7 +127,7 @@ describe("a connection to the model", () => {
       const { time, server, client } = open(seed);
       Object.assign(client.faults, { requestLossRate: 0.2, lateRate: 0.3, lateMaxMs: 3000 });
       const answers = Array.from({ length: 30 }, (_, at) => create(client, `n-${String(at)}`));
-      await time.pass(5000);
+      await time.advance(5000);
       return JSON.stringify([await Promise.all(answers), [...server.backup().objects]]);
     };
     expect(await run(1)).toBe(await run(1));

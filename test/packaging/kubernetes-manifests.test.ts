@@ -16,7 +16,7 @@ import {
 } from "../support/manifests.js";
 import { FakeControlPlane } from "../support/api/fake-control-plane.js";
 import { testDeps } from "../support/api/grpc-harness.js";
-import { TickingClock } from "../support/api/ticking-clock.js";
+import { VirtualClock } from "../support/virtual-clock.js";
 
 const dockerfile = readFileSync(projectPath("Dockerfile"), "utf8");
 
@@ -92,7 +92,7 @@ describe.each(["kubernetes.yaml", "raft.yaml"] as const)("%s", (file) => {
   });
 
   it("asks for paths that the masters answer", async () => {
-    const clock = new TickingClock();
+    const clock = new VirtualClock();
     const deps = testDeps(new FakeControlPlane(clock), clock);
     const server = createHttpServer({ host: "127.0.0.1", port: 0 }, deps);
     const port = await server.bind();

@@ -16,7 +16,7 @@ import type { IndexRecord } from "../../src/state/model.js";
 import { FakeControlPlane } from "../support/api/fake-control-plane.js";
 import { GrpcHarness } from "../support/api/grpc-harness.js";
 import { HttpWrites } from "../support/api/http-writes.js";
-import { ManualClock } from "../support/api/manual-clock.js";
+import { VirtualClock } from "../support/virtual-clock.js";
 import { indexCreate } from "../support/state/commands.js";
 
 const hidden: readonly string[] = ["h", ".a", ".ab"];
@@ -72,7 +72,7 @@ const part = fc.oneof(
 const expressions = fc.array(part, { minLength: 1, maxLength: 4 }).map((parts) => parts.join(","));
 
 describe("Range widening: an expression of HTTP selects what it says", () => {
-  const clock = new ManualClock();
+  const clock = new VirtualClock();
   const controlPlane = new FakeControlPlane(clock);
   addIndices(controlPlane);
   const { state } = controlPlane;

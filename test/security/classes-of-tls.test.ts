@@ -11,7 +11,7 @@ import { settingsFrame } from "../../src/net/http2/frames.js";
 import { preface } from "../support/net/http2/raw-client.js";
 import { eventually } from "../support/processes.js";
 import { FakeLog } from "../support/api/grpc-harness.js";
-import { ManualClock } from "../support/api/manual-clock.js";
+import { VirtualClock } from "../support/virtual-clock.js";
 import { Certificates, type Holder } from "../support/security/tls/certificates.js";
 import { knock } from "../support/security/tls/knock.js";
 import { started, type Running } from "../support/security/tls/started.js";
@@ -59,7 +59,7 @@ describe.each(kinds)("the listener %s", (kind) => {
   // They all have the same way in.
   const count = kind === "gRPC" ? 2000 : 200;
   it(`TLS handshake never finishes: ${String(count)} that begin one are in nobody's way`, async () => {
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const running = await listener(kind, clock);
     // Silent, and with the beginnings of a handshake, a request, and a plain connection of members.
     const beginnings = [
@@ -85,7 +85,7 @@ describe.each(kinds)("the listener %s", (kind) => {
       "the oldest have made room",
       () => silent.filter(isOpen).length <= halfOpenPerHostCountMax || undefined,
     );
-    clock.advance(tlsHandshakeMsMax);
+    clock.advanceSync(tlsHandshakeMsMax);
     await eventually("all are over", () => !silent.some(isOpen) || undefined);
   });
 

@@ -44,7 +44,7 @@ import { EchoServer } from "../support/net/http2/echo-server.js";
 import { frame, preface, request, requestHeaders } from "../support/net/http2/raw-client.js";
 import { ScriptedServer, answer, goodHead } from "../support/net/http2/scripted-server.js";
 import { headers, settled } from "../support/net/http2/scripted-server.js";
-import { ManualClock } from "../support/api/manual-clock.js";
+import { VirtualClock } from "../support/virtual-clock.js";
 import { anyMessage } from "../support/net/peers/messages.js";
 import { anyFields } from "../support/wire-bytes.js";
 
@@ -173,14 +173,14 @@ describe("a server that a leader asks", () => {
       read: async (sent) => {
         const server = new ScriptedServer();
         server.greeting = sent;
-        const clock = new ManualClock();
+        const clock = new VirtualClock();
         const options = { authority: "n1:1", scheme: "http", dial: server.dial, clock } as const;
         const failureOf = (): void => undefined;
         const client = new UnaryClient({ ...options, answerBytesMax: 32 * 1024, failureOf });
         const limits = { deadlineMs, signal: new AbortController().signal };
         const calls = [1, 2, 3].map(() => client.call(method, Buffer.from("?"), limits));
         await settled();
-        clock.advance(deadlineMs);
+        clock.advanceSync(deadlineMs);
         const results = await Promise.all(calls);
         expect(server.links.length).toBeLessThanOrEqual(1 + results.length);
         client.close();

@@ -1,76 +1,170 @@
-/** A clock that stands still until it is moved, and the queue of what is to run soon. */
+/** The clock of the tests. Time stands still until a test advances it. */
 import type { Clock, TimerHandle } from "../../src/base/clock.js";
 
 interface Timer {
   readonly atMs: number;
-  readonly order: number;
   readonly callback: () => void;
 }
 
-/** See the file comment. */
 export class VirtualClock implements Clock {
-  nowMs = 1_000_000;
-  /** Changed by a test when the time of day jumps; the monotonic clock knows nothing of it. */
-  wallAheadMs = 0;
-  #timers: Timer[] = [];
-  #deferred: (() => void)[] = [];
-  #order = 0;
+  /** Monotonic time. */
+  nowMs = 0;
+  /** Error of the wall clock, as after a wrong time was set. */
+  wallOffsetMs = 0;
+  /** If true, each read of the monotonic time takes 1 ms, so that work in slices yields. */
+  ticks = false;
+  /** The default is the real time, so that certificates and deadlines of calls are valid. */
+  #wallStartMs = Date.now();
+  #skipsWaits = false;
+  #pausedUntilMs = 0;
+  /** The next timer is the last. Timers with the same time fire in the order of their creation. */
+  readonly #timers: Timer[] = [];
+  readonly #deferred: (() => void)[] = [];
+
+  /** A clock with a fixed date, for runs that must depend only on their seed. */
+  static repeatable(nowMs = 0): VirtualClock {
+    const clock = new VirtualClock();
+    clock.#wallStartMs = 1_700_000_000_000;
+    clock.nowMs = nowMs;
+    return clock;
+  }
+
+  /** Each timer fires in the next iteration of the event loop, and adds its delay to the time. */
+  static skippingWaits(): VirtualClock {
+    const clock = new VirtualClock();
+    clock.#skipsWaits = true;
+    return clock;
+  }
+
+  get timersCount(): number {
+    return this.#timers.length;
+  }
 
   wallMs(): number {
-    return this.nowMs + 1_700_000_000_000 + this.wallAheadMs;
+    return this.#wallStartMs + this.nowMs + this.wallOffsetMs;
   }
 
   monotonicMs(): number {
+    if (this.ticks) this.advanceSync(1);
     return this.nowMs;
   }
 
   after(delayMs: number, callback: () => void): TimerHandle {
-    this.#order += 1;
-    const timer = { atMs: this.nowMs + delayMs, order: this.#order, callback };
-    this.#timers.push(timer);
+    if (this.#skipsWaits) return this.#skipWait(delayMs, callback);
+    const timer = { atMs: this.nowMs + Math.max(0, delayMs), callback };
+    let low = 0;
+    let high = this.#timers.length;
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if ((this.#timers[middle]?.atMs ?? 0) > timer.atMs) low = middle + 1;
+      else high = middle;
+    }
+    this.#timers.splice(low, 0, timer);
     return {
       cancel: () => {
-        this.#timers = this.#timers.filter((other) => other !== timer);
+        const at = this.#timers.indexOf(timer);
+        if (at >= 0) this.#timers.splice(at, 1);
       },
     };
   }
 
+  /** Replaces `setImmediate`. The callback runs in the next {@link settle}. */
   readonly defer = (callback: () => void): void => {
     this.#deferred.push(callback);
   };
 
-  /** Runs what is to run soon and every promise that is resolved, until nothing is left. */
+  /** Runs deferred callbacks and resolved promises until none is left. No time passes. */
   async settle(): Promise<void> {
-    for (let quiet = 0; quiet < 3; quiet += 1) {
-      const deferred = this.#deferred;
-      this.#deferred = [];
-      if (deferred.length > 0) quiet = 0;
-      for (const callback of deferred) callback();
-      await new Promise((resolve) => setImmediate(resolve));
-    }
+    do {
+      for (const callback of this.#deferred.splice(0)) callback();
+      await new Promise((resolve) => {
+        setImmediate(resolve);
+      });
+    } while (this.#deferred.length > 0);
   }
 
-  /** Moves time forward, timer by timer. */
+  /** Fires the timers that are due within `byMs`, and settles after each one. */
   async advance(byMs: number): Promise<void> {
-    const endMs = this.nowMs + byMs;
-    await this.settle();
-    for (let next = this.#next(endMs); next !== undefined; next = this.#next(endMs)) {
-      this.nowMs = Math.max(this.nowMs, next.atMs);
-      const { order } = next;
-      this.#timers = this.#timers.filter((timer) => timer.order !== order);
-      next.callback();
-      await this.settle();
-    }
-    this.nowMs = endMs;
+    await this.advanceUntil(() => false, byMs);
   }
 
-  /** The process stands still: time passes, no timer runs. */
+  /** Like {@link advance}, but checks `isDone` after each timer. Returns false after the limit. */
+  async advanceUntil(isDone: () => boolean, limitMs: number): Promise<boolean> {
+    const endMs = this.nowMs + limitMs;
+    do {
+      await this.settle();
+      if (isDone()) return true;
+    } while (this.#step(endMs));
+    return false;
+  }
+
+  /** Fires the timers that are due within `byMs`. No promise continues between them. */
+  advanceSync(byMs: number): void {
+    const endMs = this.nowMs + byMs;
+    while (this.#step(endMs));
+  }
+
+  /** Lets time pass without firing a timer, as in a blocked process. */
   stall(byMs: number): void {
     this.nowMs += byMs;
   }
 
-  #next(endMs: number): Timer | undefined {
-    const due = this.#timers.filter((timer) => timer.atMs <= endMs);
-    return due.sort((a, b) => a.atMs - b.atMs || a.order - b.order)[0];
+  /** The same time, for one process that a test can {@link pause} while the others continue. */
+  readonly pausable: Clock = {
+    wallMs: () => this.wallMs(),
+    monotonicMs: () => this.monotonicMs(),
+    after: (delayMs, callback) => {
+      const fire = (): void => {
+        if (this.isPaused) timer = this.after(this.#pausedUntilMs - this.nowMs, fire);
+        else callback();
+      };
+      let timer = this.after(delayMs, fire);
+      return {
+        cancel: () => {
+          timer.cancel();
+        },
+      };
+    },
+  };
+
+  get isPaused(): boolean {
+    return this.nowMs < this.#pausedUntilMs;
+  }
+
+  /** Delays only the timers of {@link pausable}. */
+  pause(lastsMs: number): void {
+    this.#pausedUntilMs = Math.max(this.#pausedUntilMs, this.nowMs + lastsMs);
+  }
+
+  /** Ends after the timers that the pause has delayed, because Node.js runs those first. */
+  untilResumed(): Promise<void> {
+    return new Promise((resolve) => {
+      this.pausable.after(this.#pausedUntilMs - this.nowMs + 0.01, resolve);
+    });
+  }
+
+  /** Fires the next timer. If none is due by `endMs`, moves there and returns false. */
+  #step(endMs: number): boolean {
+    const next = this.#timers.at(-1);
+    if (next === undefined || next.atMs > endMs) {
+      this.nowMs = Math.max(this.nowMs, endMs);
+      return false;
+    }
+    this.#timers.pop();
+    this.nowMs = Math.max(this.nowMs, next.atMs);
+    next.callback();
+    return true;
+  }
+
+  #skipWait(delayMs: number, callback: () => void): TimerHandle {
+    const immediate = setImmediate(() => {
+      this.nowMs += delayMs;
+      callback();
+    });
+    return {
+      cancel: () => {
+        clearImmediate(immediate);
+      },
+    };
   }
 }

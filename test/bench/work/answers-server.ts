@@ -2,12 +2,12 @@
 import { createHttpServer } from "../../../src/api/http/server.js";
 import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { surfacesState } from "../surfaces/large-state.js";
 
 const nodesCount = 20;
 
-const clock = new ManualClock();
+const clock = new VirtualClock();
 const controlPlane = new FakeControlPlane(clock);
 controlPlane.state = surfacesState(nodesCount, 9_000);
 const server = createHttpServer({ host: "127.0.0.1", port: 0 }, testDeps(controlPlane, clock));

@@ -81,7 +81,7 @@ describe("a watched drain", () => {
     expect(watched.events[0]).toMatchObject({ event: "EVENT_PROGRESS" });
     expect(watched.events[0]?.progress?.copies_left).toBe(1);
     scene.moveCopy("a", "n1", "n2");
-    harness.clock.advance(drainWatchIntervalMs);
+    harness.clock.advanceSync(drainWatchIntervalMs);
     expect(await watched.ended).toBeUndefined();
     expect(watched.events.at(-1)).toMatchObject({ event: "EVENT_EMPTY" });
     expect(harness.controlPlane.state.intents.size).toBe(1);
@@ -94,7 +94,7 @@ describe("a watched drain", () => {
     const watched = client.watchDrain("n1");
     await watched.until(1);
     await client.ok("ClearNodeIntent", { node_id: "n1" });
-    harness.clock.advance(drainWatchIntervalMs);
+    harness.clock.advanceSync(drainWatchIntervalMs);
     expect(await watched.ended).toBeUndefined();
     expect(watched.events.at(-1)).toMatchObject({ event: "EVENT_ENDED", progress: null });
   });
@@ -109,14 +109,14 @@ describe("a watched drain", () => {
     harness.controlPlane.setLeader({ ...leaderView, isSelf: false, grpcAddress: "" });
     // One look tries until its own time is over, pause by pause.
     while (watched.events.length < 2) {
-      harness.clock.advance(100);
+      harness.clock.advanceSync(100);
       await new Promise((resolve) => {
         setImmediate(resolve);
       });
     }
     expect(watched.events[1]).toMatchObject({ event: "EVENT_NO_ANSWER" });
     harness.controlPlane.setLeader({ ...leaderView, isSelf: true });
-    harness.clock.advance(drainWatchIntervalMs);
+    harness.clock.advanceSync(drainWatchIntervalMs);
     await watched.until(3);
     expect(watched.events[2]).toMatchObject({ event: "EVENT_PROGRESS" });
     watched.cancel();
@@ -350,7 +350,7 @@ describe("a plan", () => {
     expect(gone.errorCode).toBe("wrong_state");
     expect(gone.text).toContain(`there is no plan ${first}`);
     const last = await make("last");
-    harness.clock.advance(planKeptMs);
+    harness.clock.advanceSync(planKeptMs);
     expect((await client.refused("ApplyPlan", { plan_id: last })).text).toContain("no plan");
   });
 

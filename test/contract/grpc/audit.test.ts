@@ -13,7 +13,7 @@ import { auditedHandler } from "../../../src/api/audited-requests.js";
 import { createHttpServer } from "../../../src/api/http/server.js";
 import { AllocationOutcomeClient } from "../../support/api/allocation-outcome-client.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { nodeRegister } from "../../support/state/commands.js";
 
 /** Keeps what it is told; `refusal` is what changes are refused with. */
@@ -98,7 +98,7 @@ it("treats a repeated MoveCluster as a poll only after a recorded success", asyn
     callsCount += 1;
     return callsCount === 1 ? Promise.reject(new MasterError("no_leader", "")) : Promise.resolve();
   };
-  const move = auditedHandler("MoveCluster", handler, { audit, clock: new ManualClock() });
+  const move = auditedHandler("MoveCluster", handler, { audit, clock: new VirtualClock() });
   const caller: Caller = { name: "eve", via: "plain", roles: ["admin"] };
   const context = { caller, peerHost: "127.0.0.1", metadata: new Metadata(), requestId: "r" };
   const call = (): Promise<void> => move({ to: "raft" }, context);

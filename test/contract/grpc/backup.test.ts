@@ -78,7 +78,7 @@ describe("ReadBackup", () => {
     });
     expect(refused).toMatchObject({ code: status.RESOURCE_EXHAUSTED });
     expect(backups.madeCount).toBeLessThan((backupsMax * piecesCount) / 2);
-    harness?.clock.advance(backupSilenceMs);
+    harness?.clock.advanceSync(backupSilenceMs);
     await eventually("the state is held no longer", () =>
       backups.heldCount === 0 ? true : undefined,
     );

@@ -167,7 +167,7 @@ describe("CreateIndex", () => {
     const created = harness.ok("CreateIndex", { index_name: "logs", settings: {} });
     const watch = harness.watch({ from_version: 0 });
     await watch.until(({ events }) => events.some((event) => event.change.indices.length > 0));
-    harness.clock.advance(5_000);
+    harness.clock.advanceSync(5_000);
     expect(await created).toMatchObject({ acknowledged: true, shards_acknowledged: false });
     expect(harness.controlPlane.watchCount).toBe(1);
     watch.cancel();
@@ -486,7 +486,7 @@ describe("RegisterNode", () => {
     const registered = harness.call("RegisterNode", { ...request, capabilities: [] });
     const retried = new Promise<void>((resolve) => {
       const look = (): void => {
-        harness.clock.advance(200);
+        harness.clock.advanceSync(200);
         if (harness.controlPlane.proposals.length > 1) resolve();
         else setImmediate(look);
       };
@@ -542,7 +542,7 @@ describe("NodeHeartbeat", () => {
     harness.controlPlane.hasLeader = false;
     const asked = harness.refused("NodeHeartbeat", { node_id: "n1" });
     await harness.controlPlane.someoneWaits();
-    harness.clock.advance(2_000);
+    harness.clock.advanceSync(2_000);
     expect(await asked).toMatchObject({
       code: status.FAILED_PRECONDITION,
       errorCode: "no_leader",

@@ -148,7 +148,7 @@ describe("GetClusterState", () => {
     const first = await harness.ok("GetClusterState", everything);
     expect(first.nodes[0]?.last_seen).toBeNull();
     harness.deps.nodeReports.lastSeen.set("n1", harness.clock.wallMs());
-    harness.clock.advance(10_000);
+    harness.clock.advanceSync(10_000);
     const second = await harness.ok("GetClusterState", everything);
     expect(second.nodes[0]?.last_seen?.seconds).toBeGreaterThan(0);
     const leader = { ...harness.controlPlane.leaderView, epoch: 5, nodeId: "master-3" };
@@ -205,7 +205,7 @@ describe("consistency", () => {
     harness.controlPlane.hasLeader = false;
     const read = harness.call("GetClusterState", { include_routing: true });
     await harness.controlPlane.someoneWaits();
-    harness.clock.advance(2_000);
+    harness.clock.advanceSync(2_000);
     const { response, trailer } = await read;
     expect(response).toMatchObject({ stale: true });
     expect(Object.keys(response?.routing_table?.indices ?? {})).toEqual(["logs"]);
@@ -219,11 +219,11 @@ describe("consistency", () => {
     harness.controlPlane.hasLeader = false;
     const first = harness.call("GetIndexMetadata", { index_name: "logs" });
     await harness.controlPlane.someoneWaits();
-    harness.clock.advance(2_000);
+    harness.clock.advanceSync(2_000);
     expect((await first).response).toMatchObject({ stale: true });
     const second = harness.call("GetIndexMetadata", { index_name: "logs" });
     await harness.controlPlane.someoneWaits();
-    harness.clock.advance(100);
+    harness.clock.advanceSync(100);
     expect((await second).response).toMatchObject({ stale: true });
     harness.controlPlane.hasLeader = true;
     const third = await harness.call("GetIndexMetadata", { index_name: "logs" });
@@ -232,9 +232,9 @@ describe("consistency", () => {
     harness.controlPlane.hasLeader = false;
     const fourth = harness.call("GetIndexMetadata", { index_name: "logs" });
     await harness.controlPlane.someoneWaits();
-    harness.clock.advance(1_900);
+    harness.clock.advanceSync(1_900);
     expect(harness.controlPlane.waiting).toBe(1);
-    harness.clock.advance(100);
+    harness.clock.advanceSync(100);
     expect((await fourth).response).toMatchObject({ stale: true });
   });
 
@@ -259,10 +259,10 @@ describe("consistency", () => {
     harness.controlPlane.state = { ...harness.controlPlane.state, clusterUuid: "" };
     const read = harness.call("GetClusterState", {});
     await harness.controlPlane.someoneWaits();
-    harness.clock.advance(7_900);
+    harness.clock.advanceSync(7_900);
     await harness.ok("GetClusterState", { consistency: "CONSISTENCY_LOCAL" });
     expect(harness.controlPlane.waiting).toBe(1);
-    harness.clock.advance(100);
+    harness.clock.advanceSync(100);
     expect((await read).error?.code).toBe(status.FAILED_PRECONDITION);
   });
 });

@@ -19,7 +19,7 @@ import { unaryCall } from "../../../src/net/protocol/grpc-client.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { type Home, homeField } from "../../../src/state/model.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
-import { JumpingClock } from "../../support/cli/jumping-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { runAdmin } from "../../support/cli/run-admin.js";
 import { eventually } from "../../support/processes.js";
@@ -51,7 +51,7 @@ function move(to: Home, phase: "closed" | "finished"): void {
 }
 
 function passChecks(count = 1): void {
-  for (let n = 0; n < count; n += 1) old.clock.advance(retirementCheckMs);
+  for (let n = 0; n < count; n += 1) old.clock.advanceSync(retirementCheckMs);
 }
 
 async function startSuccessor(): Promise<GrpcHarness> {
@@ -188,7 +188,7 @@ it("lets status name the move, even if its last call fails", async () => {
     },
   });
   const args = ["status", "--endpoint", `127.0.0.1:${String(old.port)}`];
-  const context = { clock: new JumpingClock(), terminal: new RecordedTerminal() };
+  const context = { clock: VirtualClock.skippingWaits(), terminal: new RecordedTerminal() };
   await expect(runAdmin(args, context)).rejects.toThrow("no longer serve the cluster");
 });
 

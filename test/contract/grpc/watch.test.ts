@@ -199,7 +199,7 @@ describe("a version that this member does not have yet", () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version + 100 });
     await untilWatched(1);
-    harness.clock.advance(8_000);
+    harness.clock.advanceSync(8_000);
     await watch.until(({ ended }) => ended !== undefined);
     expect(watch.ended?.code).toBe(status.FAILED_PRECONDITION);
     expect(harness.controlPlane.watchCount).toBe(0);

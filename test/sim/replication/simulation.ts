@@ -121,7 +121,7 @@ async function openScene(seed: number, config: DocumentsConfig): Promise<Scene> 
   const changes = { "cluster.routing.allocation.mass_loss_delay": "20s" };
   await scene.propose({ kind: "cluster.settings", changes });
   for (const node of scene.nodes) scene.start(node);
-  await clock.pass(2000);
+  await clock.advance(2000);
   await cluster.createIndex(indexName, config.shardsCount, config.replicasCount);
   await until(scene, "the index starts", () => cluster.isComplete(indexName));
   return scene;

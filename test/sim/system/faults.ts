@@ -128,7 +128,7 @@ export const faultActions: Readonly<Record<string, Action>> = {
   pauseLeader: (scene, { amount }) => {
     scene.note("the leader is paused");
     scene.machines.disturb(amount * 5000);
-    scene.cluster.leaderClock.pause(amount * 5000);
+    scene.cluster.pauseLeader(amount * 5000);
   },
   emptyMaster: (scene, { lastsMs }) => scene.masters.emptyOne(lastsMs),
   backUp: (scene) => {

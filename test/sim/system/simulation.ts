@@ -111,7 +111,7 @@ async function openScene(seed: number, config: SystemConfig): Promise<Scene> {
   };
   await scene.propose({ kind: "cluster.settings", changes });
   for (const nodeId of scene.machines.ids) scene.machines.start(nodeId);
-  await clock.pass(3000);
+  await clock.advance(3000);
   return scene;
 }
 
@@ -195,7 +195,7 @@ async function openRequests(scene: Scene): Promise<string[]> {
   if (!scene.clients.isIdle) return ["a request does not end"];
   let isRead: boolean | undefined;
   scene.run("the last reads", async () => (isRead = await scene.clients.readAll()));
-  await scene.cluster.clock.passUntil(() => isRead !== undefined, 2 * requestMsMax);
+  await scene.cluster.clock.advanceUntil(() => isRead !== undefined, 2 * requestMsMax);
   return isRead === true ? [] : ["a usable shard cannot be read"];
 }
 

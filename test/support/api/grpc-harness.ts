@@ -35,7 +35,7 @@ import { mustMakeLine } from "../log-lines.js";
 import { FakeControlPlane } from "./fake-control-plane.js";
 import { FakeLeaderQueries } from "./fake-desk.js";
 import { inlineWhatIf } from "./inline-what-if.js";
-import { ManualClock } from "./manual-clock.js";
+import { VirtualClock } from "../virtual-clock.js";
 
 /** What a call came to. */
 export interface Outcome<T> {
@@ -208,7 +208,7 @@ type ResponseOf<M extends MethodName> = ReturnType<Definition[M]["responseDeseri
 /** See the file comment. */
 export class GrpcHarness {
   readonly controlPlane: FakeControlPlane;
-  readonly clock: ManualClock = new ManualClock();
+  readonly clock: VirtualClock = new VirtualClock();
   readonly deps: ReturnType<typeof testDeps>;
   readonly server: GrpcServer;
   port = 0;
@@ -274,7 +274,7 @@ export class GrpcHarness {
   async stop(): Promise<void> {
     this.#client?.close();
     await this.server.stop(0);
-    this.clock.advance(0);
+    this.clock.advanceSync(0);
   }
 
   get client(): InstanceType<typeof wire.MasterService> {

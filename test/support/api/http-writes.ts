@@ -8,7 +8,7 @@ import { featureVersionMax } from "../../../src/state/versions.js";
 import { nodeRegister } from "../state/commands.js";
 import { FakeControlPlane } from "./fake-control-plane.js";
 import { testDeps } from "./grpc-harness.js";
-import { TickingClock } from "./ticking-clock.js";
+import { VirtualClock } from "../virtual-clock.js";
 
 /** What came back. */
 export interface Answered {
@@ -19,7 +19,7 @@ export interface Answered {
 
 /** See the file comment. */
 export class HttpWrites {
-  readonly clock: TickingClock = new TickingClock();
+  readonly clock: VirtualClock = new VirtualClock();
   readonly controlPlane: FakeControlPlane = new FakeControlPlane(this.clock);
   readonly deps: ReturnType<typeof testDeps> = testDeps(this.controlPlane, this.clock);
   readonly #server: HttpServer;

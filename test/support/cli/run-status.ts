@@ -1,6 +1,6 @@
 /** Runs the command `status` in this process. */
 import { FatalError, exitCode } from "../../../src/base/errors.js";
-import { JumpingClock } from "./jumping-clock.js";
+import { VirtualClock } from "../virtual-clock.js";
 import { runAdmin } from "./run-admin.js";
 import { RecordedTerminal } from "./recorded-terminal.js";
 
@@ -13,7 +13,7 @@ export async function runStatus(
   const terminal = new RecordedTerminal();
   let exit: number = exitCode.clean;
   try {
-    await runAdmin(line.trim().split(" "), { clock: new JumpingClock(), terminal });
+    await runAdmin(line.trim().split(" "), { clock: VirtualClock.skippingWaits(), terminal });
   } catch (thrown) {
     if (!(thrown instanceof FatalError)) throw thrown;
     exit = thrown.exit;

@@ -114,7 +114,7 @@ export class RolloutScene {
         cluster.addNode(`n${String(n + 1)}`, { labels, equipment: { recoveryMs } }).start(),
       );
     }
-    await cluster.clock.pass(3_000);
+    await cluster.clock.advance(3_000);
     for (let n = 1; n <= layout.indicesCount; n += 1) {
       await scene.createIndex(`i${String(n)}`, layout.shardsCount, layout.replicasCount);
     }
@@ -145,7 +145,7 @@ export class RolloutScene {
     for (let version = -1, count = 0; count < 100; count += 1) {
       if (version === this.state.version && clusterHealth(this.state).status === "GREEN") return;
       ({ version } = this.state);
-      await this.cluster.clock.pass(5_000);
+      await this.cluster.clock.advance(5_000);
     }
     throw new Error("the cluster does not settle");
   }
@@ -171,7 +171,7 @@ export class RolloutScene {
   async killLeader(electionMs: number): Promise<void> {
     const { plane, clock } = this.cluster;
     plane.lose();
-    await clock.pass(electionMs);
+    await clock.advance(electionMs);
     plane.replace(this.state);
     plane.lead(true);
   }
@@ -181,7 +181,7 @@ export class RolloutScene {
   }
 
   async until(isDone: () => boolean, atMostMs = 3_600_000): Promise<void> {
-    if (!(await this.cluster.clock.passUntil(isDone, atMostMs))) throw new Error("not in time");
+    if (!(await this.cluster.clock.advanceUntil(isDone, atMostMs))) throw new Error("not in time");
   }
 
   async run(line: string, restart?: Restart): Promise<SimulatedRollout> {

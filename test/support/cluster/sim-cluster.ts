@@ -27,7 +27,7 @@ import {
   type BudgetedPlane,
 } from "./budgeted.js";
 import { mustMakeLine } from "../log-lines.js";
-import { ManualClock } from "../api/manual-clock.js";
+import { VirtualClock } from "../virtual-clock.js";
 import { FakeTransport } from "./fake-transport.js";
 import { Lane } from "./lane.js";
 import { MemoryNetwork } from "./network.js";
@@ -61,7 +61,7 @@ const patienceMs = 60_000;
 
 /** See the file comment. */
 export class SimCluster {
-  readonly clock: ManualClock = new ManualClock();
+  readonly clock: VirtualClock = new VirtualClock();
   readonly network: MemoryNetwork = new MemoryNetwork();
   /** What the disk of a place says is free; absent = plenty. */
   readonly freeBytes: Map<number, number> = new Map<number, number>();
@@ -359,7 +359,7 @@ export class SimCluster {
     this.#lastTurnMs = realMs;
     if (this.#creditMs >= 1) {
       this.#creditMs -= 1;
-      this.clock.advance(1);
+      this.clock.advanceSync(1);
     }
     await new Promise((resolve) => {
       setImmediate(resolve);

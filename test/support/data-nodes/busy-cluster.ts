@@ -78,7 +78,7 @@ export class BusyCluster {
   /** Lets the first moves end, and makes them and the indices older than an hour. */
   async age(): Promise<void> {
     await this.pass(10_000);
-    this.harness.clock.wallAheadMs += 2 * hourMs;
+    this.harness.clock.wallOffsetMs += 2 * hourMs;
     this.#sinceSeq = this.harness.plane.cluster.state.lastMoveSeq;
   }
 

@@ -28,7 +28,7 @@ import { FakeDataNode } from "./fake-data-node.js";
 
 /** See the file comment. */
 export class LeaderFixture {
-  readonly clock: VirtualClock = new VirtualClock();
+  readonly clock: VirtualClock = VirtualClock.repeatable(1_000_000);
   readonly plane: FakeControlPlane = new FakeControlPlane();
   readonly controller: Controller;
   readonly #nodes = new Map<string, FakeDataNode>();

@@ -35,7 +35,6 @@ import { indexCreate } from "../state/commands.js";
 import type { Decision } from "../state/state-fixture.js";
 import { MemoryFiles } from "./memory-files.js";
 import type { NetworkCall, NodeNetwork } from "./node-network.js";
-import { PausableClock } from "./pausable-clock.js";
 import {
   createSimulatedNode,
   type ReachableNode,
@@ -43,7 +42,7 @@ import {
   type SimulatedMachine,
   type SimulatedNode,
 } from "./simulated-node.js";
-import { VirtualTime } from "./virtual-time.js";
+import { VirtualClock } from "../virtual-clock.js";
 
 export const masterAddress = "10.0.0.1:9301";
 const writeDeadlineMs = 15_000;
@@ -71,9 +70,7 @@ export interface Beginning {
 
 /** See the file comment. */
 export class DevNodeCluster {
-  readonly clock: VirtualTime = new VirtualTime();
-  /** The clock of the controller. While it is paused, the leader receives no message either. */
-  readonly leaderClock: PausableClock = new PausableClock(this.clock);
+  readonly clock: VirtualClock = VirtualClock.repeatable();
   readonly random: Random;
   readonly plane: FakeControlPlane = new FakeControlPlane();
   readonly controller: Controller;
@@ -104,23 +101,24 @@ export class DevNodeCluster {
       return `id${String(this.#ids.count)}`.padEnd(22, "-");
     };
     const network = this.networkOf("master");
+    const leaderClock = this.clock.pausable;
     this.controller = createController(
       { electionTimeoutMs: 1_000 },
       {
         controlPlane: this.plane,
-        clock: this.leaderClock,
+        clock: leaderClock,
         random: createRandom(seed + 1),
         log: logger,
         onOrderFinished: () => undefined,
         newId,
         dialDataNode: (address) =>
-          createNetworkDataNodeClient(address, { network, clock: this.leaderClock }),
+          createNetworkDataNodeClient(address, { network, clock: leaderClock }),
         startPlanner: () =>
           new InlinePlanner((callback) => {
-            this.leaderClock.after(0, callback);
+            leaderClock.after(0, callback);
           }),
         defer: (callback) => {
-          this.leaderClock.after(0, callback);
+          leaderClock.after(0, callback);
         },
       },
     );
@@ -152,7 +150,7 @@ export class DevNodeCluster {
     cluster.plane.lead(true);
     const starts: Promise<void>[] = [];
     for (let n = 1; n <= count; n += 1) starts.push(cluster.addNode(`n${String(n)}`).start());
-    await cluster.clock.pass(2_000);
+    await cluster.clock.advance(2_000);
     await Promise.all(starts);
     return cluster;
   }
@@ -251,6 +249,11 @@ export class DevNodeCluster {
     return begins;
   }
 
+  /** The timers of the controller wait, and the leader receives no message. */
+  pauseLeader(lastsMs: number): void {
+    this.clock.pause(lastsMs);
+  }
+
   /** All nodes that run try to register with the master that comes back. */
   #arrived(): ArrivedNode[] {
     const capabilities = ["fencing", "peer_recovery"] as const;
@@ -273,7 +276,7 @@ export class DevNodeCluster {
 
   /** Lets time pass until every copy of the index is started and its primary takes writes. */
   untilComplete(name: string, atMostMs = 60_000): Promise<boolean> {
-    return this.clock.passUntil(() => {
+    return this.clock.advanceUntil(() => {
       const index = this.plane.cluster.state.indices.get(name);
       return (
         this.isComplete(name) && (index?.shards.every((one) => this.takesWrites(one)) ?? false)
@@ -453,7 +456,7 @@ export class DevNodeCluster {
     });
     const isLost = this.random.below(1000) < lostOf1000;
     if (isLost || this.cuts.has(way)) await new Promise<never>(() => undefined);
-    if (this.leaderClock.isPaused && way.endsWith(" master")) await this.leaderClock.untilResumed();
+    if (this.clock.isPaused && way.endsWith(" master")) await this.clock.untilResumed();
   }
 
   async #propose(command: Parameters<FakeControlPlane["propose"]>[0]): Promise<void> {

@@ -9,7 +9,7 @@ export async function writeDocument(
   body = `body of ${id}`,
 ): Promise<boolean> {
   const written = cluster.write(indexName, 0, { id, body });
-  await cluster.clock.passUntil(() => cluster.writesUnderWay === 0, 30_000);
+  await cluster.clock.advanceUntil(() => cluster.writesUnderWay === 0, 30_000);
   return written;
 }
 

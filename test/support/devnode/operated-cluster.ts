@@ -34,13 +34,13 @@ export class OperatedCluster {
     for (let n = 1; n <= nodesCount; n += 1) {
       inBackground(cluster.addNode(`n${String(n)}`, machine).start());
     }
-    await cluster.clock.pass(3_000);
+    await cluster.clock.advance(3_000);
     return operated;
   }
 
   async addNode(nodeId: string, machine: SimulatedMachine = {}): Promise<void> {
     inBackground(this.cluster.addNode(nodeId, machine).start());
-    await this.cluster.clock.pass(2_000);
+    await this.cluster.clock.advance(2_000);
   }
 
   get state(): ClusterState {
@@ -54,7 +54,7 @@ export class OperatedCluster {
     const openAtMs = clock.monotonicMs() + openingMs;
     reportAsOpening(node, () => clock.monotonicMs() < openAtMs);
     inBackground(node.start());
-    await clock.pass(5_000);
+    await clock.advance(5_000);
   }
 
   stopNode(nodeId: string): Promise<void> {
@@ -69,7 +69,7 @@ export class OperatedCluster {
   /** Also waits until the nodes have reported their shards. */
   async restore(backup: ClusterState): Promise<void> {
     await this.finish(this.cluster.restore(backup), 400_000);
-    await this.cluster.clock.pass(15_000);
+    await this.cluster.clock.advance(15_000);
   }
 
   admin(line: string): ReturnType<typeof runSimulatedAdmin> {
@@ -120,7 +120,8 @@ export class OperatedCluster {
       hasEnded = true;
     };
     work.then(end, end);
-    if (!(await this.cluster.clock.passUntil(() => hasEnded, atMostMs))) throw new Error("no end");
+    if (!(await this.cluster.clock.advanceUntil(() => hasEnded, atMostMs)))
+      throw new Error("no end");
     return work;
   }
 }

@@ -57,9 +57,9 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
   const storm = new Storm(cluster, options);
   storm.begin();
   const { backupAtMs, stormMs } = options;
-  await cluster.clock.pass(backupAtMs ?? 0);
+  await cluster.clock.advance(backupAtMs ?? 0);
   const backup = cluster.plane.cluster.state;
-  await cluster.clock.pass(stormMs - (backupAtMs ?? 0));
+  await cluster.clock.advance(stormMs - (backupAtMs ?? 0));
   storm.end();
   if (backupAtMs !== undefined) {
     const restoring = cluster.restore(backup);
@@ -68,13 +68,13 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
       () => (isRestored = true),
       () => (isRestored = true),
     );
-    await cluster.clock.passUntil(() => isRestored, healMsMax);
+    await cluster.clock.advanceUntil(() => isRestored, healMsMax);
     await restoring;
   }
   // What only an operator can decide stays open after a restore.
   const mayBeOpen = backupAtMs === undefined ? (): boolean => false : isUndecided;
-  const complete = await cluster.clock.passUntil(() => isSettled(cluster, mayBeOpen), healMsMax);
-  await cluster.clock.passUntil(() => cluster.writesUnderWay === 0, 30_000);
+  const complete = await cluster.clock.advanceUntil(() => isSettled(cluster, mayBeOpen), healMsMax);
+  await cluster.clock.advanceUntil(() => cluster.writesUnderWay === 0, 30_000);
   const violations = [
     ...storm.violations,
     ...cluster.losses(indexName),

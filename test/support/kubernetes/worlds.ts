@@ -8,7 +8,7 @@ import { KubeClient } from "../../../src/kubernetes/client/client.js";
 import type { KubeApi } from "../../../src/kubernetes/client/types.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import type { Lane } from "../cluster/lane.js";
-import { VirtualTime } from "../devnode/virtual-time.js";
+import { VirtualClock } from "../virtual-clock.js";
 import { Link } from "./link.js";
 import { ModelClient } from "./model-client.js";
 import { ModelServer } from "./model-server.js";
@@ -49,7 +49,7 @@ const patienceMs = 120_000;
 
 /** With the model. */
 export class ModelWorld implements KubernetesWorld {
-  readonly clock: VirtualTime = new VirtualTime();
+  readonly clock: VirtualClock = VirtualClock.repeatable();
   readonly server: ModelServer;
   /** One for each process that was started, oldest first. */
   readonly clients: ModelClient[] = [];
@@ -75,11 +75,11 @@ export class ModelWorld implements KubernetesWorld {
   }
 
   async until(what: string, probe: () => boolean): Promise<void> {
-    if (!(await this.clock.passUntil(probe, patienceMs))) throw new Error(`never: ${what}`);
+    if (!(await this.clock.advanceUntil(probe, patienceMs))) throw new Error(`never: ${what}`);
   }
 
   pass(ms: number): Promise<void> {
-    return this.clock.pass(ms);
+    return this.clock.advance(ms);
   }
 }
 

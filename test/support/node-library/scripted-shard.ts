@@ -50,7 +50,7 @@ export class ScriptedShard {
     await cluster.plane.propose(upgrade, { deadlineMs: undefined, origin: "test" });
     const shard = new ScriptedShard(cluster, nodesCount, { ...defaultTuning, ...tuning });
     for (const node of shard.nodes) shard.start(node);
-    await cluster.clock.pass(1000);
+    await cluster.clock.advance(1000);
     await cluster.createIndex("books", 1, nodesCount - 1);
     await shard.untilComplete();
     return shard;
@@ -78,7 +78,7 @@ export class ScriptedShard {
   }
 
   async until(holds: () => boolean): Promise<void> {
-    assert(await this.cluster.clock.passUntil(holds, 300_000), `in time: ${String(holds)}`);
+    assert(await this.cluster.clock.advanceUntil(holds, 300_000), `in time: ${String(holds)}`);
   }
 
   untilComplete(): Promise<void> {

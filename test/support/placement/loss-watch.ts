@@ -11,7 +11,7 @@ import { FakeControlPlane } from "../data-nodes/fake-control-plane.js";
 export const hourMs = 3_600_000;
 
 export class LossWatch {
-  readonly clock: VirtualClock = new VirtualClock();
+  readonly clock: VirtualClock = VirtualClock.repeatable(1_000_000);
   readonly plane: FakeControlPlane = new FakeControlPlane();
   readonly checks: LossChecks;
   readonly errors: unknown[] = [];

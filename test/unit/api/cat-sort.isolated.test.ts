@@ -6,7 +6,7 @@ import type { PlainText, ReadRequest } from "../../../src/api/http/route.js";
 import { Slicer } from "../../../src/api/grpc/slicer.js";
 import { HttpWrites } from "../../support/api/http-writes.js";
 import { indexCreate } from "../../support/state/commands.js";
-import { TickingClock } from "../../support/api/ticking-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 /** Sorts rows with these values by the given keys, and returns the names of the rows. */
 async function order(rows: Readonly<Record<string, readonly Cell[]>>, s: string): Promise<string> {
@@ -22,7 +22,7 @@ async function order(rows: Readonly<Record<string, readonly Cell[]>>, s: string)
         }),
       ),
   };
-  const request = { query: { s }, format: undefined, slicer: new Slicer(new TickingClock()) };
+  const request = { query: { s }, format: undefined, slicer: new Slicer(new VirtualClock()) };
   const body = await tableBody(table, request as unknown as ReadRequest, {} as never);
   return [...(body as PlainText).pieces].join("").trim().split("\n").join(" ");
 }

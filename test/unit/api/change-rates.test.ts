@@ -9,7 +9,7 @@ import {
 import { TokenBuckets } from "../../../src/base/token-buckets.js";
 import { ChangeRates } from "../../../src/api/admission.js";
 import { changesPerCaller } from "../../../src/api/limits.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 const ann = certifiedCaller({ role: "operator", name: "ann" });
 const ben = certifiedCaller({ role: "operator", name: "ben" });
@@ -18,7 +18,7 @@ const here = { remoteAddress: "10.0.0.1" };
 const elsewhere = { remoteAddress: "10.0.0.2" };
 
 it("refuses the one who asks for too many, says when to come again, and lets it come", () => {
-  const clock = new ManualClock();
+  const clock = new VirtualClock();
   const rates = new ChangeRates(clock);
   const ask = (caller: typeof ann, permission: Permission = "index", from = here): unknown =>
     rates.refusalOf(caller, permission, from);
@@ -32,13 +32,13 @@ it("refuses the one who asks for too many, says when to come again, and lets it 
   for (const permission of ["read", "node", "metrics", "open"] as const) {
     expect(ask(ann, permission)).toBeUndefined();
   }
-  clock.advance(1000);
+  clock.advanceSync(1000);
   for (let n = 0; n < changesPerCaller.perSecond; n += 1) expect(ask(ann)).toBeUndefined();
   expect(ask(ann)).toBeDefined();
 });
 
 it("tells callers without a name by their hosts", () => {
-  const rates = new ChangeRates(new ManualClock());
+  const rates = new ChangeRates(new VirtualClock());
   for (let n = 0; n < changesPerCaller.burst; n += 1) rates.refusalOf(somebody, "index", here);
   expect(rates.refusalOf(somebody, "index", here)).toBeDefined();
   expect(rates.refusalOf(somebody, "index", elsewhere)).toBeUndefined();

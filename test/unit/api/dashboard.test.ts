@@ -21,10 +21,10 @@ import { AllocationScene } from "../../support/api/allocation-scene.js";
 import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
 import { silentMembers, testDeps } from "../../support/api/grpc-harness.js";
-import { TickingClock } from "../../support/api/ticking-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { indexCreate, intentSet } from "../../support/state/commands.js";
 
-let clock: TickingClock;
+let clock: VirtualClock;
 let controlPlane: FakeControlPlane;
 let scene: AllocationScene;
 let deps: ReturnType<typeof testDeps>;
@@ -32,7 +32,7 @@ let server: HttpServer;
 let port: number;
 
 beforeEach(async () => {
-  clock = new TickingClock();
+  clock = new VirtualClock();
   controlPlane = new FakeControlPlane(clock);
   scene = new AllocationScene(controlPlane);
   deps = testDeps(controlPlane, clock);
@@ -154,7 +154,7 @@ describe("the overview", () => {
       changes: { "cluster.routing.allocation.enable": "none" },
     });
     // What was just looked at is not looked at again.
-    clock.advance(3_000);
+    clock.advanceSync(3_000);
     const { health, heading, findings, shards } = await get<Overview>(
       `overview?after=${before.tag}`,
     );

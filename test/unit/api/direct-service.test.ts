@@ -5,9 +5,9 @@ import { beforeEach, describe, expect, it } from "vitest";
 import { createDirectService, type DirectCall } from "../../support/api/direct-service.js";
 import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
-let clock: ManualClock;
+let clock: VirtualClock;
 let plane: FakeControlPlane;
 let deps: ReturnType<typeof testDeps>;
 let forwarded: unknown[];
@@ -16,7 +16,7 @@ let caller: { peerAddress: string; signal: AbortSignal };
 let leaderPlane: FakeControlPlane;
 
 beforeEach(() => {
-  clock = new ManualClock();
+  clock = new VirtualClock();
   plane = new FakeControlPlane(clock);
   deps = testDeps(plane, clock);
   forwarded = [];
@@ -69,7 +69,7 @@ describe("the service without gRPC", () => {
     const write = call("DeleteIndex", { index_name: "x" }, { ...caller, deadlineMs: 3_000 });
     const outcome = expect(write).rejects.toMatchObject({ code: status.FAILED_PRECONDITION });
     await plane.someoneWaits();
-    clock.advance(3_000);
+    clock.advanceSync(3_000);
     await outcome;
   });
 

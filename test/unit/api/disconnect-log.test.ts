@@ -4,17 +4,17 @@ import { describe, expect, it } from "vitest";
 import { DisconnectLog } from "../../../src/api/grpc/server.js";
 import { disconnectHostsMax, disconnectLogMs } from "../../../src/api/limits.js";
 import { FakeLog } from "../../support/api/grpc-harness.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 describe("the log of disconnected clients", () => {
   it("has a line of each host now and then, with how often it was", () => {
     const log = new FakeLog();
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const disconnects = new DisconnectLog({ log, clock });
     disconnects.add("10.0.0.1:5000", "this is not HTTP/2");
     disconnects.add("10.0.0.1:5001", "this is not HTTP/2");
     disconnects.add("10.0.0.2:5000", "too many RST_STREAM frames");
-    clock.advance(disconnectLogMs);
+    clock.advanceSync(disconnectLogMs);
     disconnects.add("10.0.0.1:5002", "this is not HTTP/2");
     expect(log.lines.map(({ fields }) => fields)).toEqual([
       expect.objectContaining({ peer: "10.0.0.1:5000", count: 1 }),
@@ -25,7 +25,7 @@ describe("the log of disconnected clients", () => {
 
   it("remembers a bounded number of hosts, the newest", () => {
     const log = new FakeLog();
-    const disconnects = new DisconnectLog({ log, clock: new ManualClock() });
+    const disconnects = new DisconnectLog({ log, clock: new VirtualClock() });
     for (let n = 0; n <= disconnectHostsMax; n += 1) disconnects.add(`host-${String(n)}:1`, "x");
     const { length } = log.lines;
     disconnects.add(`host-${String(disconnectHostsMax)}:2`, "x");

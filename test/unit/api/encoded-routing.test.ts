@@ -8,7 +8,7 @@ import { assertDefined } from "../../../src/base/assert.js";
 import { messages } from "../../../src/net/protocol/load.js";
 import { apply } from "../../../src/state/commands.js";
 import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { indexCreate } from "../../support/state/commands.js";
 
 const copiesPerStepCountMax = 300;
@@ -27,7 +27,7 @@ describe.each([
   [1024, 0],
   [100, 32],
 ])("an index with %i shards and %i replicas", (numberOfShards, numberOfReplicas) => {
-  const before = new FakeControlPlane(new ManualClock()).state;
+  const before = new FakeControlPlane(new VirtualClock()).state;
   const command = indexCreate("wide", { numberOfShards, numberOfReplicas });
   const { state, changes } = apply(before, command, { nowMs: 1, epoch: 1, uuid: "u".repeat(22) });
   const record = assertDefined(state.indices.get("wide"), "the index was created");

@@ -2,10 +2,10 @@ import { expect, it } from "vitest";
 
 import { explainShard } from "../../../src/api/grpc/explain-shard.js";
 import { stuckIndex, stuckWorld } from "../../support/placement/stuck-situations.js";
-import { TickingClock } from "../../support/api/ticking-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 it("looks for advice between other work", async () => {
-  const clock = new TickingClock();
+  const clock = new VirtualClock();
   const leaderQueries = { reportedCopies: () => undefined };
   clock.ticks = true;
   const worlds = Array.from({ length: 20 }, (_, seed) => stuckWorld(seed));

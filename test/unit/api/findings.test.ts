@@ -10,7 +10,7 @@ import { StartTimes } from "../../../src/api/findings/monitor.js";
 import { indexCreate } from "../../support/state/commands.js";
 import { AllocationScene } from "../../support/api/allocation-scene.js";
 import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 const dayMs = 86_400_000;
 /** The clock that stamps commands starts here. */
@@ -22,7 +22,7 @@ let scene: AllocationScene;
 
 beforeEach(() => {
   elapsedMs = 1_000;
-  controlPlane = new FakeControlPlane(new ManualClock());
+  controlPlane = new FakeControlPlane(new VirtualClock());
   scene = new AllocationScene(controlPlane);
 });
 

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { createHttpServer, type HttpServer } from "../../../src/api/http/server.js";
 import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
-import { TickingClock } from "../../support/api/ticking-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { indexCreate } from "../../support/state/commands.js";
 
 const coordinationUrl = "http://search.example.org:9200";
@@ -15,7 +15,7 @@ let server: HttpServer;
 let port: number;
 
 beforeEach(async () => {
-  const clock = new TickingClock();
+  const clock = new VirtualClock();
   controlPlane = new FakeControlPlane(clock);
   const options = { host: "127.0.0.1", port: 0, coordinationUrl };
   server = createHttpServer(options, testDeps(controlPlane, clock));

@@ -12,7 +12,7 @@ import type { Command } from "../../../src/state/commands.js";
 import type { ShardRef } from "../../../src/state/model.js";
 import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
-import { TickingClock } from "../../support/api/ticking-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import {
   aliasAdd,
   indexAliases,
@@ -22,13 +22,13 @@ import {
 } from "../../support/state/commands.js";
 
 let controlPlane: FakeControlPlane;
-let clock: TickingClock;
+let clock: VirtualClock;
 let deps: ReturnType<typeof testDeps>;
 let server: HttpServer;
 let port: number;
 
 beforeEach(async () => {
-  clock = new TickingClock();
+  clock = new VirtualClock();
   controlPlane = new FakeControlPlane(clock);
   deps = testDeps(controlPlane, clock);
   server = createHttpServer({ host: "127.0.0.1", port: 0 }, deps);
@@ -245,7 +245,7 @@ describe("/metrics", () => {
 
   it("counts how long there was no leader", async () => {
     controlPlane.setLeader({ ...controlPlane.leaderView, nodeId: "" });
-    clock.advance(700);
+    clock.advanceSync(700);
     controlPlane.setLeader({ ...controlPlane.leaderView, nodeId: "master-2", epoch: 2 });
     const { text } = await get("/metrics");
     expect(text).toContain("quidditch_raft_leader_election_duration_seconds_sum 0.7");
@@ -259,7 +259,7 @@ describe("/metrics", () => {
     };
     const create = (first: number, count: number): void => {
       for (let n = first; n < first + count; n += 1) {
-        clock.advance(1);
+        clock.advanceSync(1);
         controlPlane.accept(indexCreate(`i${String(n)}`));
       }
     };
@@ -375,7 +375,7 @@ describe("/_cluster/health", () => {
   it("waits for a status, and says when it came too late", async () => {
     const late = get("/_cluster/health?wait_for_status=green&timeout=5s");
     while (controlPlane.watchCount === 0) await turn();
-    clock.advance(5_000);
+    clock.advanceSync(5_000);
     expect(await late).toMatchObject({ status: 408, json: { timed_out: true, status: "yellow" } });
     const waiting = get("/_cluster/health?wait_for_status=green&timeout=5s");
     while (controlPlane.watchCount === 0) await turn();
@@ -460,7 +460,7 @@ describe("/_cluster/health", () => {
     async (wish) => {
       const late = get(`/_cluster/health/never?${wish}&timeout=5s&level=indices`);
       while (controlPlane.watchCount === 0) await turn();
-      clock.advance(5_000);
+      clock.advanceSync(5_000);
       expect(await late).toMatchObject({
         status: 408,
         json: { timed_out: true, status: "red", active_shards: 0, indices: {} },
@@ -477,7 +477,7 @@ describe("/_cluster/health", () => {
     controlPlane.accept({ kind: "index.delete", name: "logs-2" });
     controlPlane.accept(nodeRegister("n2"));
     expect(await found).toMatchObject({ status: 200 });
-    clock.advance(5_000);
+    clock.advanceSync(5_000);
     expect(await named).toMatchObject({ status: 408, json: { status: "red" } });
   });
 
@@ -509,7 +509,7 @@ describe("/_cluster/health", () => {
     controlPlane.hasLeader = false;
     const waiting = get("/_cluster/health?timeout=1s");
     await controlPlane.someoneWaits();
-    clock.advance(1_000);
+    clock.advanceSync(1_000);
     const type = "cluster_manager_not_discovered_exception";
     expect(await waiting).toMatchObject({ status: 503, json: { error: { type } } });
     const later = await get("/_cluster/health?local=true");

@@ -2,14 +2,14 @@ import { beforeEach, expect, it } from "vitest";
 
 import { TextCache } from "../../../src/api/http/text-cache.js";
 import { keptTextsLengthMax, textsKeptMs } from "../../../src/api/limits.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
-let clock: ManualClock;
+let clock: VirtualClock;
 let texts: TextCache;
 let madeCount: number;
 
 beforeEach(() => {
-  clock = new ManualClock();
+  clock = new VirtualClock();
   texts = new TextCache(clock);
   madeCount = 0;
 });
@@ -35,7 +35,7 @@ it("drops what nobody asks for, and keeps what somebody does", () => {
   ask("used", [record]);
   ask("unused", [record]);
   for (let look = 0; look < 3; look += 1) {
-    clock.advance(textsKeptMs);
+    clock.advanceSync(textsKeptMs);
     ask("used", [record]);
   }
   expect(madeCount).toBe(2);

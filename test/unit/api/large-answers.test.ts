@@ -7,19 +7,19 @@ import { LargeAnswers } from "../../../src/api/grpc/large-answers.js";
 import { answerUnreadMaxMs, largeAnswerBytes } from "../../../src/api/limits.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { largeState } from "../../support/api/large-state.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 const megabyte = 1024 * 1024;
 const large = Buffer.alloc(3 * megabyte);
 
-let clock: ManualClock;
+let clock: VirtualClock;
 let answers: LargeAnswers;
 let cut: string[];
 /** Whose answers went, in order. */
 let gone: string[];
 
 beforeEach(() => {
-  [clock, cut, gone] = [new ManualClock(), [], []];
+  [clock, cut, gone] = [new VirtualClock(), [], []];
   answers = new LargeAnswers(clock, (peer) => cut.push(peer));
 });
 
@@ -83,10 +83,10 @@ describe("large answers", () => {
   it("cost a connection its life that does not read them", async () => {
     const [slow] = [answer("slow"), answer("dead")];
     for (let n = 0; n < 5; n += 1) await turn();
-    clock.advance(answerUnreadMaxMs - 1);
+    clock.advanceSync(answerUnreadMaxMs - 1);
     slow();
     expect(cut).toEqual([]);
-    clock.advance(1);
+    clock.advanceSync(1);
     expect(cut).toEqual(["dead"]);
   });
 });
@@ -136,7 +136,7 @@ describe("a client that does not read", () => {
       expect(Object.keys(routing?.indices ?? {})).toHaveLength(500);
     }
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(60 * megabyte);
-    harness.clock.advance(answerUnreadMaxMs);
+    harness.clock.advanceSync(answerUnreadMaxMs);
     await closed;
   });
 });

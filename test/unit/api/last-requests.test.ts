@@ -8,16 +8,16 @@ import { beforeEach, expect, it, onTestFinished } from "vitest";
 import { createHttpServer, type HttpServer } from "../../../src/api/http/server.js";
 import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
-import { TickingClock } from "../../support/api/ticking-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 let server: HttpServer;
 let port: number;
 let agent: Agent;
-let clock: TickingClock;
+let clock: VirtualClock;
 let controlPlane: FakeControlPlane;
 
 beforeEach(async () => {
-  clock = new TickingClock();
+  clock = new VirtualClock();
   controlPlane = new FakeControlPlane(clock);
   const deps = testDeps(controlPlane, clock);
   server = createHttpServer({ host: "127.0.0.1", port: 0 }, deps);
@@ -64,7 +64,7 @@ it("are answered if they began before the stop", async () => {
   await controlPlane.someoneWaits();
   const stopped = server.stop(5000);
   await once(idle, "close");
-  clock.advance(60_000);
+  clock.advanceSync(60_000);
   expect((await slow).status).toBe(503);
   await stopped;
 });

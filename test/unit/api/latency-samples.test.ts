@@ -5,7 +5,7 @@ import { LatencySamples, quantileMs } from "../../../src/api/http/dashboard/late
 import { samplesKeptCount } from "../../../src/api/http/dashboard/limits.js";
 import { createMetrics } from "../../../src/api/metrics.js";
 import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { nodeRegister } from "../../support/state/commands.js";
 
 it.each([
@@ -40,12 +40,12 @@ it.each([
 });
 
 it("notes each interval by itself, and forgets the oldest", async () => {
-  const clock = new ManualClock();
+  const clock = new VirtualClock();
   const metrics = createMetrics();
   const controlPlane = new FakeControlPlane(clock);
   const samples = new LatencySamples({ clock, metrics, controlPlane });
   const wait = async (): Promise<void> => {
-    clock.advance(5_000);
+    clock.advanceSync(5_000);
     for (let turn = 0; turn < 20; turn += 1) await Promise.resolve();
   };
   samples.start();

@@ -9,10 +9,10 @@ import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
 import { indexCreate } from "../../support/state/commands.js";
 import { wire } from "../../../src/net/protocol/load.js";
-import { TickingClock } from "../../support/api/ticking-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 it("returns complete messages, and the errors that a client would get", async () => {
-  const clock = new TickingClock();
+  const clock = new VirtualClock();
   const controlPlane = new FakeControlPlane(clock);
   const api = new LocalApi(testDeps(controlPlane, clock));
   const context: CallContext = {

@@ -11,10 +11,10 @@ import { respondToErrors } from "../../../src/api/http/errors.js";
 import { LongResponses } from "../../../src/api/http/long-responses.js";
 import { FakeLog } from "../../support/api/grpc-harness.js";
 import { eventually } from "../../support/processes.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 let app: FastifyInstance;
-let clock: ManualClock;
+let clock: VirtualClock;
 let url: string;
 let arrivedCount: number;
 
@@ -27,7 +27,7 @@ function* endless(): Generator<string, never> {
 }
 
 beforeEach(async () => {
-  clock = new ManualClock();
+  clock = new VirtualClock();
   const answers = new LongResponses(clock);
   app = fastify({ forceCloseConnections: true });
   respondToErrors(app, new FakeLog());
@@ -49,7 +49,7 @@ it("ends answers that nobody takes, so that those who wait have their turn", asy
   expect(slow.map(({ status }) => status)).toEqual(slow.map(() => 200));
   const next = fetch(url);
   await arrived(longAnswersMax + 1);
-  clock.advance(longAnswerMs);
+  clock.advanceSync(longAnswerMs);
   for (const answer of slow) await expect(answer.text()).rejects.toThrow();
   expect((await next).status).toBe(200);
   await (await next).body?.cancel();

@@ -4,7 +4,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { createHttpServer } from "../../../src/api/http/server.js";
 import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
-import { TickingClock } from "../../support/api/ticking-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { createIndex } from "../../support/data-nodes/pictures.js";
 import { nodeOffline } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
@@ -18,7 +18,7 @@ it("health and explain show the delay after a mass loss", async () => {
     cluster.start("logs", slot);
   }
   for (const nodeId of ["n3", "n4"]) cluster.ok(nodeOffline(nodeId));
-  const clock = new TickingClock();
+  const clock = new VirtualClock();
   const controlPlane = new FakeControlPlane(clock);
   controlPlane.state = cluster.state;
   const server = createHttpServer({ host: "127.0.0.1", port: 0 }, testDeps(controlPlane, clock));

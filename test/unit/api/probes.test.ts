@@ -5,16 +5,16 @@ import type { MemberStatus } from "../../../src/api/deps.js";
 import { checksOf } from "../../../src/api/http/routes/probes.js";
 import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 function reasons(controlPlane: FakeControlPlane, status: Partial<MemberStatus>): string[] {
-  const member = { ...testDeps(controlPlane, new ManualClock()).memberStatus(), ...status };
+  const member = { ...testDeps(controlPlane, new VirtualClock()).memberStatus(), ...status };
   const checks = Object.values(checksOf(controlPlane, member, false));
   return checks.flatMap(({ reason }) => (reason === "" ? [] : [reason]));
 }
 
 it("a member without a leader says what keeps it from having one", () => {
-  const controlPlane = new FakeControlPlane(new ManualClock());
+  const controlPlane = new FakeControlPlane(new VirtualClock());
   expect(reasons(controlPlane, {})).toEqual([]);
   controlPlane.leaderView = { ...controlPlane.leaderView, nodeId: "", isSelf: false };
   expect(reasons(controlPlane, {})).toEqual(["no leader is known"]);

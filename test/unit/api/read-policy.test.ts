@@ -3,11 +3,11 @@ import { describe, expect, it } from "vitest";
 
 import { Reader } from "../../../src/api/read-policy.js";
 import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 /** Its timers fire a little early, as those of an event loop with a cached time do. */
-class HastyClock extends ManualClock {
-  override after(delayMs: number, callback: () => void): ReturnType<ManualClock["after"]> {
+class HastyClock extends VirtualClock {
+  override after(delayMs: number, callback: () => void): ReturnType<VirtualClock["after"]> {
     return super.after(delayMs - 12, callback);
   }
 }
@@ -20,7 +20,7 @@ describe("a default read without a leader", () => {
     const reader = new Reader({ controlPlane, clock }, () => undefined);
     const read = reader.read("default", { deadlineMs: 8_000 });
     await controlPlane.someoneWaits();
-    clock.advance(1_990);
+    clock.advanceSync(1_990);
     await expect(read).resolves.toMatchObject({ stale: true });
   });
 });

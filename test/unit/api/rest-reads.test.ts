@@ -6,10 +6,10 @@ import { AllocationScene } from "../../support/api/allocation-scene.js";
 import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
 import { startPrimary } from "../../support/api/start-primary.js";
-import { TickingClock } from "../../support/api/ticking-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { aliasAdd, indexAliases, indexCreate, nodeRegister } from "../../support/state/commands.js";
 
-let clock: TickingClock;
+let clock: VirtualClock;
 let controlPlane: FakeControlPlane;
 let server: HttpServer;
 let port: number;
@@ -36,7 +36,7 @@ async function post(path: string, body: unknown): Promise<Got> {
 }
 
 beforeEach(async () => {
-  clock = new TickingClock();
+  clock = new VirtualClock();
   controlPlane = new FakeControlPlane(clock);
   const deps = testDeps(controlPlane, clock);
   server = createHttpServer({ host: "127.0.0.1", port: 0 }, deps);
@@ -172,7 +172,7 @@ describe("the health of a pattern", () => {
     controlPlane.accept(indexCreate("new-1"));
     await untilWaiting();
     startPrimary(controlPlane, "new-1");
-    clock.advance(5_000);
+    clock.advanceSync(5_000);
     expect(await waiting).toMatchObject({ status: 200, json: { timed_out: false } });
   });
 
@@ -181,7 +181,7 @@ describe("the health of a pattern", () => {
     const waiting = ask("/_cluster/health/new-*?wait_for_active_shards=1&timeout=5s");
     await untilWaiting();
     controlPlane.accept(indexAliases(aliasAdd("logs", "new-1")));
-    clock.advance(5_000);
+    clock.advanceSync(5_000);
     expect(await waiting).toMatchObject({ status: 200, json: { active_shards: 1 } });
   });
 

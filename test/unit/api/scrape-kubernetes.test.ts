@@ -6,7 +6,7 @@ import { exposeCluster } from "../../../src/api/cluster-gauges.js";
 import type { KubernetesFigures, ServerDeps } from "../../../src/api/deps.js";
 import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 const figures: KubernetesFigures = {
   epoch: 4,
@@ -24,7 +24,7 @@ async function samples(
   prefix: string,
   own: Pick<ServerDeps, "raftStatus" | "kubernetesFigures">,
 ): Promise<string[]> {
-  const clock = new ManualClock();
+  const clock = new VirtualClock();
   const deps = testDeps(new FakeControlPlane(clock), clock);
   Reflect.deleteProperty(deps, "raftStatus");
   const metrics = createMetrics();

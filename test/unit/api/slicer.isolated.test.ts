@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
 
 import { prioritizeWrite, Slicer } from "../../../src/api/grpc/slicer.js";
-import { TickingClock } from "../../support/api/ticking-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 it("gives one task a slice in each turn of the event loop, in order", async () => {
-  const clock = new TickingClock();
+  const clock = new VirtualClock();
   clock.ticks = true;
   const slices: string[] = [];
   let turn = 0;
@@ -27,7 +27,7 @@ it("gives one task a slice in each turn of the event loop, in order", async () =
 });
 
 it("lets short work overtake long work, which goes on all the same", async () => {
-  const clock = new TickingClock();
+  const clock = new VirtualClock();
   clock.ticks = true;
   const ended: string[] = [];
   const work = async (name: string, slicesCount: number): Promise<void> => {
@@ -49,7 +49,7 @@ it("lets short work overtake long work, which goes on all the same", async () =>
 });
 
 it("lets few begin in one turn, however many ask at once", async () => {
-  const clock = new TickingClock();
+  const clock = new VirtualClock();
   clock.ticks = true;
   const countsByTurn = new Map<number, number>();
   let turn = 0;
@@ -71,7 +71,7 @@ it("lets few begin in one turn, however many ask at once", async () => {
 });
 
 it("rests between two slices while changes are made", async () => {
-  const clock = new TickingClock();
+  const clock = new VirtualClock();
   clock.ticks = true;
   let turnsCount = 0;
   let isOver = false;

@@ -9,7 +9,7 @@ import { createHttpServer, type HttpServer } from "../../../src/api/http/server.
 import { surfacesState } from "../../bench/surfaces/large-state.js";
 import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
-import { TickingClock } from "../../support/api/ticking-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 const nodesCount = 100;
 /** Old or new, the way there and back takes some turns. */
@@ -17,7 +17,7 @@ const turnsCountMin = 40;
 
 let server: HttpServer;
 let url: string;
-const clock = new TickingClock();
+const clock = new VirtualClock();
 
 beforeAll(async () => {
   const controlPlane = new FakeControlPlane(clock);

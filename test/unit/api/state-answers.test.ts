@@ -9,7 +9,7 @@ import { answerBytesMax } from "../../../src/api/limits.js";
 import type { ClusterState, IndexRecord, ShardCopy } from "../../../src/state/model.js";
 import { messages } from "../../../src/net/protocol/load.js";
 import { largeState, indexNameOf, withMovedShard } from "../../support/api/large-state.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 const all: StateQuery = {
   routing: true,
@@ -34,7 +34,7 @@ function viewOf(state: ClusterState): ReadView {
 function newAnswers(): { readonly answers: StateAnswers; readonly near: boolean[] } {
   const near: boolean[] = [];
   const answers = new StateAnswers({
-    clock: new ManualClock(),
+    clock: new VirtualClock(),
     nodeReports: { lastSeenMs: () => undefined },
     metrics: {
       stateAnswer: (_bytes, isNear) => {

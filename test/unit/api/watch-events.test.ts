@@ -7,7 +7,7 @@ import { messages } from "../../../src/net/protocol/load.js";
 import { apply } from "../../../src/state/commands.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { collectGarbage } from "../../support/garbage.js";
 import {
   aliasAdd,
@@ -32,7 +32,7 @@ function fieldCounts(events: Iterable<Buffer | undefined> = []): Record<string, 
 }
 
 it("sends each index with its own mapping, to each watcher", () => {
-  const plane = new FakeControlPlane(new ManualClock());
+  const plane = new FakeControlPlane(new VirtualClock());
   plane.accept({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
   const counts = Object.fromEntries(
     Array.from({ length: 30 }, (_, at) => [`i${String(at)}`, 3 + 150 * (at % 12)]),
@@ -52,7 +52,7 @@ it("sends each index with its own mapping, to each watcher", () => {
 
 it.each([1, 1000])("keeps no state in memory for the events of %i fields", async (fieldsCount) => {
   const encoded = (): { changes: unknown; states: WeakRef<object>[] } => {
-    const { state: before } = new FakeControlPlane(new ManualClock());
+    const { state: before } = new FakeControlPlane(new VirtualClock());
     const command = { ...indexCreate("logs"), mappings: keywordFields(fieldsCount) };
     const context = { nowMs: 1, epoch: 1, uuid: "u".repeat(22) };
     const { state: after, changes } = apply(before, command, context);

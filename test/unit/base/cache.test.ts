@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
 
 import { Cache, type CacheOptions } from "../../../src/base/cache.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 /** Loads 1, then 2, and so on. Each load takes `costMs`. */
 class Source {
-  readonly clock = new ManualClock();
+  readonly clock = new VirtualClock();
   readonly cache: Cache<number>;
   loadsCount = 0;
   error: Error | undefined;
@@ -21,7 +21,7 @@ class Source {
       this.loadsCount += 1;
       const value = this.loadsCount;
       await Promise.resolve();
-      this.clock.advance(this.#costMs);
+      this.clock.advanceSync(this.#costMs);
       if (this.error !== undefined) throw this.error;
       return value;
     });
@@ -32,10 +32,10 @@ describe("Cache", () => {
   it("reuses a value until it expires", async () => {
     const source = new Source({ ttlMs: 100 });
     expect(await source.get()).toBe(1);
-    source.clock.advance(99);
+    source.clock.advanceSync(99);
     expect(await source.get()).toBe(1);
     expect(source.cache.isFresh("a")).toBe(true);
-    source.clock.advance(1);
+    source.clock.advanceSync(1);
     expect(source.cache.isFresh("a")).toBe(false);
     expect(await source.get()).toBe(2);
   });
@@ -50,7 +50,7 @@ describe("Cache", () => {
     const source = new Source({ ttlMs: 0, loadPercentMax: 5 }, 100);
     for (let n = 0; n < 1_000; n += 1) {
       await source.get();
-      source.clock.advance(10);
+      source.clock.advanceSync(10);
     }
     expect(source.clock.monotonicMs()).toBe(10_000 + source.loadsCount * 100);
     expect(source.loadsCount * 100).toBeLessThanOrEqual(source.clock.monotonicMs() * 0.05 + 100);
@@ -66,7 +66,7 @@ describe("Cache", () => {
   it("does not reuse a failure, and keeps the last value", async () => {
     const source = new Source({ ttlMs: 100 });
     await source.get();
-    source.clock.advance(100);
+    source.clock.advanceSync(100);
     source.error = new Error("no leader");
     await expect(source.get()).rejects.toThrow("no leader");
     expect(source.cache.last("a")).toBe(1);

@@ -2,10 +2,10 @@
 import { describe, expect, it } from "vitest";
 
 import { SharedTimer } from "../../../src/base/shared-timer.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
-function harness(): { readonly clock: ManualClock; readonly timer: SharedTimer; fired: string[] } {
-  const clock = new ManualClock();
+function harness(): { readonly clock: VirtualClock; readonly timer: SharedTimer; fired: string[] } {
+  const clock = new VirtualClock();
   return { clock, timer: new SharedTimer(clock), fired: [] };
 }
 
@@ -13,13 +13,13 @@ describe("a shared timer", () => {
   it("fires each alarm at its time, whichever was asked for first", () => {
     const { clock, timer, fired } = harness();
     for (const ms of [8000, 50, 300]) timer.after(ms, () => fired.push(String(ms)));
-    clock.advance(49);
+    clock.advanceSync(49);
     expect(fired).toEqual([]);
-    clock.advance(1);
+    clock.advanceSync(1);
     expect(fired).toEqual(["50"]);
-    clock.advance(250);
+    clock.advanceSync(250);
     expect(fired).toEqual(["50", "300"]);
-    clock.advance(7700);
+    clock.advanceSync(7700);
     expect(fired).toEqual(["50", "300", "8000"]);
   });
 
@@ -31,7 +31,7 @@ describe("a shared timer", () => {
     });
     const second = timer.after(10, () => fired.push("second"));
     timer.after(5, () => fired.push("gone")).cancel();
-    clock.advance(20);
+    clock.advanceSync(20);
     expect(fired).toEqual(["first"]);
   });
 
@@ -41,11 +41,11 @@ describe("a shared timer", () => {
       timer.after(5, () => fired.push("from within"));
     });
     timer.after(100, () => fired.push("late"));
-    clock.advance(15);
+    clock.advanceSync(15);
     expect(fired).toEqual(["from within"]);
-    clock.advance(100);
+    clock.advanceSync(100);
     timer.after(1, () => fired.push("again"));
-    clock.advance(1);
+    clock.advanceSync(1);
     expect(fired).toEqual(["from within", "late", "again"]);
   });
 });

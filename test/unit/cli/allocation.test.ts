@@ -5,7 +5,7 @@ import { FatalError, MasterError, exitCode } from "../../../src/base/errors.js";
 import { parseAdminArguments } from "../../../src/cli/arguments.js";
 import { drainWatchIntervalMs } from "../../../src/api/limits.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
-import { JumpingClock } from "../../support/cli/jumping-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { runAdmin } from "../../support/cli/run-admin.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { freePorts } from "../../support/processes.js";
@@ -30,7 +30,7 @@ async function run(line: string, endpoints?: readonly string[]): Promise<string>
   const asked = endpoints ?? [`127.0.0.1:${String(harness.port)}`];
   const flags = asked.flatMap((one) => ["--endpoint", one]);
   terminal.stdout.length = 0;
-  await runAdmin([...line.split(" "), ...flags], { clock: new JumpingClock(), terminal });
+  await runAdmin([...line.split(" "), ...flags], { clock: VirtualClock.skippingWaits(), terminal });
   return terminal.stdout.join("\n");
 }
 
@@ -258,7 +258,7 @@ describe("node drain --wait", () => {
     expect(terminal.interruptNote).toContain("node undrain n1");
     scene.moveCopy("a", "n1", "n2");
     scene.moveCopy("b", "n1", "n2");
-    harness.clock.advance(drainWatchIntervalMs);
+    harness.clock.advanceSync(drainWatchIntervalMs);
     expect(await done).toBe("draining n1: all copies move to other nodes\nnode n1 is empty");
     expect(intents()).toEqual(["drain n1 eve"]);
   });
@@ -275,7 +275,7 @@ describe("node drain --wait", () => {
       onlyExpired: false,
       epoch: 0,
     });
-    harness.clock.advance(drainWatchIntervalMs);
+    harness.clock.advanceSync(drainWatchIntervalMs);
     const refused = await done;
     expect(refused.exit).toBe(exitCode.bug);
     expect(refused.message).toBe("the drain of n1 was cancelled");
@@ -510,7 +510,7 @@ describe("index create", () => {
     const flags = `--shards 3 --replicas 0 --set index.codec=default --set ${filter}=a=b`;
     const made = run(`index create logs ${flags}`);
     await appears("logs");
-    harness.clock.advance(5_000);
+    harness.clock.advanceSync(5_000);
     expect(await made).toBe("created index logs");
     const settings = harness.controlPlane.state.indices.get("logs")?.settings;
     expect(settings).toMatchObject({

@@ -7,7 +7,7 @@ import { readGoCluster } from "../../../src/cli/go-cluster.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import type { ClusterStateResponse } from "../../../src/net/protocol/gen/quidditch/master/ClusterStateResponse.js";
 import { wire } from "../../../src/net/protocol/load.js";
-import { JumpingClock } from "../../support/cli/jumping-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { runAdmin } from "../../support/cli/run-admin.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { freePorts } from "../../support/processes.js";
@@ -59,7 +59,7 @@ async function start(
     const terminal = new RecordedTerminal();
     terminals.push(terminal);
     const args = ["import", ...from, ...endpoint, ...flags];
-    await runAdmin(args, { clock: new JumpingClock(), terminal });
+    await runAdmin(args, { clock: VirtualClock.skippingWaits(), terminal });
     return terminal;
   };
   return { harness, run, terminals };

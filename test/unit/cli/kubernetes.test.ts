@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
 import { FatalError, MasterError } from "../../../src/base/errors.js";
 import type { LogAdmin, MoveAdmin, MoveView } from "../../../src/cluster/member.js";
-import { JumpingClock } from "../../support/cli/jumping-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { runAdmin } from "../../support/cli/run-admin.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
@@ -24,7 +24,7 @@ async function run(line: string, logAdmin?: LogAdmin, moveAdmin?: MoveAdmin): Pr
   onTestFinished(() => harness.stop());
   const endpoint = `127.0.0.1:${String(harness.port)}`;
   const args = [...line.split(" "), "--endpoint", endpoint];
-  await runAdmin(args, { clock: new JumpingClock(), terminal });
+  await runAdmin(args, { clock: VirtualClock.skippingWaits(), terminal });
 }
 
 async function refusalOf(line: string, logAdmin?: LogAdmin): Promise<string> {

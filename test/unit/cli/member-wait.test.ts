@@ -4,7 +4,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { FatalError, MasterError } from "../../../src/base/errors.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
-import { JumpingClock } from "../../support/cli/jumping-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { runAdmin } from "../../support/cli/run-admin.js";
 
@@ -33,7 +33,7 @@ async function run(
   onTestFinished(() => harness.stop());
   const terminal = new RecordedTerminal();
   const args = [...line.split(" "), "--endpoint", `127.0.0.1:${String(harness.port)}`];
-  const failure = await runAdmin(args, { clock: new JumpingClock(), terminal }).then(
+  const failure = await runAdmin(args, { clock: VirtualClock.skippingWaits(), terminal }).then(
     () => undefined,
     (thrown: unknown) => {
       if (!(thrown instanceof FatalError)) throw thrown;

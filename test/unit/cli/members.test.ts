@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
 import { FatalError, MasterError, exitCode } from "../../../src/base/errors.js";
-import { JumpingClock } from "../../support/cli/jumping-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { runAdmin } from "../../support/cli/run-admin.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { freePorts } from "../../support/processes.js";
@@ -16,7 +16,7 @@ import { GrpcHarness } from "../../support/api/grpc-harness.js";
 let admin: FakeMemberAdmin;
 let harness: GrpcHarness;
 let terminal: RecordedTerminal;
-let clock: JumpingClock;
+let clock: VirtualClock;
 
 async function startHarness(memberAdmin?: FakeMemberAdmin): Promise<GrpcHarness> {
   const made = new GrpcHarness({ memberAdmin });
@@ -28,7 +28,7 @@ async function startHarness(memberAdmin?: FakeMemberAdmin): Promise<GrpcHarness>
 beforeEach(() => {
   admin = new FakeMemberAdmin();
   terminal = new RecordedTerminal();
-  clock = new JumpingClock();
+  clock = VirtualClock.skippingWaits();
 });
 
 const servers: Server[] = [];

@@ -24,7 +24,7 @@ it("restarts 100 nodes in three zones within 30 minutes, although the leader and
   const write = async (id: string): Promise<void> => {
     for (let shard = 0; shard < 50; shard += 1)
       inBackground(cluster.write("i1", shard, { id, body: id }));
-    await clock.pass(5_000);
+    await clock.advance(5_000);
   };
   await write("before");
   const processes = new Set([...scene.state.nodes.values()].map((node) => node.processUuid));
@@ -33,10 +33,10 @@ it("restarts 100 nodes in three zones within 30 minutes, although the leader and
 
   // While zone a is down, the leader is killed, and then the command.
   const first = scene.start("-- restart {node}", restart);
-  await clock.pass(30_000);
+  await clock.advance(30_000);
   await scene.killLeader(5_000);
   await write("zone a is down");
-  await clock.pass(30_000);
+  await clock.advance(30_000);
   expect(first).toMatchObject({ exit: undefined, commands: { length: 34 } });
   first.kill();
 
@@ -65,7 +65,7 @@ it("restarts 100 nodes in three zones within 30 minutes, although the leader and
   expect(zones.join("")).toMatch(/^a+b+c+$/);
 
   // Moves for balance would start after the last announcement has ended.
-  await clock.pass(2 * minuteMs);
+  await clock.advance(2 * minuteMs);
   expect(scene.redShardsCountMax).toBe(0);
   expect(scene.strayCopies).toEqual([]);
   expect(cluster.acknowledged.size).toBeGreaterThan(100);

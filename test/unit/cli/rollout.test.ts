@@ -86,7 +86,7 @@ describe("the sets", () => {
         .addNode(nodeId, { labels: { zone }, equipment: { recoveryMs: 20_000 } })
         .start();
     inBackground(Promise.all([add("n1", "a"), add("n3", "c")]));
-    await scene.cluster.clock.pass(3_000);
+    await scene.cluster.clock.advance(3_000);
     await scene.createIndex("logs", 1, 1);
     await scene.settle();
     inBackground(add("n2", "b"));
@@ -99,7 +99,7 @@ describe("the sets", () => {
   it("omit nodes that join later, and nodes that were down at the start", async () => {
     const scene = await sceneOf({ nodesCount: 4, shardsCount: 2 });
     scene.cluster.node("n4").crash();
-    await scene.cluster.clock.pass(5_000);
+    await scene.cluster.clock.advance(5_000);
     const rollout = scene.start(command, scene.restartIn(3_000));
     await scene.until(() => scene.stopped.length > 0);
     inBackground(scene.cluster.addNode("n5", { labels: { zone: "c" } }).start());
@@ -179,7 +179,7 @@ describe("two rollouts", () => {
       if (method !== "SetNodeIntent") return;
       await scene.propose({ kind: "node.intent", nodeId: "n2", intent: "restart", ...terms });
     };
-    await scene.cluster.clock.pass(15_000);
+    await scene.cluster.clock.advance(15_000);
     expect(rollout).toMatchObject({ exit: undefined, commands: [] });
     expect(scene.state.intents.sortedKeys()).toEqual(["restart/n2"]);
     expect(rollout.terminal.stderr.at(-1)).toContain("the announced restart of n2");
@@ -303,7 +303,7 @@ describe("the rollout stops", () => {
   it.each(["n4;reboot", "-oProxyCommand=x", "a b", "$(id)"])("at the node ID %s", async (id) => {
     const scene = await sceneOf({ nodesCount: 0, indicesCount: 0 });
     inBackground(scene.cluster.addNode(id).start());
-    await scene.cluster.clock.pass(1_000);
+    await scene.cluster.clock.advance(1_000);
     const { version } = scene.state;
     const rollout = await scene.run(command);
     expect(rollout).toMatchObject({ exit: 1, commands: [] });

@@ -5,7 +5,7 @@ import { FatalError } from "../../../src/base/errors.js";
 import { isWriteBlocked } from "../../../src/data-nodes/shard-reconciler.js";
 import type { IndexRecord } from "../../../src/state/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
-import { JumpingClock } from "../../support/cli/jumping-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { runAdmin } from "../../support/cli/run-admin.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { AllocationScene } from "../../support/api/allocation-scene.js";
@@ -31,7 +31,7 @@ async function run(line: string): Promise<string> {
   terminal.stdout.length = 0;
   terminal.stderr.length = 0;
   const args = [...line.split(" "), "--endpoint", endpoint];
-  await runAdmin(args, { clock: new JumpingClock(), terminal });
+  await runAdmin(args, { clock: VirtualClock.skippingWaits(), terminal });
   return [...terminal.stdout, ...terminal.stderr].join("\n");
 }
 

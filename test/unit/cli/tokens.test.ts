@@ -10,7 +10,7 @@ import { FatalError } from "../../../src/base/errors.js";
 import { parseAdminArguments } from "../../../src/cli/arguments.js";
 import { openCredentials } from "../../../src/cli/connect.js";
 import { systemClock } from "../../../src/host/system-clock.js";
-import { JumpingClock } from "../../support/cli/jumping-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { runAdmin } from "../../support/cli/run-admin.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
@@ -30,7 +30,7 @@ async function start(featureVersion = 6): Promise<Scene> {
     const endpoint = `127.0.0.1:${String(harness.port)}`;
     const terminal = new RecordedTerminal();
     const args = [...line.split(" "), "--endpoint", endpoint];
-    await runAdmin(args, { clock: new JumpingClock(), terminal });
+    await runAdmin(args, { clock: VirtualClock.skippingWaits(), terminal });
     return terminal;
   };
   return { harness, run };

@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 
 import { FatalError, MasterError } from "../../../src/base/errors.js";
 import type { UpgradeAdmin, UpgradeView } from "../../../src/cluster/member.js";
-import { JumpingClock } from "../../support/cli/jumping-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { runAdmin } from "../../support/cli/run-admin.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { freePorts } from "../../support/processes.js";
@@ -55,7 +55,7 @@ async function start(): Promise<{
     const endpoint = `127.0.0.1:${String(harness.port)}`;
     const terminal = new RecordedTerminal();
     const args = [...line.split(" "), "--endpoint", endpoint];
-    await runAdmin(args, { clock: new JumpingClock(), terminal });
+    await runAdmin(args, { clock: VirtualClock.skippingWaits(), terminal });
     return terminal.stdout.join("\n");
   };
   return { admin, members, care, run };
@@ -179,7 +179,7 @@ describe("upgrade check", () => {
     );
     const [port = 0] = await freePorts(1);
     const args = `upgrade check --timeout 1s --endpoint 127.0.0.1:${String(port)}`.split(" ");
-    const deps = { clock: new JumpingClock(), terminal: new RecordedTerminal() };
+    const deps = { clock: VirtualClock.skippingWaits(), terminal: new RecordedTerminal() };
     const outcome = runAdmin(args, deps);
     await expect(outcome).rejects.toMatchObject({ exit: 75 });
   });

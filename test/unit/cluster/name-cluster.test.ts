@@ -5,13 +5,13 @@ import { MasterError } from "../../../src/base/errors.js";
 import type { ControlPlane, LeaderView } from "../../../src/cluster/control-plane.js";
 import { nameCluster } from "../../../src/cluster/name-cluster.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 const leader = { epoch: 3, nodeId: "m1", grpcAddress: "", electedAtMs: 0, isSelf: true };
 
 describe("a cluster without a name", () => {
   it("is named as soon as it can be, by the leader that could not at first", async () => {
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const proposed: number[] = [];
     let now: LeaderView = leader;
     let lead: (leader: LeaderView) => void = () => undefined;
@@ -32,13 +32,13 @@ describe("a cluster without a name", () => {
     for (let second = 0; second < 3; second += 1) {
       await Promise.resolve();
       await Promise.resolve();
-      clock.advance(1000);
+      clock.advanceSync(1000);
     }
     expect(proposed).toHaveLength(4);
     now = { ...leader, epoch: 4, isSelf: false };
     await Promise.resolve();
     await Promise.resolve();
-    clock.advance(5000);
+    clock.advanceSync(5000);
     expect(proposed).toHaveLength(4);
   });
 });

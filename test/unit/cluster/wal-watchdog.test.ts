@@ -5,11 +5,11 @@ import { exitCode, type FatalError } from "../../../src/base/errors.js";
 import type { LogFields, Logger } from "../../../src/base/log.js";
 import { syncSlowMs, syncStalledMs, syncWatchIntervalMs } from "../../../src/cluster/limits.js";
 import { WalWatchdog, type WatchedMember } from "../../../src/cluster/raft/replica/disk-watch.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { Lane } from "../../support/cluster/lane.js";
 
 interface Watched {
-  readonly clock: ManualClock;
+  readonly clock: VirtualClock;
   readonly lane: Lane;
   readonly watchdog: WalWatchdog;
   readonly lines: LogFields[];
@@ -22,7 +22,7 @@ interface Watched {
 }
 
 function watch(electionTimeoutMs = 1000): Watched {
-  const clock = new ManualClock();
+  const clock = new VirtualClock();
   const lane = new Lane(clock);
   const lines: LogFields[] = [];
   const note = (fields: LogFields): void => {
@@ -72,7 +72,7 @@ function eventsOf(one: Watched): unknown[] {
 /** Lets time pass in small steps, as a process that runs sees it. */
 async function pass(one: Watched, ms: number): Promise<void> {
   for (let left = ms; left > 0; left -= 50) {
-    one.clock.advance(Math.min(50, left));
+    one.clock.advanceSync(Math.min(50, left));
     await Promise.resolve();
   }
 }
@@ -140,7 +140,7 @@ describe("a log that waits for its disk", () => {
     await pass(one, 500);
     one.queuedSinceMs = one.clock.monotonicMs();
     one.lane.pause();
-    one.clock.advance(3 * syncStalledMs);
+    one.clock.advanceSync(3 * syncStalledMs);
     one.lane.resume();
     await pass(one, syncSlowMs - 2 * syncWatchIntervalMs);
     expect(one.fatal).toEqual([]);

@@ -54,7 +54,7 @@ describe("a clock that jumps", () => {
     const [steady, ahead, back] = await Promise.all(
       [0, hourMs, -hourMs].map(async (jumpMs) => {
         const harness = await beforeTheJump();
-        harness.clock.wallAheadMs = jumpMs;
+        harness.clock.wallOffsetMs = jumpMs;
         return decisionsOf(harness, 35 * secondMs);
       }),
     );
@@ -74,12 +74,12 @@ describe("a clock that jumps", () => {
     const expiresAtMs = plane.nowMs() + 40 * secondMs;
     await harness.propose(intentSet("n1", { ...restart, expiresAtMs }));
     await clock.advance(20 * secondMs);
-    clock.wallAheadMs = hourMs;
+    clock.wallOffsetMs = hourMs;
     await harness.createIndex("logs", {});
     // The clock of the next leader is right, and that of the one after it an hour late.
     for (const aheadMs of [0, -hourMs]) {
       plane.lead(false);
-      clock.wallAheadMs = aheadMs;
+      clock.wallOffsetMs = aheadMs;
       plane.lead(true);
       await clock.advance(15 * secondMs);
       expect(isAnnounced()).toBe(true);

@@ -21,7 +21,7 @@ async function clusterOf(
   cluster.plane.cluster.isThorough = false;
   await propose(cluster, { kind: "cluster.upgrade", featureVersion: featureVersionMax });
   for (let n = 1; n <= count; n += 1) startLater(cluster.addNode(`n${String(n)}`, machine));
-  await cluster.clock.pass(2_000);
+  await cluster.clock.advance(2_000);
   return cluster;
 }
 
@@ -39,7 +39,7 @@ async function propose({ plane }: DevNodeCluster, command: Command): Promise<str
 
 async function write(cluster: DevNodeCluster, name: string, id: string): Promise<boolean> {
   const written = cluster.write(name, 0, { id, body: id });
-  await cluster.clock.passUntil(() => cluster.writesUnderWay === 0, 20_000);
+  await cluster.clock.advanceUntil(() => cluster.writesUnderWay === 0, 20_000);
   return written;
 }
 
@@ -63,7 +63,7 @@ describe("a deleted index", () => {
   it("rejects writes, is not dangling, and returns without a recovery", async () => {
     const cluster = await clusterOf(2);
     const uuid = await createAndDelete(cluster, "logs");
-    await cluster.clock.pass(10_000);
+    await cluster.clock.advance(10_000);
     const request = { index_name: "logs", shard_id: 0, document_id: "late", body: Buffer.alloc(1) };
     for (const node of cluster.nodes.values()) {
       await expect(node.handle("PutDocument", request)).rejects.toThrow(/block|primary/);
@@ -71,7 +71,7 @@ describe("a deleted index", () => {
     const { nodes, lastMoveSeq } = cluster.plane.cluster.state;
     expect([...nodes.values()].flatMap(({ dangling }) => dangling)).toEqual([]);
     await undelete(cluster, uuid);
-    await cluster.clock.pass(100);
+    await cluster.clock.advance(100);
     expect(await write(cluster, "logs", "second")).toBe(true);
     expect(cluster.losses("logs")).toEqual([]);
     expect(cluster.plane.cluster.state.lastMoveSeq).toBe(lastMoveSeq);
@@ -82,27 +82,27 @@ describe("a deleted index", () => {
     const cluster = await clusterOf(2);
     await propose(cluster, { kind: "cluster.settings", changes: { [keepFor]: "60s" } });
     await createAndDelete(cluster, "logs");
-    await cluster.clock.pass(30_000);
+    await cluster.clock.advance(30_000);
     cluster.plane.lead(false);
     cluster.plane.lead(true);
-    await cluster.clock.pass(28_000);
+    await cluster.clock.advance(28_000);
     expect(namesOnNodes(cluster)).toEqual(["logs"]);
-    await cluster.clock.pass(5_000);
+    await cluster.clock.advance(5_000);
     expect([namesOnNodes(cluster), cluster.plane.cluster.state.tombstones.size]).toEqual([[], 0]);
   });
 
   it("stays beside a new index with its name, and does not count in its figures", async () => {
     const cluster = await clusterOf(1);
     const uuid = await createAndDelete(cluster, "logs");
-    await cluster.clock.pass(10_000);
+    await cluster.clock.advance(10_000);
     await cluster.createIndex("logs", 1, 0);
-    await cluster.clock.pass(10_000);
+    await cluster.clock.advance(10_000);
     expect([...cluster.controller.shardFigures()].flat()).toMatchObject([{ docsCount: 0 }]);
     const later = await propose(cluster, { kind: "index.delete", name: "logs" });
     await propose(cluster, { kind: "index.purge", uuids: [later] });
-    await cluster.clock.pass(100);
+    await cluster.clock.advance(100);
     await undelete(cluster, uuid);
-    await cluster.clock.pass(1_000);
+    await cluster.clock.advance(1_000);
     expect(cluster.node("n1").heldShards()).toMatchObject([{ indexUuid: uuid }]);
     expect(await write(cluster, "logs", "second")).toBe(true);
     expect(cluster.losses("logs")).toEqual([]);
@@ -112,12 +112,12 @@ describe("a deleted index", () => {
     const equipment = { diskBytes: 1_000_000, copyBytes: 100_000 };
     const cluster = await clusterOf(1, { equipment });
     for (const name of ["a", "b", "c"]) await createAndDelete(cluster, name);
-    await cluster.clock.pass(20_000);
+    await cluster.clock.advance(20_000);
     expect(namesOnNodes(cluster)).toEqual(["a", "b", "c"]);
     cluster.node("n1").setFaults({ ballastBytes: 680_000 });
-    await cluster.clock.pass(10_000);
+    await cluster.clock.advance(10_000);
     expect(namesOnNodes(cluster)).toEqual(["c"]);
-    await cluster.clock.pass(30_000);
+    await cluster.clock.advance(30_000);
     expect(namesOnNodes(cluster)).toEqual(["c"]);
   });
 
@@ -127,13 +127,13 @@ describe("a deleted index", () => {
     await createAndDelete(cluster, "old");
     startLater(cluster.addNode("n2", { equipment }));
     await propose(cluster, { kind: "cluster.settings", changes: { [excluded]: "n1" } });
-    await cluster.clock.pass(3_000);
+    await cluster.clock.advance(3_000);
     await cluster.createIndex("new", 1, what === "a replica" ? 1 : 0);
-    await cluster.clock.pass(15_000);
+    await cluster.clock.advance(15_000);
     expect(namesOnNodes(cluster)).toEqual(["new", "old"]);
     const changes = { [excluded]: what === "a move" ? "n2" : null };
     await propose(cluster, { kind: "cluster.settings", changes });
-    await cluster.clock.pass(30_000);
+    await cluster.clock.advance(30_000);
     expect(cluster.node("n1").heldShards()).toMatchObject([{ indexName: "new", state: "STARTED" }]);
   });
 
@@ -141,7 +141,7 @@ describe("a deleted index", () => {
     const cluster = await clusterOf(1, { equipment: { diskBytes: 1_000_000, copyBytes: 320_000 } });
     await cluster.createIndex("live", 1, 1);
     await createAndDelete(cluster, "old");
-    await cluster.clock.pass(30_000);
+    await cluster.clock.advance(30_000);
     expect(namesOnNodes(cluster)).toEqual(["live", "old"]);
   });
 
@@ -149,10 +149,10 @@ describe("a deleted index", () => {
     const cluster = await clusterOf(2);
     const uuid = await createAndDelete(cluster, "logs");
     const restored = cluster.restore(cluster.plane.cluster.state);
-    await cluster.clock.pass(60_000);
+    await cluster.clock.advance(60_000);
     await restored;
     await undelete(cluster, uuid);
-    await cluster.clock.pass(1_000);
+    await cluster.clock.advance(1_000);
     expect(await write(cluster, "logs", "second")).toBe(true);
     expect(cluster.losses("logs")).toEqual([]);
   });
@@ -171,9 +171,9 @@ describe("a deleted index", () => {
     const uuid = await createAndDelete(cluster, "logs");
     const backup = cluster.plane.cluster.state;
     await undelete(cluster, uuid);
-    await cluster.clock.pass(100);
+    await cluster.clock.advance(100);
     const restored = cluster.restore(backup);
-    await cluster.clock.pass(90_000);
+    await cluster.clock.advance(90_000);
     await restored;
     expect(namesOnNodes(cluster)).toEqual(["logs"]);
     expect(cluster.plane.cluster.state.nodes.get("n1")?.dangling).toHaveLength(1);
@@ -189,7 +189,7 @@ describe("a deleted index", () => {
     let deleted: string | undefined;
     for (let step = 0; step < 40; step += 1) {
       writes.push(cluster.write("logs", 0, { id: `d${String(step)}`, body: "text" }));
-      await clock.pass(random.below(8));
+      await clock.advance(random.below(8));
       const node = cluster.node(`n${String(1 + random.below(3))}`);
       const choice = random.below(6);
       if (choice === 0) plane.lead(true);
@@ -201,12 +201,12 @@ describe("a deleted index", () => {
         await undelete(cluster, deleted);
         deleted = undefined;
       }
-      await clock.pass(random.below(2) * random.below(3_000));
+      await clock.advance(random.below(2) * random.below(3_000));
       expect(cluster.rivals()).toEqual([]);
     }
     if (deleted !== undefined) await undelete(cluster, deleted);
     for (const node of cluster.nodes.values()) if (!node.isUp && !node.isStarting) startLater(node);
-    await clock.pass(20_000);
+    await clock.advance(20_000);
     await Promise.all(writes);
     expect(await cluster.untilComplete("logs")).toBe(true);
     expect(await write(cluster, "logs", "last")).toBe(true);

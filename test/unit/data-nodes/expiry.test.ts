@@ -43,10 +43,10 @@ describe("a wall clock that jumps ahead by days", () => {
   it("does not delay an expiry under a later leader with the right time", async () => {
     const harness = await LeaderFixture.start({ isUpgraded: true });
     harness.plane.useClock(harness.clock);
-    harness.clock.wallAheadMs = 3 * 24 * 60 * minuteMs;
+    harness.clock.wallOffsetMs = 3 * 24 * 60 * minuteMs;
     await harness.propose({ kind: "cluster.settings", changes: { a: "1" }, expiresInMs: minuteMs });
     harness.plane.lead(false);
-    harness.clock.wallAheadMs = 0;
+    harness.clock.wallOffsetMs = 0;
     harness.plane.lead(true);
     // Until the difference is gone, the time of the cluster runs at 96 % of normal speed.
     await harness.clock.advance(minuteMs + 4_000);
@@ -60,7 +60,7 @@ describe("a wall clock that jumps ahead by days", () => {
     await harness.clock.advance(1_000);
     await harness.propose({ kind: "index.delete", name: "logs" });
     await harness.propose({ kind: "cluster.settings", changes: { a: "1" }, expiresInMs: minuteMs });
-    harness.clock.wallAheadMs = 3 * 24 * 60 * minuteMs;
+    harness.clock.wallOffsetMs = 3 * 24 * 60 * minuteMs;
     await harness.propose({ kind: "cluster.settings", changes: { b: "2" } });
     await harness.clock.advance(minuteMs - 2_000);
     expect(harness.plane.cluster.state.settings).toEqual({ a: "1", b: "2" });

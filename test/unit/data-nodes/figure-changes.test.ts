@@ -31,7 +31,7 @@ const stats: ReportedStats = {
 
 /** One node that a leader takes care of, with an index of one shard on it. */
 class CaredFor {
-  readonly clock: VirtualClock = new VirtualClock();
+  readonly clock: VirtualClock = VirtualClock.repeatable(1_000_000);
   readonly plane: FakeControlPlane = new FakeControlPlane();
   readonly view: ClusterView;
   readonly figures: ChangedStats = new ChangedStats();

@@ -42,7 +42,7 @@ beforeEach(() => {
   });
   cluster.ok(indexCreate("logs", { numberOfReplicas: 2 }, { places }));
   view = new ClusterView(cluster.state, 0);
-  clock = new VirtualClock();
+  clock = VirtualClock.repeatable(1_000_000);
   ready = [];
   lateCount = 0;
   starts = new NewShardStartGate({

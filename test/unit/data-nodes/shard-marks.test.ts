@@ -19,7 +19,7 @@ const names = ["a", "b", "c", "d"];
 /** One cluster to which anything may happen. */
 class RandomHistory {
   readonly #random: Random;
-  readonly #clock = new VirtualClock();
+  readonly #clock = VirtualClock.repeatable(1_000_000);
   readonly #plane = new FakeControlPlane();
   readonly #nodes: FakeDataNode[] = [];
   leader: LookingLeader;
@@ -262,7 +262,7 @@ it.each([
   cluster.ok(cluster.decide("a", { action: "relocate", slot: 0, nodeId: "n2", allocationId: "x" }));
   cluster.start("a", 1);
   const leader = new LookingLeader({
-    clock: new VirtualClock(),
+    clock: VirtualClock.repeatable(1_000_000),
     plane,
     random: createRandom(1),
     dialDataNode: () => new FakeDataNode("n1", 9_400, true).client(),

@@ -128,7 +128,7 @@ describe("a shard that has moved", () => {
     for (const key of cluster.workloads.keys())
       if (!moved.includes(key)) cluster.workloads.delete(key);
     await cluster.changeLeader();
-    cluster.harness.clock.wallAheadMs += hourMs - 6 * minuteMs;
+    cluster.harness.clock.wallOffsetMs += hourMs - 6 * minuteMs;
     await cluster.pass(3 * minuteMs);
     expect(cluster.perNode()).toEqual([0, 2_000]);
     await cluster.pass(4 * minuteMs);

@@ -9,7 +9,7 @@ import { ShardRegistry } from "../../../src/devnode/shard-registry.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
 import { crashAtCall } from "../../support/devnode/crash-points.js";
 import { MemoryFiles, type CrashKind } from "../../support/devnode/memory-files.js";
-import { VirtualTime } from "../../support/devnode/virtual-time.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 const dataDir = "/data";
 const callsMax = 300;
@@ -105,7 +105,7 @@ it.each(crashes)("keeps everything if its %s ends %s a call", async (kind, _when
     expect(at).toBeLessThan(callsMax);
     for (let seed = 1; seed <= (kind === "power" ? 6 : 1); seed += 1) {
       const random = createRandom(seed);
-      const disk = new MemoryFiles({ clock: new VirtualTime(), random, syncMs: () => 0 });
+      const disk = new MemoryFiles({ clock: VirtualClock.repeatable(), random, syncMs: () => 0 });
       const done = new Acknowledged();
       const run = (files: NodeFiles): Promise<void> => work(files, done);
       ({ hasCrashed } = await crashAtCall(disk, { at: at + 1, kind, isAfter }, run));

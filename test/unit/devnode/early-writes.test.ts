@@ -7,15 +7,15 @@ import { earlyWriteMs } from "../../../src/devnode/limits.js";
 import { createEmpty, indexUuid, order, update } from "../../support/devnode/local-dev-nodes.js";
 import { MemoryFiles } from "../../support/devnode/memory-files.js";
 import { createSimulatedNode, type SimulatedNode } from "../../support/devnode/simulated-node.js";
-import { VirtualTime } from "../../support/devnode/virtual-time.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
-let clock: VirtualTime;
+let clock: VirtualClock;
 let node: SimulatedNode;
 /** Methods that the node called at other nodes. */
 let calls: string[];
 
 beforeEach(async () => {
-  clock = new VirtualTime();
+  clock = VirtualClock.repeatable();
   calls = [];
   const random = createRandom(1);
   node = createSimulatedNode({
@@ -52,11 +52,11 @@ const stored = (): string[] => node.documents(indexUuid, 0).map(({ id }) => id);
 
 it("wait for it, and then reach the replicas that it names", async () => {
   const early = [write("a"), write("b")];
-  await clock.pass(earlyWriteMs / 2);
+  await clock.advance(earlyWriteMs / 2);
   expect([early[0]?.outcome, stored(), calls]).toEqual([undefined, [], []]);
   const replica = { node_id: "n2", address: "n2:1", allocation_id: "a2", in_sync: true };
   await node.handle("UpdateShard", update("a1", 1, [replica]));
-  await clock.pass(1);
+  await clock.advance(1);
   expect(early.map(({ outcome }) => outcome)).toEqual(["acknowledged", "acknowledged"]);
   expect(stored()).toEqual(["a", "b"]);
   expect(calls).toEqual(["ReplicateDocument", "ReplicateDocument"]);
@@ -64,12 +64,12 @@ it("wait for it, and then reach the replicas that it names", async () => {
 
 it("are rejected after a fixed time, and leave nothing", async () => {
   const early = write("a");
-  await clock.pass(earlyWriteMs - 1);
+  await clock.advance(earlyWriteMs - 1);
   expect(early.outcome).toBeUndefined();
-  await clock.pass(2);
+  await clock.advance(2);
   expect(early.outcome).toBe(status.UNAVAILABLE);
   await node.handle("UpdateShard", update("a1", 1, []));
-  await clock.pass(earlyWriteMs);
+  await clock.advance(earlyWriteMs);
   expect(stored()).toEqual([]);
 });
 
@@ -78,6 +78,6 @@ it("are rejected at once by a copy that is no primary, or no longer", async () =
   const asReplica = { ...update("a1", 2, []), is_primary: false, order: order("a1") };
   await node.handle("UpdateShard", asReplica);
   const late = write("a");
-  await clock.pass(1);
+  await clock.advance(1);
   expect(late.outcome).toBe(status.UNAVAILABLE);
 });

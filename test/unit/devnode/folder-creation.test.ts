@@ -10,20 +10,20 @@ import {
   type SimulatedNode,
 } from "../../support/devnode/simulated-node.js";
 import { createEmpty, update } from "../../support/devnode/local-dev-nodes.js";
-import { VirtualTime } from "../../support/devnode/virtual-time.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 const copiesCount = 20;
 
 interface Fixture {
   readonly node: SimulatedNode;
-  readonly clock: VirtualTime;
+  readonly clock: VirtualClock;
   /** Number of copies that an older release finds. */
   readonly foldersCount: () => number;
 }
 
 /** A node without masters that has created copies, all at the same time. */
 async function withNewCopies(): Promise<Fixture> {
-  const clock = new VirtualTime();
+  const clock = VirtualClock.repeatable();
   const random = createRandom(1);
   const files = new MemoryFiles({ clock, random, syncMs: () => 0 });
   const silent = (): Promise<never> => new Promise(() => undefined);
@@ -54,7 +54,7 @@ async function withNewCopies(): Promise<Fixture> {
 it("happens some seconds after their creation", async () => {
   const { node, clock, foldersCount } = await withNewCopies();
   expect(foldersCount()).toBe(0);
-  await clock.pass(folderDelayMs + 1);
+  await clock.advance(folderDelayMs + 1);
   expect(foldersCount()).toBe(copiesCount);
   await node.restart("power");
   expect(node.heldShards()).toHaveLength(copiesCount);
@@ -63,7 +63,7 @@ it("happens some seconds after their creation", async () => {
 it("happens when the node stops", async () => {
   const { node, clock, foldersCount } = await withNewCopies();
   const stopped = node.stop();
-  await clock.pass(5_000);
+  await clock.advance(5_000);
   await stopped;
   expect(foldersCount()).toBe(copiesCount);
 });
@@ -72,7 +72,7 @@ it("happens after a crash before the delay was over", async () => {
   const { node, clock, foldersCount } = await withNewCopies();
   await node.restart("power");
   expect(foldersCount()).toBe(0);
-  await clock.pass(folderDelayMs + 1);
+  await clock.advance(folderDelayMs + 1);
   expect(foldersCount()).toBe(copiesCount);
 });
 
@@ -86,7 +86,7 @@ it("leaves copies that take documents meanwhile as they are", async () => {
       document_id: id,
       body: Buffer.from(id),
     });
-  const passing = clock.pass(folderDelayMs + 1);
+  const passing = clock.advance(folderDelayMs + 1);
   await write("first");
   await passing;
   await write("second");

@@ -26,7 +26,7 @@ function primaryNode(): string {
 
 async function start(nodeId: string): Promise<void> {
   const started = cluster.node(nodeId).start();
-  await cluster.clock.pass(10_000);
+  await cluster.clock.advance(10_000);
   await started;
 }
 
@@ -41,16 +41,16 @@ function danglingOn(nodeId: string): readonly DanglingShard[] {
 async function outgrowBackup(): Promise<string> {
   const gone = new Set<string>();
   for (;;) {
-    await cluster.clock.passUntil(() => cluster.takesWrites(cluster.shard(index)), 60_000);
+    await cluster.clock.advanceUntil(() => cluster.takesWrites(cluster.shard(index)), 60_000);
     const nodeId = primaryNode();
     await write(`with ${String(gone.size)} lost`);
     gone.add(nodeId);
     if (gone.size === cluster.nodes.size) break;
     cluster.node(nodeId).crash();
     // Another one is built before the next is lost.
-    await cluster.clock.passUntil(() => primaryNode() !== nodeId, 60_000);
+    await cluster.clock.advanceUntil(() => primaryNode() !== nodeId, 60_000);
     const left = cluster.nodes.size - gone.size;
-    await cluster.clock.passUntil(() => activeCount() >= Math.min(2, left), 60_000);
+    await cluster.clock.advanceUntil(() => activeCount() >= Math.min(2, left), 60_000);
   }
   const last = primaryNode();
   expect(await write("late")).toBe(true);
@@ -64,7 +64,7 @@ function activeCount(): number {
 async function restore(backup: DevNodeCluster["plane"]["cluster"]["state"]): Promise<void> {
   const seen = { isOver: false };
   const restoring = cluster.restore(backup).finally(() => (seen.isOver = true));
-  await cluster.clock.passUntil(() => seen.isOver, 2 * limits.restoreWaitMsMax);
+  await cluster.clock.advanceUntil(() => seen.isOver, 2 * limits.restoreWaitMsMax);
   await restoring;
 }
 
@@ -103,14 +103,14 @@ describe("a node that comes back after others were chosen", () => {
     expect(cluster.rivals()).toEqual([]);
     expect(await write("after")).toBe(true);
     cluster.cuts.clear();
-    await cluster.clock.pass(30_000);
+    await cluster.clock.advance(30_000);
     expect(cluster.rivals()).toEqual([]);
     expect(danglingOn(late)).toEqual([{ indexName: index, indexUuid: uuid(), shard: 0 }]);
     expect(idsOn(late)).toContain("late");
     const [held] = cluster.node(late).heldShards();
     const shards = [{ nodeId: late, shard: 0, allocationId: held?.allocationId ?? "" }];
     await propose({ kind: "index.discard", name: index, uuid: uuid(), shards });
-    await cluster.clock.pass(10_000);
+    await cluster.clock.advance(10_000);
     expect(cluster.node(late).heldShards()).toEqual([]);
     expect(danglingOn(late)).toEqual([]);
     expect(cluster.shard(index).superseded).toEqual([]);
@@ -128,7 +128,7 @@ describe("a node that comes back after others were chosen", () => {
     const consent = { acceptDataLoss: true, replacesActive: true };
     await cluster.decide(index, { action: "stalePrimary", ...place, ...consent });
     expect(await cluster.untilComplete(index)).toBe(true);
-    await cluster.clock.pass(10_000);
+    await cluster.clock.advance(10_000);
     expect(primaryNode()).toBe(late);
     for (const { nodeId } of cluster.shard(index).copies) expect(idsOn(nodeId)).toContain("late");
     expect(danglingOn(late)).toEqual([]);

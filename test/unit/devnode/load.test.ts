@@ -59,7 +59,7 @@ describe("reference nodes", () => {
       };
       return cluster.addNode(nodeId, machine).start();
     });
-    await clock.pass(2_000);
+    await clock.advance(2_000);
     await Promise.all(starts);
     await cluster.createIndex("books", 9, 0);
     expect(await cluster.untilComplete("books")).toBe(true);
@@ -74,7 +74,7 @@ describe("reference nodes", () => {
         await cluster.write("books", shard, { id: `d${String(n % 20)}`, body: String(n) });
       }
     });
-    await cluster.clock.pass(140_000);
+    await cluster.clock.advance(140_000);
     await Promise.all(writers);
     expect(busy.map(nodeOf).sort()).toEqual(["n1", "n2", "n3"]);
     const reasons = [...cluster.plane.cluster.state.moves.values()]

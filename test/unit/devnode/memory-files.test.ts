@@ -3,14 +3,14 @@ import { beforeEach, describe, expect, it } from "vitest";
 import { createRandom } from "../../../src/base/random.js";
 import { writeJsonFile, type NodeFiles } from "../../../src/node-library/files.js";
 import { MemoryFiles } from "../../support/devnode/memory-files.js";
-import { VirtualTime } from "../../support/devnode/virtual-time.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 let disk: MemoryFiles;
 let files: NodeFiles;
 
 function newDisk(seed: number): void {
   disk = new MemoryFiles({
-    clock: new VirtualTime(),
+    clock: VirtualClock.repeatable(),
     random: createRandom(seed),
     syncMs: () => 0,
   });

@@ -5,13 +5,13 @@ import type { NodeFiles } from "../../../src/node-library/files.js";
 import { obsoleteLinesMax } from "../../../src/devnode/limits.js";
 import { NewCopies } from "../../../src/devnode/new-copies.js";
 import { MemoryFiles } from "../../support/devnode/memory-files.js";
-import { VirtualTime } from "../../support/devnode/virtual-time.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 const path = "/data/new-copies.log";
 let files: NodeFiles;
 
 beforeEach(async () => {
-  const clock = new VirtualTime();
+  const clock = VirtualClock.repeatable();
   files = new MemoryFiles({ clock, random: createRandom(1), syncMs: () => 0 }).mount();
   await files.makeDirectory("/data");
 });

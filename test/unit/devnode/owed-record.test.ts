@@ -5,7 +5,7 @@ import { createRandom } from "../../../src/base/random.js";
 import { ShardRegistry } from "../../../src/devnode/shard-registry.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
 import { MemoryFiles } from "../../support/devnode/memory-files.js";
-import { VirtualTime } from "../../support/devnode/virtual-time.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 const dataDir = "/data";
 const record = {
@@ -26,7 +26,7 @@ it("also while the folder of the copy is being created", async () => {
   const lost: number[] = [];
   // Each microtask continues the creation by one step at most.
   for (let steps = 0; steps < 100; steps += 1) {
-    const clock = new VirtualTime();
+    const clock = VirtualClock.repeatable();
     const disk = new MemoryFiles({ clock, random: createRandom(1), syncMs: () => 0 });
     const files = disk.mount();
     const registry = await ShardRegistry.open(files, dataDir, silentLogger);

@@ -2,24 +2,24 @@ import { describe, expect, it } from "vitest";
 
 import { RateMeter } from "../../../src/node-library/meters.js";
 import { RecoveryPace, type PaceRules } from "../../../src/devnode/equipment.js";
-import { VirtualTime } from "../../support/devnode/virtual-time.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 const { signal } = new AbortController();
 
-function paceOf(rules: Partial<PaceRules>): { clock: VirtualTime; pace: RecoveryPace } {
-  const clock = new VirtualTime();
+function paceOf(rules: Partial<PaceRules>): { clock: VirtualClock; pace: RecoveryPace } {
+  const clock = VirtualClock.repeatable();
   const all = { minMs: 0, bytesPerSec: 0, extraBytes: 0, failPercent: undefined, ...rules };
   return { clock, pace: new RecoveryPace(clock, all) };
 }
 
 /** When a promise that needs time was done, or what it failed with. */
-async function doneAt(clock: VirtualTime, work: Promise<void>): Promise<number | string> {
+async function doneAt(clock: VirtualClock, work: Promise<void>): Promise<number | string> {
   let done: number | string | undefined;
   work.then(
     () => (done = clock.monotonicMs()),
     (error: unknown) => (done = String(error)),
   );
-  await clock.passUntil(() => done !== undefined, 1_000_000);
+  await clock.advanceUntil(() => done !== undefined, 1_000_000);
   return done ?? "never";
 }
 
@@ -48,7 +48,7 @@ describe("the pace of a recovery", () => {
 
   it("does not wait for what took longer anyway", async () => {
     const { clock, pace } = paceOf({ minMs: 500 });
-    await clock.pass(2_000);
+    await clock.advance(2_000);
     expect(await doneAt(clock, pace.advance(1, 1, signal))).toBe(2_000);
   });
 
@@ -66,11 +66,11 @@ describe("the pace of a recovery", () => {
     const { clock, pace } = paceOf({ minMs: 1_000 });
     const controller = new AbortController();
     const work = pace.finish(controller.signal);
-    await clock.pass(250);
+    await clock.advance(250);
     controller.abort();
     await expect(work).rejects.toThrow("abort");
     pace.freeze();
-    await clock.pass(5_000);
+    await clock.advance(5_000);
     expect(pace.share).toBe(0.25);
   });
 });

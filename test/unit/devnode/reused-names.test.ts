@@ -23,22 +23,22 @@ describe.each([false, true])("a write by name, after a restart of the node: %s",
       const { clock, plane } = cluster;
       await propose(cluster, { kind: "cluster.upgrade", featureVersion: featureVersionMax });
       const node = cluster.addNode("n1");
-      await Promise.all([node.start(), clock.pass(3_000)]);
+      await Promise.all([node.start(), clock.advance(3_000)]);
       await createLogs(cluster);
       const backup = plane.cluster.state;
       await propose(cluster, { kind: "index.delete", name: "logs" });
       await createLogs(cluster);
       const restoring = restores ? cluster.restore(backup) : undefined;
-      await clock.pass(20_000);
+      await clock.advance(20_000);
       await restoring;
       if (restarts) node.crash();
       const starting = restarts ? node.start() : undefined;
-      await clock.pass(20_000);
+      await clock.advance(20_000);
       await starting;
       expect(node.heldShards()).toHaveLength(2);
       const request = { index_name: "logs", shard_id: 0, document_id: "d", body: Buffer.from("x") };
       const writing = node.handle("PutDocument", request);
-      await clock.pass(5_000);
+      await clock.advance(5_000);
       await writing;
       expect(node.documents(cluster.plane.cluster.index("logs").uuid, 0)).toHaveLength(1);
     },

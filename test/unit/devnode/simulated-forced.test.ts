@@ -43,7 +43,7 @@ async function lose(): Promise<Lost> {
   cluster.node(stale.nodeId).crash();
   expect(await write("late")).toBe(true);
   cluster.node(complete.nodeId).crash();
-  await cluster.clock.passUntil(
+  await cluster.clock.advanceUntil(
     () => primaryOf(cluster.shard(index))?.state === "UNASSIGNED",
     60_000,
   );
@@ -55,7 +55,7 @@ async function lose(): Promise<Lost> {
 
 async function start(nodeId: string): Promise<void> {
   const started = cluster.node(nodeId).start();
-  await cluster.clock.pass(5_000);
+  await cluster.clock.advance(5_000);
   await started;
 }
 
@@ -69,7 +69,7 @@ async function force(action: "stalePrimary" | "emptyPrimary", nodeId: string): P
     allocationId,
     acceptDataLoss: true,
   });
-  await cluster.clock.pass(10);
+  await cluster.clock.advance(10);
   await decided;
 }
 
@@ -96,7 +96,7 @@ describe("a primary of files that are known to lack documents", () => {
     expect(idsOn(stale.nodeId)).toEqual(["early"]);
     expect(await write("after")).toBe(true);
     await start(complete.nodeId);
-    await cluster.clock.pass(30_000);
+    await cluster.clock.advance(30_000);
     expect(await cluster.untilComplete(index)).toBe(true);
     expectOneTruth(["early", "after"]);
   });
@@ -104,13 +104,13 @@ describe("a primary of files that are known to lack documents", () => {
   it("fails where there are no files, and the complete copy still can come back", async () => {
     const { complete, third } = await lose();
     await force("stalePrimary", third);
-    await cluster.clock.pass(10_000);
+    await cluster.clock.advance(10_000);
     const given = copyOf("primary");
     expect(given).toMatchObject({ state: "UNASSIGNED", allocationId: complete.allocationId });
     expect(given).toHaveProperty("detail", expect.stringContaining("no files of books:0 found"));
     await start(complete.nodeId);
     expect(await cluster.untilComplete(index)).toBe(true);
-    await cluster.clock.pass(30_000);
+    await cluster.clock.advance(30_000);
     expectOneTruth(["early", "late"]);
     expect(cluster.losses(index)).toEqual([]);
   });
@@ -119,7 +119,7 @@ describe("a primary of files that are known to lack documents", () => {
     const { complete, stale } = await lose();
     cluster.node(stale.nodeId).setFaults({ crashAt: "create-done" });
     await force("stalePrimary", stale.nodeId);
-    await cluster.clock.pass(1000);
+    await cluster.clock.advance(1000);
     await start(stale.nodeId);
     await start(complete.nodeId);
     expect(await cluster.untilComplete(index)).toBe(true);
@@ -139,16 +139,16 @@ describe("a primary of files that are known to lack documents", () => {
       crash();
     });
     await force("stalePrimary", stale.nodeId);
-    await cluster.clock.passUntil(() => !node.isUp, 20_000);
+    await cluster.clock.advanceUntil(() => !node.isUp, 20_000);
     expect(node.isUp).toBe(false);
     const started = node.start();
-    await cluster.clock.pass(100);
+    await cluster.clock.advance(100);
     cluster.cuts.clear();
-    await cluster.clock.pass(5000);
+    await cluster.clock.advance(5000);
     await started;
     await start(complete.nodeId);
-    await cluster.clock.passUntil(() => cluster.isComplete(index), 120_000);
-    await cluster.clock.pass(30_000);
+    await cluster.clock.advanceUntil(() => cluster.isComplete(index), 120_000);
+    await cluster.clock.advance(30_000);
     // Either primary may have won; there is one of them, and every copy agrees with it.
     expect(cluster.isComplete(index)).toBe(true);
     expectOneTruth(idsOn(copyOf("primary").nodeId));
@@ -163,7 +163,7 @@ describe("an empty primary that an operator forces", () => {
     expect(await cluster.untilComplete(index)).toBe(true);
     expect(await write("new")).toBe(true);
     await start(lost.complete.nodeId);
-    await cluster.clock.pass(30_000);
+    await cluster.clock.advance(30_000);
     expect(await cluster.untilComplete(index)).toBe(true);
     expectOneTruth(["new"]);
   });
@@ -174,7 +174,7 @@ describe("a write block", () => {
     await write("before");
     const set = async (value: string): Promise<void> => {
       const done = cluster.setCustom(index, { "index.blocks.write": value });
-      await cluster.clock.pass(2_000);
+      await cluster.clock.advance(2_000);
       await done;
     };
     await set("true");
@@ -194,7 +194,7 @@ describe("a simulated machine", () => {
     const third = ["n1", "n2", "n3"].find((nodeId) => !places.includes(nodeId)) ?? "";
     cluster.node(third).setFaults({ recoveryMs: 60_000 });
     const grown = cluster.setReplicas(index, 2);
-    await cluster.clock.pass(55_000);
+    await cluster.clock.advance(55_000);
     await grown;
     expect(cluster.isComplete(index)).toBe(false);
     expect(await cluster.untilComplete(index, 10_000)).toBe(true);

@@ -25,7 +25,7 @@ async function zonedCluster(): Promise<DevNodeCluster> {
     const machine = { labels: { zone: nodeId.charAt(0) }, equipment: { diskBytes: 100 * gib } };
     starts.push(cluster.addNode(nodeId, machine).start());
   }
-  await cluster.clock.pass(3_000);
+  await cluster.clock.advance(3_000);
   await Promise.all(starts);
   await cluster.createIndex("logs", 12, 1);
   expect(await cluster.untilComplete("logs")).toBe(true);
@@ -49,12 +49,12 @@ async function fillTo(
       return sizes.every((bytes) => Math.abs(bytes - logs) < 100);
     });
   };
-  expect(await clock.passUntil(isKnown, 120_000)).toBe(true);
+  expect(await clock.advanceUntil(isKnown, 120_000)).toBe(true);
 }
 
 async function unassignedAfterLoss(cluster: DevNodeCluster): Promise<number | undefined> {
   for (const nodeId of ["a0", "a1"]) cluster.node(nodeId).crash();
-  await cluster.clock.pass(60_000);
+  await cluster.clock.advance(60_000);
   return cluster.controller.leader().view()?.unassigned.size;
 }
 
@@ -86,7 +86,7 @@ describe("the warning before a loss, with reference nodes", () => {
     const indexBytes = { logs: 9 * gib, old: 9 * gib };
     for (const node of nodes.values()) node.setFaults({ indexBytes });
     const risksAfter = async (ms: number): Promise<number> => {
-      await clock.pass(ms);
+      await clock.advance(ms);
       const [view, stats] = [controller.leader().view(), controller.leader().leaderStats()];
       const decoder = new PlacementDecoder();
       const { state } = assertDefined(view, "there is a leader");
@@ -107,7 +107,7 @@ describe("the warning before a loss, with reference nodes", () => {
     await fillTo(cluster, 60);
     const monitor = monitorOf(cluster);
     monitor.start();
-    await cluster.clock.pass(310_000);
+    await cluster.clock.advance(310_000);
     const { findings } = await monitor.report(false);
     const count = await unassignedAfterLoss(cluster);
     const afterLoss = await monitor.report(false);

@@ -31,13 +31,13 @@ async function zonedCluster(nodesCount: number): Promise<DevNodeCluster> {
     const machine = { labels: { zone }, equipment: { copyBytes: 2 ** 30, recoveryMs: 10_000 } };
     starts.push(cluster.addNode(`${zone}${String(Math.floor(n / 3))}`, machine).start());
   }
-  await cluster.clock.pass(3_000);
+  await cluster.clock.advance(3_000);
   await Promise.all(starts);
   const tiering = { defaultTier: "", tierRules: {} };
   const settings = { numberOfShards: 2 * nodesCount, numberOfReplicas: 2, tiering };
   await propose(cluster, indexCreate("logs", { ...settings, delayedTimeoutMs: minuteMs }));
   expect(await cluster.untilComplete("logs", 5 * minuteMs)).toBe(true);
-  await cluster.clock.pass(30_000);
+  await cluster.clock.advance(30_000);
   expect(cluster.isComplete("logs")).toBe(true);
   return cluster;
 }
@@ -73,7 +73,7 @@ function watchCopying({ plane }: DevNodeCluster): () => number {
 async function delayFinding(cluster: DevNodeCluster): Promise<TimedFinding | undefined> {
   const monitor = monitorOf(cluster);
   const reported = monitor.report(false);
-  await cluster.clock.pass(100);
+  await cluster.clock.advance(100);
   monitor.close();
   return (await reported).findings.find(({ kind }) => kind === "copying_delayed");
 }
@@ -82,7 +82,7 @@ async function delayFinding(cluster: DevNodeCluster): Promise<TimedFinding | und
 async function writeAll(cluster: DevNodeCluster, id: string): Promise<void> {
   const { shards } = cluster.plane.cluster.index("logs");
   const writes = shards.map(({ number }) => cluster.write("logs", number, { id, body: id }));
-  await cluster.clock.pass(20_000);
+  await cluster.clock.advance(20_000);
   expect(new Set(await Promise.all(writes))).toEqual(new Set([true]));
 }
 
@@ -96,7 +96,7 @@ describe("a mass loss with reference nodes", () => {
       const copiedCount = watchCopying(cluster);
       const returnMs = clock.monotonicMs() + 4 * minuteMs;
       cutOff(cluster, isInB);
-      await clock.pass(90_000);
+      await clock.advance(90_000);
       await writeAll(cluster, "meanwhile");
       const found = await delayFinding(cluster);
       expect(found?.text).toMatch(/copying is delayed until \S+Z \(28 min left\)$/);
@@ -105,7 +105,7 @@ describe("a mass loss with reference nodes", () => {
 
       plane.lead(false);
       plane.lead(true);
-      await clock.pass(returnMs - clock.monotonicMs());
+      await clock.advance(returnMs - clock.monotonicMs());
       const endOf = (text = ""): string | undefined => /until (\S+)/.exec(text)?.[1];
       const later = await delayFinding(cluster);
       expect(endOf(later?.text)).toBe(endOf(found?.text));
@@ -113,7 +113,7 @@ describe("a mass loss with reference nodes", () => {
 
       cluster.cuts.clear();
       expect(await cluster.untilComplete("logs", 2 * minuteMs)).toBe(true);
-      await clock.pass(returnMs + 2 * minuteMs - clock.monotonicMs());
+      await clock.advance(returnMs + 2 * minuteMs - clock.monotonicMs());
       expect(clusterHealth(plane.cluster.state).status).toBe("GREEN");
       expect(copiedCount()).toBe(0);
       expect(cluster.losses("logs")).toEqual([]);
@@ -128,7 +128,7 @@ describe("a mass loss with reference nodes", () => {
       const cluster = await zonedCluster(6);
       const copiedCount = watchCopying(cluster);
       cutOff(cluster, isInB);
-      await cluster.clock.pass(3 * minuteMs);
+      await cluster.clock.advance(3 * minuteMs);
       expect(copiedCount()).toBe(0);
       await propose(cluster, { kind: "cluster.upgrade", featureVersion: featureVersionMax });
       const command = `settings set ${key}=0 --expires 30m`;
@@ -149,10 +149,10 @@ describe("a mass loss with reference nodes", () => {
       const copiedCount = watchCopying(cluster);
       const lostMs = clock.monotonicMs();
       cutOff(cluster, isInB);
-      await clock.pass(2 * minuteMs);
+      await clock.advance(2 * minuteMs);
       plane.lead(false);
       plane.lead(true);
-      await clock.passUntil(() => copiedCount() > 0, 10 * minuteMs);
+      await clock.advanceUntil(() => copiedCount() > 0, 10 * minuteMs);
       expect(clock.monotonicMs() - lostMs).toBeGreaterThan(5 * minuteMs);
       expect(clock.monotonicMs() - lostMs).toBeLessThan(5 * minuteMs + 25_000);
     },
@@ -167,9 +167,9 @@ describe("a mass loss with reference nodes", () => {
       const copiedCount = watchCopying(cluster);
       const lostMs = clock.monotonicMs();
       cutOff(cluster, (nodeId) => nodeId === "b0");
-      await clock.pass(45_000);
+      await clock.advance(45_000);
       expect(await delayFinding(cluster)).toBeUndefined();
-      await clock.passUntil(() => copiedCount() > 0, minuteMs);
+      await clock.advanceUntil(() => copiedCount() > 0, minuteMs);
       expect(clock.monotonicMs() - lostMs).toBeGreaterThan(minuteMs);
       expect(clock.monotonicMs() - lostMs).toBeLessThan(minuteMs + 25_000);
       expect(await cluster.untilComplete("logs", minuteMs)).toBe(true);

@@ -18,7 +18,7 @@ beforeEach(async () => {
 /** Writes documents one after the other. */
 async function write(...ids: readonly string[]): Promise<boolean[]> {
   const writes = ids.map((id) => cluster.write("books", 0, { id, body: `body of ${id}` }));
-  await cluster.clock.passUntil(() => cluster.writesUnderWay === 0, 30_000);
+  await cluster.clock.advanceUntil(() => cluster.writesUnderWay === 0, 30_000);
   return Promise.all(writes);
 }
 
@@ -43,7 +43,7 @@ describe("simulated data nodes", () => {
     const old = primaryNode();
     const heir = replicaNode();
     cluster.node(old).crash("power");
-    await cluster.clock.passUntil(() => primaryNode() === heir, 20_000);
+    await cluster.clock.advanceUntil(() => primaryNode() === heir, 20_000);
     expect(cluster.shard("books").primaryTerm).toBe(2);
     expect(await cluster.untilComplete("books")).toBe(true);
     expect(await write("after")).toEqual([true]);
@@ -79,7 +79,7 @@ describe("simulated data nodes", () => {
     cluster.node(away).crash();
     const rest = [...cluster.nodes.keys()].find((id) => id !== away && id !== primaryNode()) ?? "";
     const isFilling = (): boolean => cluster.node(rest).heldShards()[0]?.state === "INITIALIZING";
-    expect(await cluster.clock.passUntil(isFilling, 60_000)).toBe(true);
+    expect(await cluster.clock.advanceUntil(isFilling, 60_000)).toBe(true);
     const again = cluster.node(rest).restart("power");
     expect(await cluster.untilComplete("books")).toBe(true);
     await again;
@@ -123,17 +123,17 @@ describe("simulated data nodes", () => {
     const node = cluster.node(replicaNode());
     const stopped = node.stop();
     const isGone = (): boolean => !cluster.plane.cluster.state.nodes.has(node.nodeId);
-    expect(await cluster.clock.passUntil(isGone, 5_000)).toBe(true);
-    await cluster.clock.pass(2_000);
+    expect(await cluster.clock.advanceUntil(isGone, 5_000)).toBe(true);
+    await cluster.clock.advance(2_000);
     await stopped;
     expect(node.isUp).toBe(false);
   });
 
   it("set no timer beside their heartbeats while nothing is asked of them", async () => {
     cluster.controller.close();
-    await cluster.clock.pass(20_000);
+    await cluster.clock.advance(20_000);
     let most = 0;
-    await cluster.clock.passUntil(() => {
+    await cluster.clock.advanceUntil(() => {
       most = Math.max(most, cluster.clock.timersCount);
       return false;
     }, 10_000);

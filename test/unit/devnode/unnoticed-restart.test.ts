@@ -22,7 +22,7 @@ async function restart(cluster: DevNodeCluster, kind: "power" | "process"): Prom
   const { nodeId = "" } = primaryOf(cluster.shard("books")) ?? {};
   const back = cluster.node(nodeId).restart(kind);
   const isBack = (): boolean => cluster.takesWrites(cluster.shard("books"));
-  expect(await cluster.clock.passUntil(isBack, 20_000)).toBe(true);
+  expect(await cluster.clock.advanceUntil(isBack, 20_000)).toBe(true);
   await back;
 }
 
@@ -52,7 +52,7 @@ it.each([1, 2, 3, 4, 5, 6])(
     for (let round = 1; round <= 4; round += 1) {
       // Cut off where the replica may have it on its disk, and the primary not.
       cluster.write("books", 0, { id: "a", body: `lost ${String(round)}` }).catch(() => undefined);
-      await cluster.clock.pass(random.below(60) / 10);
+      await cluster.clock.advance(random.below(60) / 10);
       await restart(cluster, "power");
     }
     await write(cluster, "a", "last");
@@ -73,8 +73,8 @@ it.each([1, 2, 3, 4])(
       [...cluster.nodes.values()].some((node) =>
         node.heldShards().some(({ state }) => state === "INITIALIZING"),
       );
-    expect(await cluster.clock.passUntil(isFilling, 20_000)).toBe(true);
-    await cluster.clock.pass(random.below(300));
+    expect(await cluster.clock.advanceUntil(isFilling, 20_000)).toBe(true);
+    await cluster.clock.advance(random.below(300));
     expect(isFilling()).toBe(true);
     await restart(cluster, "process");
     await write(cluster, "a", "last");

@@ -46,7 +46,7 @@ it.each(cases)("if the last copy %j, its drained node is empty: %s", async (even
   // The node opens a failed copy again after 10 s, which is later than the last event.
   for (const event of events) {
     await actions[event]();
-    await cluster.clock.pass(3000);
+    await cluster.clock.advance(3000);
   }
   expect(await call("ListNodeIntents", {})).toMatchObject({
     intents: [{ progress: { is_empty: isEmpty } }],

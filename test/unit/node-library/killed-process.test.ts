@@ -12,7 +12,7 @@ import { StoredCopies } from "../../../src/node-library/replication/stored-copie
 import { silentLogger } from "../../support/cluster/silent-logger.js";
 import { crashAtCall } from "../../support/devnode/crash-points.js";
 import { MemoryFiles } from "../../support/devnode/memory-files.js";
-import { VirtualTime } from "../../support/devnode/virtual-time.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { createMemoryEngine, type MemoryStore } from "../../support/node-library/memory-engine.js";
 
 const dataDir = "/data";
@@ -61,7 +61,7 @@ it("keeps the epoch and a copy if a power failure follows a kill at any call", a
   for (; hasCrashed; at += 1) {
     for (let seed = 1; seed <= 8; seed += 1) {
       const random = createRandom(seed);
-      const disk = new MemoryFiles({ clock: new VirtualTime(), random, syncMs: () => 0 });
+      const disk = new MemoryFiles({ clock: VirtualClock.repeatable(), random, syncMs: () => 0 });
       const stores: MemoryStore[] = [];
       const point = { at, kind: "process", isAfter: true } as const;
       ({ hasCrashed } = await crashAtCall(disk, point, (files) => work(files, stores)));

@@ -29,7 +29,7 @@ function olderMaster(): MasterLink {
 }
 
 it("a node with an engine is rejected by an older master, and tries the next one", async () => {
-  const clock = new VirtualClock();
+  const clock = VirtualClock.repeatable(1_000_000);
   const links = [olderMaster(), olderMaster()];
   const masters = new Masters(links, clock);
   const options = { nodeId: "n1", bindAddr: "h", tier: "", maxShards: 0, labels: {}, version: "" };

@@ -15,7 +15,7 @@ async function startSnapshot(): Promise<{ shard: ScriptedShard; replica: Library
   const { replica } = shard;
   replica.crash("power");
   await shard.fill(0, 1000);
-  await shard.cluster.clock.pass(trimmedAfterMs);
+  await shard.cluster.clock.advance(trimmedAfterMs);
   shard.start(replica);
   await shard.until(() => shard.fetched.documentsCount > 0);
   return { shard, replica };
@@ -36,13 +36,13 @@ it("sends a returning copy only the writes that it has missed", async () => {
 it("obeys the speed limit of a snapshot, and resumes it after power failures", async () => {
   const { shard, replica } = await startSnapshot();
   const { clock } = shard.cluster;
-  await clock.pass(5000);
+  await clock.advance(5000);
   expect(shard.fetched.documentsCount).toBeLessThan(500);
   for (const node of [replica, shard.primary]) {
     node.crash("power");
-    await clock.pass(3000);
+    await clock.advance(3000);
     shard.start(node);
-    await clock.pass(3000);
+    await clock.advance(3000);
   }
   await shard.untilComplete();
   expect(shard.fetched.documentsCount).toBeLessThan(1100);
@@ -52,9 +52,9 @@ it("obeys the speed limit of a snapshot, and resumes it after power failures", a
 it("uses a copy with half a snapshot if an operator forces it to become primary", async () => {
   const { shard, replica } = await startSnapshot();
   const { primary, cluster } = shard;
-  await cluster.clock.pass(3000);
+  await cluster.clock.advance(3000);
   primary.crash("power");
-  await cluster.clock.pass(90_000);
+  await cluster.clock.advance(90_000);
   const kept = await shard.contentOn(replica);
   const { nodeId } = replica;
   const slot = primaryOf(cluster.shard("books"))?.slot ?? 0;
@@ -97,7 +97,7 @@ it("keeps the log and the markers of deleted documents within their limit", asyn
   const shard = await ScriptedShard.open(2, { logBytesMax: 0 });
   await shard.fill(0, 50);
   await shard.write(Array.from({ length: 49 }, (_, at) => ({ action: "delete", id: `d${at}` })));
-  await shard.cluster.clock.pass(trimmedAfterMs);
+  await shard.cluster.clock.advance(trimmedAfterMs);
   const stores = shard.nodes.flatMap((node) => node.stores);
   expect(stores.map(({ log, documents }) => [log.length, documents.size])).toEqual([
     [0, 1],
@@ -154,10 +154,10 @@ it("recovers a copy after its full disk has made all attempts fail, and a restar
   const { replica, cluster } = shard;
   replica.isDiskFull = true;
   await shard.fill(0, 1);
-  await cluster.clock.pass(120_000);
+  await cluster.clock.advance(120_000);
   replica.isDiskFull = false;
   replica.crash("process");
-  await cluster.clock.pass(10_000);
+  await cluster.clock.advance(10_000);
   shard.start(replica);
   await shard.untilComplete();
   expect(await shard.contentOn(replica)).toHaveLength(1);

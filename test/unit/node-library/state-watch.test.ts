@@ -5,12 +5,12 @@ import { messages } from "../../../src/net/protocol/load.js";
 import { nodeClock } from "../../../src/node-library/async.js";
 import { StateWatch, type Watch } from "../../../src/node-library/routing/state-watch.js";
 import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
 import { indexCreate, keywordFields } from "../../support/state/commands.js";
 
 it("uses a snapshot of several events only when it is complete", async () => {
-  const plane = new FakeControlPlane(new ManualClock());
+  const plane = new FakeControlPlane(new VirtualClock());
   const names = Array.from({ length: 20 }, (_, at) => `i${at}`);
   for (const name of names) plane.accept({ ...indexCreate(name), mappings: keywordFields(900) });
   const events = [...snapshotEvents(plane.state)].filter((bytes) => bytes !== undefined);

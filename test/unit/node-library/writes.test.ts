@@ -80,7 +80,7 @@ it("rejects writes to a blocked index, and still reads it", async () => {
   const shard = await ScriptedShard.open(2);
   await shard.fill(0, 1);
   await shard.cluster.setCustom("books", { "index.blocks.write": "true" });
-  await shard.cluster.clock.pass(2000);
+  await shard.cluster.clock.advance(2000);
   expect(await shard.fill(1, 2)).toMatchObject([{ result: "blocked" }]);
   const results = await shard.resultOf(shard.documents.read("books", ["d0", "d1"]));
   expect(results).toMatchObject([{ result: "found" }, { result: "missing" }]);

@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from "vitest";
 
 import type { HttpDeps } from "../../../src/sqlite-node/http/http-deps.js";
 import { startHttpServer } from "../../../src/sqlite-node/http/server.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
 import { JsonClient } from "../../support/node/json-client.js";
 
@@ -10,7 +10,7 @@ it("refuses new connections during a stop, but serves one more request on an ope
   const host = "127.0.0.1";
   const options = { host, port: 0, advertiseHost: host, corsOrigins: [], security: undefined };
   const metrics = { httpRequest: () => undefined };
-  const deps = { clock: new ManualClock(), log: silentLogger, metrics } as unknown as HttpDeps;
+  const deps = { clock: new VirtualClock(), log: silentLogger, metrics } as unknown as HttpDeps;
   const server = await startHttpServer(options, deps);
   const probe = async (client: JsonClient): Promise<number | undefined> =>
     (await client.send(`http://${host}:${server.port}`, "GET /livez"))?.status;

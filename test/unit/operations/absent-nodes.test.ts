@@ -37,7 +37,7 @@ async function restartWithoutShards(operated: OperatedCluster, nodeId: string): 
     return method === "GetNodeStats" ? { ...answer, shards: [], total_shards: 0 } : answer;
   });
   await operated.finish(node.restart());
-  await operated.cluster.clock.pass(5000);
+  await operated.cluster.clock.advance(5000);
   spy.mockRestore();
 }
 
@@ -54,7 +54,7 @@ async function cutUnderWrites(
     for (const { number } of cluster.plane.cluster.index("logs").shards) {
       inBackground(cluster.write("logs", number, { id: `d${String(second)}`, body: "x" }));
     }
-    await cluster.clock.pass(1000);
+    await cluster.clock.advance(1000);
   }
 }
 
@@ -93,10 +93,10 @@ describe.each(["crash", "stop"])("after a %s of nodes", (how) => {
     await operated.propose({ kind: "index.delete", name: "logs" });
     for (const nodeId of ["n1", "n2"]) {
       await leave(operated, how, nodeId);
-      await operated.cluster.clock.pass(150_000);
+      await operated.cluster.clock.advance(150_000);
     }
     await operated.call("UndeleteIndex", { index: "logs" });
-    await operated.cluster.clock.pass(70_000);
+    await operated.cluster.clock.advance(70_000);
     expect(await kindsOf(operated)).not.toContain("copying_delayed");
     expect(clusterHealth(stateOf(operated)).status).toBe("GREEN");
   });
@@ -112,11 +112,11 @@ describe.each(["crash", "stop"])("after a %s of nodes", (how) => {
     });
     for (const name of ["three", "two"])
       await leave(operated, how, cluster.shard(name).copies[0]?.nodeId ?? "");
-    await cluster.clock.pass(120_000);
+    await cluster.clock.advance(120_000);
     expect(cluster.isComplete("two")).toBe(true);
     cluster.plane.lead(false);
     cluster.plane.lead(true);
-    await cluster.clock.pass(90_000);
+    await cluster.clock.advance(90_000);
     expect(await kindsOf(operated)).toContain("copying_delayed");
     expect(cluster.isComplete("three")).toBe(false);
   });
@@ -128,13 +128,13 @@ describe.each(["crash", "stop"])("after a %s of nodes", (how) => {
       await operated.createIndex("logs", 3, 1);
       await operated.setIntent("drain", "n1");
       await leave(operated, how, "n1");
-      await operated.cluster.clock.pass(3000);
+      await operated.cluster.clock.advance(3000);
       if (when === "before") await operated.call("RemoveNode", { node_id: "n1" });
-      await operated.cluster.clock.pass(70_000);
+      await operated.cluster.clock.advance(70_000);
       await operated.propose({ kind: "index.delete", name: "logs" });
       await operated.call("PurgeIndex", { index: "logs" });
       if (when === "after") await operated.call("RemoveNode", { node_id: "n1" });
-      await operated.cluster.clock.pass(5000);
+      await operated.cluster.clock.advance(5000);
       const { tombstones, intents } = stateOf(operated);
       expect([tombstones.size, intents.size]).toEqual([0, 0]);
       await expect(operated.call("RemoveNode", { node_id: "n1" })).rejects.toThrow(
@@ -152,12 +152,12 @@ it("lists a stopped node only while the cluster expects it back", async () => {
   await leave(operated, "stop", "n1");
   expect(await stoppedIds()).toEqual(["n1"]);
   expect(clusterHealth(stateOf(operated)).numberOfDataNodes).toBe(2);
-  await operated.cluster.clock.pass(90_000);
+  await operated.cluster.clock.advance(90_000);
   expect(await stoppedIds()).toEqual([]);
   await operated.setIntent("restart", "n1");
   expect(await stoppedIds()).toEqual(["n1"]);
   await operated.finish(operated.cluster.node("n1").start());
-  await operated.cluster.clock.pass(2000);
+  await operated.cluster.clock.advance(2000);
   expect(await stoppedIds()).toEqual([]);
 });
 
@@ -180,7 +180,7 @@ it.each(["INTERNAL", "UNAVAILABLE", "RESOURCE_EXHAUSTED"] as const)(
       .spyOn(cluster.node("n1"), "handle")
       .mockRejectedValue(new CallError(status[code], "failed"))
       .mockRejectedValueOnce(new CallError(status.UNAVAILABLE, "reset"));
-    await cluster.clock.pass(5000);
+    await cluster.clock.advance(5000);
     expect(calls.mock.calls.length).toBeLessThan(20);
   },
 );
@@ -219,7 +219,7 @@ it("delays copying after a zone has stopped normally, until its nodes are remove
   }
   await operated.createIndex("logs", 8, 2);
   for (const nodeId of zoneIds) await leave(operated, "stop", nodeId);
-  await cluster.clock.pass(300_000);
+  await cluster.clock.advance(300_000);
   expect(await kindsOf(operated)).toContain("copying_delayed");
   expect(cluster.isComplete("logs")).toBe(false);
   for (const nodeId of zoneIds) await operated.call("RemoveNode", { node_id: nodeId });
@@ -236,11 +236,11 @@ describe("a deleted index", () => {
       (await operated.call<Deleted>("ListDeletedIndices")).indices;
     expect(await listed()).toMatchObject([{ unavailable_shards_count: 0, lost_shards_count: 0 }]);
     cluster.node("n1").crash();
-    await cluster.clock.pass(3000);
+    await cluster.clock.advance(3000);
     expect(await listed()).toMatchObject([{ unavailable_shards_count: 1, lost_shards_count: 0 }]);
     cluster.files.get("n1")?.wipe();
     await operated.finish(cluster.node("n1").start());
-    await cluster.clock.pass(5000);
+    await cluster.clock.advance(5000);
     expect(await listed()).toMatchObject([{ unavailable_shards_count: 1, lost_shards_count: 1 }]);
     const { warnings } = await operated.call<{ warnings: string[] }>("UndeleteIndex", {
       index: "logs",
@@ -263,7 +263,7 @@ describe("a deleted index", () => {
     const otherId = copies.find((copy) => copy.role !== role)?.nodeId ?? "";
     await operated.propose({ kind: "index.delete", name: "logs" });
     cluster.node(removedId).crash();
-    await cluster.clock.pass(3000);
+    await cluster.clock.advance(3000);
     await operated.call("RemoveNode", { node_id: removedId });
     if (how !== "stops") await restartWithoutShards(operated, otherId);
     await operated.finish(cluster.node(otherId).stop());
@@ -281,7 +281,7 @@ describe("a deleted index", () => {
     await restartWithoutShards(operated, "n1");
     expect(await listed()).toMatchObject([{ lost_shards_count: 1 }]);
     await operated.finish(operated.cluster.node("n1").restart());
-    await operated.cluster.clock.pass(5000);
+    await operated.cluster.clock.advance(5000);
     expect(await listed()).toMatchObject([{ unavailable_shards_count: 0, lost_shards_count: 0 }]);
   });
 
@@ -304,7 +304,7 @@ describe("a deleted index", () => {
     await operated.createIndex("logs", 1, 0);
     await operated.propose({ kind: "index.delete", name: "logs" });
     operated.cluster.node("n1").setFaults({ ballastBytes: 87_000_000 });
-    await operated.cluster.clock.pass(10_000);
+    await operated.cluster.clock.advance(10_000);
     await expect(operated.call("UndeleteIndex", { index: "logs" })).rejects.toThrow(
       /purged at \S+Z \(the disk of n1 is above the low watermark\)/,
     );

@@ -66,7 +66,7 @@ it.each([
     const result = await operated.admin(line);
     expect(result).toMatchObject({ exit: 0 });
   }
-  await operated.cluster.clock.pass(10_000);
+  await operated.cluster.clock.advance(10_000);
   expect(await suggestedCommands(operated)).toEqual([]);
 });
 
@@ -74,7 +74,7 @@ it("does not suggest discarding the files of a Go data node", async () => {
   const operated = await OperatedCluster.start(1, { isGo: true });
   await undo(operated, async () => {
     await operated.requestIndex("logs", 1, 0);
-    await operated.cluster.clock.pass(5000);
+    await operated.cluster.clock.advance(5000);
   });
   expect(await suggestedCommands(operated)).toEqual(["index adopt logs --shards N"]);
 });
@@ -111,7 +111,7 @@ it.each(["stops", "crashes"])("rejects an adoption if a node with a copy %s", as
   await undo(operated, () => operated.createIndex("logs", 1, 1));
   if (how === "stops") await operated.stopNode("n1");
   else operated.cluster.node("n1").crash();
-  await operated.cluster.clock.pass(5000);
+  await operated.cluster.clock.advance(5000);
   const { exit, output } = await operated.admin("index adopt logs --shards 1");
   expect(exit).toBe(1);
   expect(output).toContain("also on node [n1]");
@@ -127,7 +127,7 @@ it.each([
   await undo(operated, async () => {
     if (!isInBackup) return operated.createIndex("logs", 1, 0);
     await operated.admin("node drain n1");
-    await operated.cluster.clock.pass(20_000);
+    await operated.cluster.clock.advance(20_000);
     operated.cluster.node("late").crash();
   });
   if (isInBackup) await operated.startNode("late");
@@ -152,12 +152,12 @@ it.each([1, 2, 3])(
     const { cluster } = operated;
     await operated.createIndex("logs", 1, 1);
     for (const other of ["master", "n2", "n3"]) cluster.cut("n1", other);
-    await cluster.clock.pass(30_000);
+    await cluster.clock.advance(30_000);
     expect(await operated.admin("node remove n1")).toMatchObject({ exit: 0 });
     await cluster.untilComplete("logs");
     cluster.cuts.delete("n1 master");
     cluster.cuts.delete("master n1");
-    await cluster.clock.passUntil(() => operated.state.nodes.has("n1"), 60_000);
+    await cluster.clock.advanceUntil(() => operated.state.nodes.has("n1"), 60_000);
     expect(cluster.node("n1").heldShards()).toMatchObject([{ actingTerm: 1 }]);
     expect(await isWrittenByName(operated)).toBe(false);
   },
@@ -173,7 +173,7 @@ it("does not call a node empty while the other dangling copy is being discarded"
     node_ids: ["n2"],
     accept_data_loss: true,
   });
-  await operated.cluster.clock.pass(30_000);
+  await operated.cluster.clock.advance(30_000);
   expect((await operated.admin("node intents")).output).toContain("dangling shard of logs");
 });
 
@@ -183,6 +183,6 @@ it("does not call a node empty that sends heartbeats, but has never reported", a
   node.handle = () => new Promise(() => undefined);
   await operated.startNode("n2");
   await operated.admin("node drain n2");
-  await operated.cluster.clock.pass(30_000);
+  await operated.cluster.clock.advance(30_000);
   expect((await operated.admin("node intents")).output).toContain("waiting for the node to report");
 });

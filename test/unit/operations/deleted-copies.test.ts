@@ -10,13 +10,13 @@ it("lists a deleted index as incomplete after a Go data node has lost its files"
   const operated = await OperatedCluster.start(2, { isGo: true });
   const { cluster } = operated;
   await operated.requestIndex("logs", 2, 0);
-  await cluster.clock.pass(5000);
+  await cluster.clock.advance(5000);
   await operated.propose(deletion);
   expect((await operated.admin("index deleted")).output).not.toContain("incomplete");
   cluster.node("n1").crash();
   cluster.files.get("n1")?.wipe();
   await operated.startNode("n1");
-  await cluster.clock.pass(60_000);
+  await cluster.clock.advance(60_000);
   expect((await operated.admin("index deleted")).output).toContain("incomplete");
 });
 
@@ -47,7 +47,7 @@ it.each(losses)(
     await operated.propose(deletion);
     if (isDrained) await operated.admin(`node drain ${gone}`);
     cluster.node(gone).crash();
-    await cluster.clock.pass(60_000);
+    await cluster.clock.advance(60_000);
     await operated.stopNode(kept);
     await operated.admin("index undelete logs");
     await operated.startNode(kept);
@@ -62,11 +62,11 @@ it("does not take the recovery of a deleted index for the opening of its namesak
   await operated.createIndex("logs", 1, 0);
   for (const node of cluster.nodes.values()) node.setFaults({ recoveryMs: 3_000_000 });
   await cluster.setReplicas("logs", 1);
-  await cluster.clock.pass(1000);
+  await cluster.clock.advance(1000);
   await operated.propose(deletion);
   for (const node of cluster.nodes.values()) node.setFaults({});
   await operated.createIndex("logs", 1, 1);
-  await cluster.clock.pass(30_000);
+  await cluster.clock.advance(30_000);
   expect((await operated.admin("node safe-to-restart")).output).not.toContain("NOT SAFE");
 });
 
@@ -78,10 +78,10 @@ it.each([0, 1])(
     await operated.createIndex("logs", 1, replicasCount);
     const node = cluster.node(primaryOf(cluster.shard("logs"))?.nodeId ?? "");
     cluster.cut(node.nodeId, "master");
-    await cluster.clock.pass(30_000);
+    await cluster.clock.advance(30_000);
     await operated.propose(deletion);
     cluster.cuts.clear();
-    await cluster.clock.pass(15_000);
+    await cluster.clock.advance(15_000);
     const request = { index_name: "logs", shard_id: 0, document_id: "a", body: Buffer.from("x") };
     await expect(operated.finish(node.handle("PutDocument", request))).rejects.toThrow(
       /not acknowledged/,
@@ -99,13 +99,13 @@ it("adopts a stale copy of a purged index in a term that the index never used", 
   await operated.createIndex("logs", 1, 1);
   const nodeId = primaryOf(cluster.shard("logs"))?.nodeId ?? "";
   cluster.node(nodeId).crash();
-  await cluster.clock.pass(30_000);
+  await cluster.clock.advance(30_000);
   const usedTerm = cluster.shard("logs").primaryTerm;
   await operated.call("RemoveNode", { node_id: nodeId });
   await operated.propose(deletion);
   await operated.call("PurgeIndex", { index: "logs" });
   await operated.startNode(nodeId);
-  await cluster.clock.pass(15_000);
+  await cluster.clock.advance(15_000);
   expect(await operated.admin("index adopt logs --shards 1")).toMatchObject({ exit: 0 });
   await cluster.untilComplete("logs");
   expect(cluster.shard("logs").primaryTerm).toBeGreaterThan(usedTerm);

@@ -17,7 +17,7 @@ async function withRange(nodesCount: number, range: string): Promise<OperatedClu
 }
 
 async function replicasAfter(operated: OperatedCluster, ms: number): Promise<number | undefined> {
-  await operated.cluster.clock.pass(ms);
+  await operated.cluster.clock.advance(ms);
   return operated.state.indices.get("logs")?.settings.numberOfReplicas;
 }
 
@@ -68,7 +68,7 @@ async function untilMovesEnd(operated: OperatedCluster): Promise<void> {
     const isPlanned = (upcoming?.unplanned_version ?? Infinity) > version;
     const isMoving = clusterHealth(operated.state).relocatingShards > 0;
     if (isPlanned && upcoming?.index_names.length === 0 && !isMoving) return;
-    await operated.cluster.clock.pass(10);
+    await operated.cluster.clock.advance(10);
   }
 }
 
@@ -83,14 +83,14 @@ it.each([
   { range: "0-1", line: `index settings logs ${key}=0-all`, count: 2 },
 ])("has $count replicas when the wait for moves ends after: $line", async (one) => {
   const operated = await withRange(3, one.range);
-  await operated.cluster.clock.pass(5000);
+  await operated.cluster.clock.advance(5000);
   expect(await operated.admin(one.line)).toMatchObject({ exit: 0 });
   await untilMovesEnd(operated);
   const nodeIds = (): unknown =>
     operated.state.indices.get("logs")?.shards[0]?.copies.map(({ nodeId }) => nodeId);
   const atEnd = nodeIds();
   expect(atEnd).toHaveLength(one.count + 1);
-  await operated.cluster.clock.pass(30_000);
+  await operated.cluster.clock.advance(30_000);
   expect(nodeIds()).toEqual(atEnd);
 });
 
@@ -110,9 +110,9 @@ it("expands an older index only after the suggested command", async () => {
 it("rejects documents while the cluster is read-only", async () => {
   const operated = await withRange(2, "0-1");
   await operated.admin("settings set cluster.blocks.read_only=true");
-  await operated.cluster.clock.pass(1000);
+  await operated.cluster.clock.advance(1000);
   await expect(operated.write("logs", "a")).rejects.toThrow("not acknowledged");
   await operated.admin("settings unset cluster.blocks.read_only");
-  await operated.cluster.clock.pass(1000);
+  await operated.cluster.clock.advance(1000);
   await operated.write("logs", "b");
 });

@@ -21,12 +21,12 @@ it.each([
   const changes = { "cluster.routing.rebalance.enable": "none" };
   await operated.propose({ kind: "cluster.settings", changes });
   await operated.addNode("n2", { equipment: { diskBytes: 100 * gib, copyBytes } });
-  await cluster.clock.pass(60_000);
+  await cluster.clock.advance(60_000);
   for (const name of names) {
     await cluster.setReplicas(name, 1);
-    await cluster.clock.pass(50);
+    await cluster.clock.advance(50);
   }
-  await cluster.clock.pass(3_000);
+  await cluster.clock.advance(3_000);
   expect(names.filter((name) => cluster.isComplete(name))).toHaveLength(count);
   const replicas = names.flatMap((name) => cluster.shard(name).copies.slice(1));
   // A copy that was assigned, and failed on the full disk, would name its node.

@@ -9,7 +9,7 @@ async function withFullDisk(): Promise<OperatedCluster> {
   const operated = await OperatedCluster.start(1, { equipment: { diskBytes: 100_000_000 } });
   for (const name of ["logs", "books"]) await operated.createIndex(name, 1, 0);
   operated.cluster.node("n1").setFaults(fullDisk);
-  await operated.cluster.clock.pass(60_000);
+  await operated.cluster.clock.advance(60_000);
   return operated;
 }
 
@@ -28,7 +28,7 @@ it("lists the blocked indices for as long as they reject writes", async () => {
     text: "2 indices reject documents because of a full disk: books and logs",
   });
   operated.cluster.node("n1").setFaults({});
-  await operated.cluster.clock.pass(10_000);
+  await operated.cluster.clock.advance(10_000);
   expect(await write(operated)).toBe(true);
   expect(await finding()).toBeUndefined();
 });
@@ -41,11 +41,11 @@ it.each(["stop", "crash"])(
     const node = cluster.node("n1");
     if (how === "stop") await operated.finish(node.stop());
     else node.crash();
-    await cluster.clock.pass(5_000);
+    await cluster.clock.advance(5_000);
     await operated.finish(node.start());
     node.setFaults(fullDisk);
     expect(await cluster.untilComplete("logs")).toBe(true);
-    await cluster.clock.pass(4_000);
+    await cluster.clock.advance(4_000);
     expect(await write(operated)).toBe(false);
   },
 );

@@ -30,27 +30,27 @@ describe("a drained node", () => {
     const operated = await withOneCopy(30_000);
     const { cluster } = operated;
     await operated.setIntent("drain", "n1");
-    await cluster.clock.pass(2_000);
+    await cluster.clock.advance(2_000);
     if (how === "stops") await operated.finish(cluster.node("n1").stop());
     else cluster.node("n1").crash();
-    await cluster.clock.pass(30_000);
+    await cluster.clock.advance(30_000);
     expect(await progressOf(operated)).toMatchObject({
       is_empty: false,
       last_copies: [{ index_name: "books", shard_id: 0, is_deleted: false }],
     });
     await operated.finish(cluster.node("n1").start());
-    await cluster.clock.pass(180_000);
+    await cluster.clock.advance(180_000);
     expect(await progressOf(operated)).toMatchObject({ is_empty: true, last_copies_count: 0 });
   });
 
   it("is not empty in the findings while its last copy is moving", async () => {
     const operated = await withOneCopy(30_000);
     await operated.setIntent("drain", "n1");
-    await operated.cluster.clock.pass(10_000);
+    await operated.cluster.clock.advance(10_000);
     expect((await operated.report()).findings).toMatchObject([
       { kind: "node_intent", consequences: ["It gets no new copies", "1 copy has not left yet"] },
     ]);
-    await operated.cluster.clock.pass(60_000);
+    await operated.cluster.clock.advance(60_000);
     expect((await operated.report()).findings).toMatchObject([{ kind: "node_drained" }]);
   });
 
@@ -59,7 +59,7 @@ describe("a drained node", () => {
     const { uuid } = operated.cluster.plane.cluster.index("books");
     await operated.propose({ kind: "index.delete", name: "books" });
     await operated.setIntent("drain", "n1");
-    await operated.cluster.clock.pass(10_000);
+    await operated.cluster.clock.advance(10_000);
     expect(await progressOf(operated)).toMatchObject({
       is_empty: false,
       copies_left: 1,
@@ -89,9 +89,9 @@ describe("a drained node", () => {
     await operated.propose({ kind: "index.delete", name: "books" });
     await operated.setIntent("drain", "n1");
     operated.cluster.node("n2").crash();
-    await operated.cluster.clock.pass(40_000);
+    await operated.cluster.clock.advance(40_000);
     await operated.addNode("n2");
-    await operated.cluster.clock.pass(30_000);
+    await operated.cluster.clock.advance(30_000);
     expect(operated.cluster.plane.cluster.state.nodes.get("n2")?.status).toBe("healthy");
     expect(await progressOf(operated)).toMatchObject({ is_empty: false });
   });
@@ -103,11 +103,11 @@ describe("a drained node", () => {
     await operated.setIntent("drain", "n1");
     for (const nodeId of ["n1", "n2"]) {
       cluster.node(nodeId).crash();
-      await cluster.clock.pass(20_000);
+      await cluster.clock.advance(20_000);
     }
     await operated.finish(cluster.node("n1").start());
     await operated.addNode("n2");
-    await cluster.clock.pass(120_000);
+    await cluster.clock.advance(120_000);
     expect(await progressOf(operated)).toMatchObject({
       is_empty: false,
       last_copies: [{ index_name: "books", is_outdated: true }],
@@ -124,7 +124,7 @@ it("names a deleted index whose last copy was on a lost node", async () => {
   await operated.propose({ kind: "index.delete", name: "books" });
   expect(await unavailableCounts()).toEqual([0]);
   operated.cluster.node("n1").crash();
-  await operated.cluster.clock.pass(30_000);
+  await operated.cluster.clock.advance(30_000);
   expect(await unavailableCounts()).toEqual([1]);
   const removal = await operated.call<Warnings>("RemoveNode", { node_id: "n1" });
   expect(removal.warnings).toEqual([expect.stringContaining("deleted index [books]")]);
@@ -142,7 +142,7 @@ async function disturb(operated: OperatedCluster, action: number, nodeId: string
   else if (action === 1) node.crash();
   else if (action === 2) {
     plane.lose();
-    await clock.pass(1_000);
+    await clock.advance(1_000);
     plane.replace(plane.cluster.state);
     plane.lead(true);
   } else if (plane.cluster.state.indices.has(name)) {
@@ -178,16 +178,16 @@ it.each(seeds)("loses nothing when an empty node is destroyed (seed %i)", async 
         inBackground(cluster.write(name, shard, { id: `d${String(step)}`, body: "x" }));
       }
     }
-    await cluster.clock.pass(random.below(4_000));
+    await cluster.clock.advance(random.below(4_000));
     const nodeId = random.below(2) === 0 ? "n1" : `n${String(2 + random.below(2))}`;
     await (step < 15 ? disturb(operated, random.below(6), nodeId) : restoreAll());
-    await cluster.clock.pass(100);
+    await cluster.clock.advance(100);
     isEmpty = (await progressOf(operated))?.is_empty === true;
   }
   expect(isEmpty).toBe(true);
   cluster.node("n1").crash();
   await restoreAll();
-  await cluster.clock.pass(30_000);
+  await cluster.clock.advance(30_000);
   expect(cluster.acknowledged.size).toBeGreaterThan(0);
   for (const name of names) {
     expect(await cluster.untilComplete(name, 300_000)).toBe(true);

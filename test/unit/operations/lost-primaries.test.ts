@@ -10,7 +10,7 @@ it.each([2, 3, 4])("starts new primaries although 1 of %i nodes is dead", async 
   const { cluster } = operated;
   cluster.cut("n1", "master");
   await operated.requestIndex("books", nodesCount, nodesCount - 1);
-  await cluster.clock.pass(60_000);
+  await cluster.clock.advance(60_000);
   const { shards } = cluster.plane.cluster.index("books");
   expect(shards.map((shard) => primaryOf(shard)?.state)).toEqual(shards.map(() => "STARTED"));
   const startedCounts = shards.map(
@@ -27,14 +27,14 @@ it.each([200, 500, 1_000])(
     await operated.createIndex("logs", 1, 0);
     await operated.addNode("n2", { equipment: { recoveryMs: 3_000 } });
     await cluster.setReplicas("logs", 1);
-    await cluster.clock.pass(restartMs);
+    await cluster.clock.advance(restartMs);
     inBackground(cluster.node("n1").restart());
-    await cluster.clock.pass(1_500);
+    await cluster.clock.advance(1_500);
     cluster.cut("n1", "master");
-    await cluster.clock.pass(25_000);
+    await cluster.clock.advance(25_000);
     await operated.addNode("n3");
     await operated.setIntent("drain", "n2");
-    await cluster.clock.pass(10_000);
+    await cluster.clock.advance(10_000);
     expect(primaryOf(cluster.shard("logs"))?.nodeId).toBe("n3");
     const { uuid } = cluster.plane.cluster.index("logs");
     const shard = { index_name: "logs", index_uuid: uuid, shard_id: 0 };
@@ -45,7 +45,7 @@ it.each([200, 500, 1_000])(
       () => (isAcknowledged = true),
       () => undefined,
     );
-    await cluster.clock.pass(20_000);
+    await cluster.clock.advance(20_000);
     expect(isAcknowledged).toBe(false);
   },
 );
@@ -57,11 +57,11 @@ it("frees the recovery slot of a replica whose only source is lost", async () =>
   const source = cluster.node(cluster.shard("logs").copies[0]?.nodeId ?? "");
   for (const node of cluster.nodes.values()) node.setFaults({ recoveryMs: 600_000 });
   await cluster.setReplicas("logs", 1);
-  await cluster.clock.pass(5000);
+  await cluster.clock.advance(5000);
   const states = (): string[] => cluster.shard("logs").copies.map(({ state }) => state);
   expect(states()).toEqual(["STARTED", "INITIALIZING"]);
   source.crash();
-  await cluster.clock.pass(30_000);
+  await cluster.clock.advance(30_000);
   expect(states()).toEqual(["UNASSIGNED", "UNASSIGNED"]);
   for (const node of cluster.nodes.values()) if (node !== source) node.setFaults({});
   await operated.startNode(source.nodeId);
@@ -76,11 +76,11 @@ it("frees the slot of a replica whose source is lost before its node has created
   const target = cluster.node(sourceId === "n1" ? "n2" : "n1");
   target.setFaults({ failCreate: true });
   await cluster.setReplicas("logs", 1);
-  await cluster.clock.pass(200);
+  await cluster.clock.advance(200);
   const states = (): string[] => cluster.shard("logs").copies.map(({ state }) => state);
   expect(states()).toEqual(["STARTED", "INITIALIZING"]);
   inBackground(cluster.node(sourceId).stop());
-  await cluster.clock.pass(60_000);
+  await cluster.clock.advance(60_000);
   expect(states()).toEqual(["UNASSIGNED", "UNASSIGNED"]);
   target.setFaults({});
   await operated.startNode(sourceId);

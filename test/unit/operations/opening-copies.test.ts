@@ -29,7 +29,7 @@ async function findingsAfter(
   operated: OperatedCluster,
   ms: number,
 ): Promise<readonly TimedFinding[]> {
-  await operated.cluster.clock.pass(ms);
+  await operated.cluster.clock.advance(ms);
   return (await operated.report()).findings;
 }
 

@@ -19,11 +19,11 @@ it("has the owner, the end and a valid command for each operation, the oldest fi
   const operated = await withExpiringSetting();
   const { clock } = operated.cluster;
   const restartEndMs = clock.wallMs() + expiryMs / 2;
-  await clock.pass(1_000);
+  await clock.advance(1_000);
   await operated.setIntent("drain", "n3");
-  await clock.pass(1_000);
+  await clock.advance(1_000);
   await operated.setIntent("restart", "n2", restartEndMs);
-  await clock.pass(1_000);
+  await clock.advance(1_000);
   await operated.setIntent("exclude", "n1");
   const { pending } = await operated.report();
   expect(pending).toMatchObject([
@@ -35,7 +35,7 @@ it("has the owner, the end and a valid command for each operation, the oldest fi
   for (const { cancel_command: line } of pending) {
     expect(parseAdminArguments(line.split(" ")).kind).toBe("command");
   }
-  await clock.pass(expiryMs);
+  await clock.advance(expiryMs);
   expect((await operated.report()).pending.map(({ kind }) => kind)).toEqual(["drain", "exclude"]);
 });
 

@@ -22,7 +22,7 @@ async function startWithIndex(nodesCount: number, ageMs = 0): Promise<DevNodeClu
   const operated = await OperatedCluster.start(nodesCount);
   operated.cluster.plane.cluster.isThorough = false;
   await operated.createIndex("logs", nodesCount, 1);
-  await operated.cluster.clock.pass(ageMs);
+  await operated.cluster.clock.advance(ageMs);
   return operated.cluster;
 }
 
@@ -37,8 +37,8 @@ describe.each([0, 120_000])("a node that is %i ms old", (ageMs) => {
       return handle(method, request);
     };
     node.crash();
-    await cluster.clock.passUntil(() => probesCount > 0, 3000);
-    expect(await cluster.clock.passUntil(() => primaryNode(cluster) !== node.nodeId, 10)).toBe(
+    await cluster.clock.advanceUntil(() => probesCount > 0, 3000);
+    expect(await cluster.clock.advanceUntil(() => primaryNode(cluster) !== node.nodeId, 10)).toBe(
       true,
     );
   });
@@ -47,22 +47,24 @@ describe.each([0, 120_000])("a node that is %i ms old", (ageMs) => {
     const cluster = await startWithIndex(3, ageMs);
     const nodeId = primaryNode(cluster);
     cluster.cut(nodeId, "master");
-    expect(await cluster.clock.passUntil(() => primaryNode(cluster) !== nodeId, 6200)).toBe(true);
+    expect(await cluster.clock.advanceUntil(() => primaryNode(cluster) !== nodeId, 6200)).toBe(
+      true,
+    );
   });
 
   it.each([2000, 8000, 30_000])("is kept by a leader that is paused for %i ms", async (pauseMs) => {
     const cluster = await startWithIndex(5, ageMs);
-    cluster.leaderClock.pause(pauseMs);
-    await cluster.clock.pass(pauseMs + 20_000);
+    cluster.pauseLeader(pauseMs);
+    await cluster.clock.advance(pauseMs + 20_000);
     expect(lossesOf(cluster)).toEqual([]);
   });
 
   it.each([5000, 15_000])("is kept by a leader that is cut off for %i ms", async (cutMs) => {
     const cluster = await startWithIndex(5, ageMs);
     for (const nodeId of cluster.nodes.keys()) cluster.cut(nodeId, "master");
-    await cluster.clock.pass(cutMs);
+    await cluster.clock.advance(cutMs);
     cluster.cuts.clear();
-    await cluster.clock.pass(20_000);
+    await cluster.clock.advance(20_000);
     expect(lossesOf(cluster)).toEqual([]);
   });
 });
@@ -70,7 +72,7 @@ describe.each([0, 120_000])("a node that is %i ms old", (ageMs) => {
 it("declares all nodes lost if they stay silent", async () => {
   const cluster = await startWithIndex(3);
   for (const nodeId of cluster.nodes.keys()) cluster.cut(nodeId, "master");
-  await cluster.clock.pass(30_000);
+  await cluster.clock.advance(30_000);
   expect(lossesOf(cluster)).toHaveLength(3);
 });
 
@@ -96,13 +98,13 @@ it(`promotes nothing in ${String(minutesCount)} minutes of pauses, resets and 5 
   while (clock.monotonicMs() < minutesCount * 60_000) {
     // Every fourth pause is one of the leader.
     const nodeId = random.below(4) === 0 ? "" : `n${String(1 + random.below(nodesCount))}`;
-    if (nodeId === "") cluster.leaderClock.pause(2000);
+    if (nodeId === "") cluster.pauseLeader(2000);
     paused = { nodeId, untilMs: clock.monotonicMs() + 2000 };
     cluster.cuts.add(`${nodeId} master`);
-    await clock.pass(2000);
+    await clock.advance(2000);
     cluster.cuts.clear();
     paused = { nodeId: "", untilMs: 0 };
-    await clock.pass(3000 + random.below(2000));
+    await clock.advance(3000 + random.below(2000));
   }
   expect(lossesOf(cluster)).toEqual([]);
 }, 900_000);

@@ -15,7 +15,7 @@ async function rollOut(
   restart: Restart,
 ): Promise<SimulatedRollout> {
   const rollout = new SimulatedRollout(cluster, `--yes ${flags} -- restart {node}`, restart);
-  await cluster.clock.passUntil(() => rollout.exit !== undefined, 1_500_000);
+  await cluster.clock.advanceUntil(() => rollout.exit !== undefined, 1_500_000);
   return rollout;
 }
 
@@ -33,9 +33,9 @@ it("does not count an empty node towards a mass loss", async () => {
   await operated.admin("node drain n6");
   await operated.createIndex("logs", 4, 2);
   cluster.node("n6").crash();
-  await cluster.clock.pass(40_000);
+  await cluster.clock.advance(40_000);
   cluster.node("n1").crash();
-  await cluster.clock.pass(120_000);
+  await cluster.clock.advance(120_000);
   expect(cluster.isComplete("logs")).toBe(true);
 });
 
@@ -81,13 +81,13 @@ it("gives a replacement its copies back after its restart", async () => {
   await operated.admin("settings set cluster.routing.rebalance.enable=none");
   for (const nodeId of ["n3", "n4"]) await operated.addNode(nodeId, machine);
   await operated.admin("node replace n1 n3");
-  await operated.cluster.clock.pass(150_000);
+  await operated.cluster.clock.advance(150_000);
   const before = shardsOn(operated, "n3");
   expect(before).not.toEqual([]);
   await operated.admin("node restart n3");
   await operated.stopNode("n3");
   await operated.startNode("n3");
-  await operated.cluster.clock.pass(600_000);
+  await operated.cluster.clock.advance(600_000);
   expect(shardsOn(operated, "n3")).toEqual(expect.arrayContaining(before));
 });
 
@@ -107,7 +107,7 @@ it("does not suggest removing a lost node that has the last copy", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 2, 0);
   operated.cluster.node("n1").crash();
-  await operated.cluster.clock.pass(120_000);
+  await operated.cluster.clock.advance(120_000);
   const { findings } = await operated.report();
   expect(findings.map(({ kind }) => kind)).toContain("node_lost");
   expect(JSON.stringify(findings)).not.toContain("node remove");
@@ -139,7 +139,7 @@ it.each([10, featureVersionMax])(
     await operated.admin(`node restart ${nodeId}`);
     for (const other of ["master", ...cluster.nodes.keys()]) cluster.cut(nodeId, other);
     await operated.write("logs", "a");
-    await cluster.clock.pass(120_000);
+    await cluster.clock.advance(120_000);
     expect(cluster.shard("logs").copies).toContainEqual(
       expect.objectContaining({ nodeId, state: "UNASSIGNED" }),
     );
@@ -167,7 +167,7 @@ it("does not call a node empty whose replaced copy is all that is left of a shar
   await operated.write("logs", "a");
   await operated.stopNode("n2");
   const isReplaced = (): boolean => cluster.shard("logs").superseded.length > 0;
-  expect(await cluster.clock.passUntil(isReplaced, 200_000)).toBe(true);
+  expect(await cluster.clock.advanceUntil(isReplaced, 200_000)).toBe(true);
   cluster.node("n1").crash();
   await operated.startNode("n2");
   expect(cluster.shard("logs").superseded).toMatchObject([{ nodeId: "n2" }]);
@@ -182,6 +182,6 @@ it("does not give a replacement a copy of a shard that it must take over", async
   await operated.addNode("n3");
   await operated.admin("node replace n1 n2 --future");
   await operated.startNode("n2");
-  await operated.cluster.clock.pass(300_000);
+  await operated.cluster.clock.advance(300_000);
   expect(shardsOn(operated, "n1")).toEqual([]);
 });

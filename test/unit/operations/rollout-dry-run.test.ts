@@ -18,7 +18,7 @@ it.each(cases)(
   async ({ nodesCount, replicasCount, flags }) => {
     const operated = await OperatedCluster.start(nodesCount);
     await operated.requestIndex("logs", 2, replicasCount);
-    await operated.cluster.clock.pass(10_000);
+    await operated.cluster.clock.advance(10_000);
     const { exit, output } = await operated.admin(`node rollout ${flags}`);
     expect(output).not.toContain("recover");
     if (flags.includes("--allow-downtime")) expect(exit).toBe(0);

@@ -13,7 +13,7 @@ async function rollOut(
   restart?: Restart,
 ): Promise<SimulatedRollout> {
   const rollout = new SimulatedRollout(cluster, line, restart);
-  await cluster.clock.passUntil(() => rollout.exit !== undefined, 1_200_000);
+  await cluster.clock.advanceUntil(() => rollout.exit !== undefined, 1_200_000);
   return rollout;
 }
 
@@ -78,7 +78,7 @@ it("passes a node that was degraded before the rollout", async () => {
   await operated.createIndex("logs", 1, 1);
   await operated.addNode("n4");
   operated.cluster.node("n4").handle = () => new Promise(() => undefined);
-  await operated.cluster.clock.pass(15_000);
+  await operated.cluster.clock.advance(15_000);
   const rollout = await rollOut(operated, command, quickRestart(operated));
   expect(rollout.exit).toBe(0);
   expect(rollout.commands.toSorted()).toEqual(["n1", "n2", "n3"]);
@@ -88,18 +88,18 @@ it("waits for a script to restart a node that was down at the start", async () =
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   cluster.cut("n2", "master");
-  await cluster.clock.pass(40_000);
+  await cluster.clock.advance(40_000);
   expect((await rollOut(operated, "")).exit).toBe(0);
   await operated.finish(cluster.node("n1").restart());
   cluster.cuts.clear();
-  await cluster.clock.pass(20_000);
+  await cluster.clock.advance(20_000);
   expect((await rollOut(operated, "")).terminal.stdout.join()).toContain("n2");
   await operated.finish(cluster.node("n2").stop());
   const last = new SimulatedRollout(cluster, "");
-  await cluster.clock.pass(60_000);
+  await cluster.clock.advance(60_000);
   expect(last.exit).toBeUndefined();
   await operated.finish(cluster.node("n2").start());
-  await cluster.clock.pass(10_000);
+  await cluster.clock.advance(10_000);
   expect(last.exit).toBe(3);
   expect(last.terminal.stdout).toEqual(["restarted 2 of 2 data nodes"]);
   expect(cluster.plane.cluster.state.intents.size).toBe(0);
@@ -129,7 +129,7 @@ it("keeps a copy of a shard that is still starting when the set is announced", a
     await operated.requestIndex("logs", 1, 1);
     await pause(cluster.clock, 100);
   };
-  await cluster.clock.passUntil(() => rollout.exit !== undefined, 600_000);
+  await cluster.clock.advanceUntil(() => rollout.exit !== undefined, 600_000);
   expect(rollout.exit).toBe(0);
   expect(writes).toEqual([true, true]);
 });
@@ -187,7 +187,7 @@ it("names the nodes whose restart stays announced after a cancellation", async (
     command,
     () => new Promise(() => undefined),
   );
-  await operated.cluster.clock.passUntil(() => rollout.commands.length > 0, 60_000);
+  await operated.cluster.clock.advanceUntil(() => rollout.commands.length > 0, 60_000);
   rollout.kill();
   const { terminal } = await rollOut(operated, "--cancel");
   expect(terminal.stderr.join("\n")).toMatch(/restart of n1 stays announced.*node include/s);

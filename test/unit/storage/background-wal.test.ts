@@ -14,7 +14,7 @@ import type { Wal } from "../../../src/storage/wal/wal.js";
 import { WalWriter } from "../../../src/storage/wal/writer.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
 import { Lane } from "../../support/cluster/lane.js";
-import { ManualClock } from "../../support/api/manual-clock.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 import { MemoryDisk } from "../../support/storage/memory-disk.js";
 import { directory, entriesOf, identity } from "../../support/storage/wal-fixtures.js";
 
@@ -22,7 +22,7 @@ import { directory, entriesOf, identity } from "../../support/storage/wal-fixtur
 interface Slow {
   readonly memory: MemoryDisk;
   readonly wal: Wal;
-  readonly clock: ManualClock;
+  readonly clock: VirtualClock;
   readonly held: Set<string>;
   readonly durable: number[];
   readonly errors: FatalError[];
@@ -32,7 +32,7 @@ interface Slow {
 
 function openSlow(segmentBytes = 8 * walPrepareStepBytes): Slow {
   const memory = new MemoryDisk();
-  const clock = new ManualClock();
+  const clock = new VirtualClock();
   const held = new Set<string>();
   const paths = new Map<number, string>();
   let waiting: (() => void)[] = [];
@@ -108,10 +108,10 @@ describe("the log in the background", () => {
     for (let seq = 2; clock.monotonicMs() < syncStalledMs; seq += 1) {
       expect(fatal).toEqual([]);
       append(wal, seq);
-      clock.advance(100);
+      clock.advanceSync(100);
       await nextTurn();
     }
-    clock.advance(500);
+    clock.advanceSync(500);
     expect(fatal[0]).toMatchObject({ exit: exitCode.temporary });
     expect(durable).toEqual([]);
     watchdog.close();

@@ -9,7 +9,7 @@ import type {
 import { encodeHeaders } from "../../../../src/net/http2/hpack.js";
 import type { RequestHead } from "../../../../src/net/http2/headers.js";
 import { Http2Server } from "../../../../src/net/http2/server.js";
-import { ManualClock } from "../../api/manual-clock.js";
+import { VirtualClock } from "../../virtual-clock.js";
 
 const kiB = 1024;
 
@@ -31,7 +31,7 @@ const tail = encodeHeaders([["x-end", "1"]]);
 
 /** See the file comment. */
 export class EchoServer {
-  readonly clock: ManualClock = new ManualClock();
+  readonly clock: VirtualClock = new VirtualClock();
   readonly http2: Http2Server;
   /** The errors for which clients were disconnected. */
   readonly failures: unknown[] = [];

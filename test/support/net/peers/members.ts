@@ -12,12 +12,12 @@ import type { ConnectionSecurity } from "../../../../src/net/protocol/security.j
 import { silentLogger } from "../../cluster/silent-logger.js";
 import { mustMakeLine } from "../../log-lines.js";
 import { eventually, freePorts } from "../../processes.js";
-import { ManualClock } from "../../api/manual-clock.js";
+import { VirtualClock } from "../../virtual-clock.js";
 
 /** A member and what it was told. */
 export interface Peer {
   readonly transport: GrpcTransport;
-  readonly clock: ManualClock;
+  readonly clock: VirtualClock;
   readonly received: Message[];
   readonly lost: number[];
   /** "member code" of each refusal that was told. */
@@ -71,7 +71,7 @@ export async function listen(
   const { bootCount = 1, plain = true, featureVersion = 2, security } = given;
   const { peerAddress = address } = given;
   const told: Told = { received: [], lost: [], refused: [], reports: [], logged: [] };
-  const clock = new ManualClock();
+  const clock = new VirtualClock();
   const options = {
     memberId,
     nodeId: `m${String(memberId)}`,
@@ -201,7 +201,7 @@ export async function confirmed<T>(call: Promise<T>, by: Peer): Promise<T> {
     isOver = true;
   });
   await eventually("an answer", () => {
-    by.clock.advance(confirmationDelayMs);
+    by.clock.advanceSync(confirmationDelayMs);
     return isOver ? true : undefined;
   });
   return over;

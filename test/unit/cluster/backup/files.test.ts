@@ -28,7 +28,7 @@ import type { ClusterState } from "../../../../src/state/model.js";
 import { SnapshotEncoder } from "../../../../src/storage/snapshot/format.js";
 import type { ReadBackupResponse__Output } from "../../../../src/net/protocol/gen/quidditch/master/ReadBackupResponse.js";
 import { RecordedTerminal } from "../../../support/cli/recorded-terminal.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 import { indexCreate } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 import { MemoryDisk } from "../../../support/storage/memory-disk.js";
@@ -80,7 +80,7 @@ async function create(
   keepCount?: number,
 ): Promise<Made> {
   const terminal = new RecordedTerminal();
-  const context = { clock: new ManualClock(), terminal, json: false, endMs: undefined };
+  const context = { clock: new VirtualClock(), terminal, json: false, endMs: undefined };
   const self = { hostName: "host", processId: 7, isRunning: (id: number) => id === 8 };
   async function* sent(): AsyncGenerator<ReadBackupResponse__Output> {
     yield* pieces;
@@ -260,7 +260,7 @@ describe("backup restore", () => {
         disk,
         openKeyValue: memoryKeyValue(emptyFolder()),
         socketName: "admin.sock",
-        clock: new ManualClock(),
+        clock: new VirtualClock(),
         terminal: new RecordedTerminal(),
         json: false,
         master: { dataDir: "/data", nodeId: "m1" },

@@ -31,7 +31,7 @@ import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { greetAsOlderRelease } from "../../../support/cluster/older-release.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
 import { ModelWorld } from "../../../support/kubernetes/worlds.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 const timeout = 60_000;
@@ -103,7 +103,7 @@ async function restore(
       disk: createDisk(),
       openKeyValue: openLevel,
       socketName: "admin.sock",
-      clock: new ManualClock(),
+      clock: new VirtualClock(),
       terminal,
       json: false,
       master: { dataDir: members.paths(at).directory, nodeId: `m${String(at + 1)}` },

@@ -12,7 +12,7 @@ import { DevNodeCluster } from "../../../support/devnode/dev-node-cluster.js";
 async function restored<T>({ clock }: DevNodeCluster, restoring: Promise<T>): Promise<T> {
   const seen = { isOver: false };
   const ended = restoring.finally(() => (seen.isOver = true));
-  await clock.passUntil(() => seen.isOver, 2 * limits.restoreWaitMsMax);
+  await clock.advanceUntil(() => seen.isOver, 2 * limits.restoreWaitMsMax);
   return ended;
 }
 

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import { Budget, isExpired } from "../../../../src/cluster/machine/budget.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 
 function never(): () => void {
   return () => undefined;
@@ -10,19 +10,19 @@ function never(): () => void {
 
 describe("a budget", () => {
   it("ends by its timer, and every wait with it", async () => {
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const budget = new Budget({ deadlineMs: 100 }, clock);
     const waits = Promise.all([budget.wait(never), budget.wait(never)]);
-    clock.advance(99);
+    clock.advanceSync(99);
     expect(budget.isOver).toBe(false);
-    clock.advance(1);
+    clock.advanceSync(1);
     expect(budget.isOver).toBe(true);
     expect((await waits).every(isExpired)).toBe(true);
     expect(isExpired(await budget.wait(never))).toBe(true);
   });
 
   it("ends by the caller's signal, before or during a wait", async () => {
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const gone = new Budget({ deadlineMs: undefined, signal: AbortSignal.abort() }, clock);
     expect(gone.isOver).toBe(true);
     const controller = new AbortController();
@@ -33,14 +33,14 @@ describe("a budget", () => {
   });
 
   it("can be ended from outside", async () => {
-    const budget = new Budget({ deadlineMs: undefined }, new ManualClock());
+    const budget = new Budget({ deadlineMs: undefined }, new VirtualClock());
     const wait = budget.wait(never);
     budget.expire();
     expect(isExpired(await wait)).toBe(true);
   });
 
   it("gives what was waited for, once, and stops listening for it", async () => {
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const budget = new Budget({ deadlineMs: 100 }, clock);
     let announce: ((value: number) => void) | undefined;
     let stopped = 0;
@@ -52,14 +52,14 @@ describe("a budget", () => {
     });
     announce?.(7);
     announce?.(8);
-    clock.advance(200);
+    clock.advanceSync(200);
     expect(await wait).toBe(7);
     expect(stopped).toBe(1);
   });
 
   it("takes what is announced while it registers", async () => {
     let stopped = 0;
-    const budget = new Budget({ deadlineMs: 100 }, new ManualClock());
+    const budget = new Budget({ deadlineMs: 100 }, new VirtualClock());
     const wait = budget.wait<number>((resolve) => {
       resolve(3);
       return () => {
@@ -71,22 +71,22 @@ describe("a budget", () => {
   });
 
   it("pauses in full, or says that it ended first", async () => {
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const budget = new Budget({ deadlineMs: 100 }, clock);
     const short = budget.pause(60);
-    clock.advance(60);
+    clock.advanceSync(60);
     expect(await short).toBe(true);
     const long = budget.pause(60);
-    clock.advance(40);
+    clock.advanceSync(40);
     expect(await long).toBe(false);
   });
 
   it("closed, it fires no more", () => {
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const controller = new AbortController();
     const budget = new Budget({ deadlineMs: 100, signal: controller.signal }, clock);
     budget.close();
-    clock.advance(1000);
+    clock.advanceSync(1000);
     controller.abort();
     expect(budget.isOver).toBe(false);
   });

@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { ClusterTime } from "../../../../src/cluster/machine/machine.js";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 import { indexCreate, intentSet } from "../../../support/state/commands.js";
 
 const dayMs = 24 * 3_600_000;
@@ -10,23 +10,23 @@ const minuteMs = 60_000;
 
 describe("the time of the cluster", () => {
   it("is the clock's as long as no stamp is ahead of it", () => {
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const machine = { state: { timeMs: clock.wallMs() - minuteMs } };
     const time = new ClusterTime(clock, machine);
-    clock.advance(500);
+    clock.advanceSync(500);
     expect(time.nowMs()).toBe(clock.wallMs());
   });
 
   it("goes on from the last stamp when the clock was set back, until that has caught up", () => {
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const machine = { state: { timeMs: 0 } };
     const time = new ClusterTime(clock, machine);
     const stampedMs = clock.wallMs() + dayMs;
     machine.state.timeMs = stampedMs;
     time.update();
-    clock.advance(minuteMs);
+    clock.advanceSync(minuteMs);
     expect(time.nowMs()).toBe(stampedMs + 0.96 * minuteMs);
-    clock.advance(25 * dayMs);
+    clock.advanceSync(25 * dayMs);
     expect(time.nowMs()).toBe(clock.wallMs());
     clock.wallOffsetMs = 2 * dayMs;
     expect(time.nowMs()).toBe(clock.wallMs());

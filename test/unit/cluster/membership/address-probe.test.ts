@@ -4,13 +4,13 @@ import { describe, expect, it } from "vitest";
 import { AddressProbe } from "../../../../src/cluster/raft/membership/member-addresses.js";
 import { nameLookupPatienceMs } from "../../../../src/cluster/limits.js";
 import type { ProbeAnswer } from "../../../../src/net/peers/types.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 
 /** What the name server says next; "silent" = nothing, for as long as anybody waits. */
 type Reply = readonly string[] | "fails" | "silent";
 
 interface Scene {
-  readonly clock: ManualClock;
+  readonly clock: VirtualClock;
   reply: Reply;
   lookUpsCount: number;
   /** The addresses at which somebody answered when `address` was asked for. */
@@ -18,7 +18,7 @@ interface Scene {
 }
 
 function scene(reply: Reply): Scene {
-  const clock = new ManualClock();
+  const clock = new VirtualClock();
   const probe = new AddressProbe({
     clock,
     transport: {
@@ -62,7 +62,7 @@ describe("who is at an address", () => {
       await one.ask("master-2:9300");
       one.reply = reply;
       const asked = one.ask("master-2:9300");
-      one.clock.advance(nameLookupPatienceMs);
+      one.clock.advanceSync(nameLookupPatienceMs);
       expect(await asked).toEqual(["10.0.0.2:9300"]);
     },
   );
@@ -71,7 +71,7 @@ describe("who is at an address", () => {
     const one = scene("silent");
     for (let n = 0; n < 3; n += 1) {
       const asked = one.ask("master-2:9300");
-      one.clock.advance(nameLookupPatienceMs);
+      one.clock.advanceSync(nameLookupPatienceMs);
       expect(await asked).toBeUndefined();
     }
     expect(one.lookUpsCount).toBe(1);

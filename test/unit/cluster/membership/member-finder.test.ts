@@ -4,10 +4,10 @@ import { expect, it } from "vitest";
 import { memberSearchIntervalMs } from "../../../../src/cluster/limits.js";
 import { MemberFinder } from "../../../../src/cluster/raft/membership/member-addresses.js";
 import type { ProbeAnswer } from "../../../../src/net/peers/types.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 
 it("continues at the address of a removed member, although this one has responded there", async () => {
-  const clock = new ManualClock();
+  const clock = new VirtualClock();
   const probed: string[] = [];
   const finder = new MemberFinder({
     selfId: 1,
@@ -41,7 +41,7 @@ it("continues at the address of a removed member, although this one has responde
   });
   finder.start();
   for (let round = 0; round < 3; round += 1) {
-    clock.advance(memberSearchIntervalMs);
+    clock.advanceSync(memberSearchIntervalMs);
     await new Promise((resolve) => {
       setImmediate(resolve);
     });
@@ -52,7 +52,7 @@ it("continues at the address of a removed member, although this one has responde
 });
 
 it("keeps probing a former address, and marks it unless it is still in use", () => {
-  const clock = new ManualClock();
+  const clock = new VirtualClock();
   const probed: unknown[] = [];
   const finder = new MemberFinder({
     selfId: 1,
@@ -76,7 +76,7 @@ it("keeps probing a former address, and marks it unless it is still in use", () 
     },
   });
   finder.start();
-  for (let round = 0; round < 2; round += 1) clock.advance(memberSearchIntervalMs);
+  for (let round = 0; round < 2; round += 1) clock.advanceSync(memberSearchIntervalMs);
   finder.close();
   const round = [
     ["listed:9300", false],

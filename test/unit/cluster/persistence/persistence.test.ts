@@ -8,7 +8,7 @@ import { emptyMachineState } from "../../../../src/cluster/machine/machine-codec
 import { Persistence } from "../../../../src/cluster/raft/persistence/persistence.js";
 import { SnapshotStore } from "../../../../src/storage/snapshot/snapshot-store.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 import { MemoryDisk } from "../../../support/storage/memory-disk.js";
 
 const founders = [{ memberId: 1, nodeId: "m1", address: "10.0.0.1:9300" }];
@@ -16,7 +16,7 @@ const founders = [{ memberId: 1, nodeId: "m1", address: "10.0.0.1:9300" }];
 /** A member with ten entries more in each batch; its store never gets anything done. */
 class PersistingMember {
   readonly disk = new MemoryDisk();
-  readonly clock = new ManualClock();
+  readonly clock = new VirtualClock();
   readonly snapshots: SnapshotStore;
   readonly persistence: Persistence;
   readonly logged: LogFields[] = [];
@@ -131,7 +131,7 @@ describe("snapshots", () => {
     expect(scene).toMatchObject({ compacted: [], errors: [] });
     expect(scene.disk.paths).toEqual([]);
     scene.disk.capacityBytes = 2 ** 30;
-    scene.clock.advance(snapshotRetryMs);
+    scene.clock.advanceSync(snapshotRetryMs);
     scene.persistence.onBatchApplied();
     await settled();
     expect(scene).toMatchObject({ compacted: [20], errors: [] });

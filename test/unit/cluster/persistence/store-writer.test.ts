@@ -7,7 +7,7 @@ import {
   StoreWriter,
   type ItemStore,
 } from "../../../../src/cluster/raft/persistence/store-writer.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 
 interface Write {
   readonly puts: Record<string, string>;
@@ -19,13 +19,13 @@ interface Write {
 }
 
 function harness(): {
-  readonly clock: ManualClock;
+  readonly clock: VirtualClock;
   readonly writer: StoreWriter;
   readonly writes: Write[];
   readonly errors: unknown[];
   readonly apply: (puts: Record<string, string>, deletes?: readonly string[]) => void;
 } {
-  const clock = new ManualClock();
+  const clock = new VirtualClock();
   const writes: Write[] = [];
   const errors: unknown[] = [];
   let logIndex = 0;
@@ -84,10 +84,10 @@ describe("the store writer", () => {
     const { clock, writes, apply } = harness();
     apply({ a: "1", b: "1" });
     apply({ a: "2" }, ["b"]);
-    clock.advance(storeFlushDelayMs - 1);
+    clock.advanceSync(storeFlushDelayMs - 1);
     await turn();
     expect(writes).toEqual([]);
-    clock.advance(1);
+    clock.advanceSync(1);
     await turn();
     expect(writes).toMatchObject([{ puts: { a: "2" }, deletes: ["b"], logIndex: 2, sync: false }]);
   });
@@ -95,12 +95,12 @@ describe("the store writer", () => {
   it("one at a time: the next waits, with what came meanwhile", async () => {
     const { clock, writes, apply } = harness();
     apply({ a: "1" });
-    clock.advance(storeFlushDelayMs);
+    clock.advanceSync(storeFlushDelayMs);
     await turn();
     apply({ b: "1" });
-    clock.advance(storeFlushDelayMs);
+    clock.advanceSync(storeFlushDelayMs);
     apply({ c: "1" });
-    clock.advance(storeFlushDelayMs);
+    clock.advanceSync(storeFlushDelayMs);
     await turn();
     expect(writes).toHaveLength(1);
     last(writes).finish();
@@ -115,7 +115,7 @@ describe("the store writer", () => {
   it("an entry that changed nothing still moves the mark", async () => {
     const { clock, writer, writes } = harness();
     writer.onApplied();
-    clock.advance(storeFlushDelayMs);
+    clock.advanceSync(storeFlushDelayMs);
     await turn();
     expect(writes).toMatchObject([{ puts: {}, deletes: [] }]);
   });
@@ -133,7 +133,7 @@ describe("the store writer", () => {
     const { clock, writer, writes, apply } = harness();
     apply({ old: "1" });
     writer.suspend();
-    clock.advance(storeFlushDelayMs * 3);
+    clock.advanceSync(storeFlushDelayMs * 3);
     await writer.flush({ sync: true });
     expect(writes).toEqual([]);
     let end: (() => void) | undefined;
@@ -145,12 +145,12 @@ describe("the store writer", () => {
     );
     await turn();
     apply({ young: "1" });
-    clock.advance(storeFlushDelayMs * 3);
+    clock.advanceSync(storeFlushDelayMs * 3);
     await turn();
     expect(writes).toEqual([]);
     end?.();
     await replaced;
-    clock.advance(storeFlushDelayMs);
+    clock.advanceSync(storeFlushDelayMs);
     await turn();
     // What was gathered before belongs to the state that is gone.
     expect(writes).toMatchObject([{ puts: { young: "1" }, deletes: [] }]);
@@ -172,7 +172,7 @@ describe("the store writer", () => {
     writer.suspend();
     ends[0]?.();
     await first;
-    clock.advance(storeFlushDelayMs * 3);
+    clock.advanceSync(storeFlushDelayMs * 3);
     await turn();
     expect(writes).toEqual([]);
     const second = replace();
@@ -180,7 +180,7 @@ describe("the store writer", () => {
     apply({ young: "1" });
     ends[1]?.();
     await second;
-    clock.advance(storeFlushDelayMs);
+    clock.advanceSync(storeFlushDelayMs);
     await turn();
     expect(writes).toMatchObject([{ puts: { young: "1" }, deletes: [] }]);
   });
@@ -188,7 +188,7 @@ describe("the store writer", () => {
   it("a replacement waits for the write under way", async () => {
     const { clock, writer, writes, apply } = harness();
     apply({ a: "1" });
-    clock.advance(storeFlushDelayMs);
+    clock.advanceSync(storeFlushDelayMs);
     await turn();
     let replacing = false;
     const replaced = writer.replaceAll(() => {
@@ -222,7 +222,7 @@ describe("the store writer", () => {
     await closed;
     apply({ late: "1" });
     await writer.replaceAll(() => Promise.reject(new Error("a closed store")));
-    clock.advance(storeFlushDelayMs * 3);
+    clock.advanceSync(storeFlushDelayMs * 3);
     await turn();
     expect(writes).toHaveLength(1);
   });
@@ -238,7 +238,7 @@ describe("the store writer", () => {
   it("a failed write is reported", async () => {
     const { clock, writes, errors, apply } = harness();
     apply({ a: "1" });
-    clock.advance(storeFlushDelayMs);
+    clock.advanceSync(storeFlushDelayMs);
     await turn();
     last(writes).fail(new Error("disk"));
     await turn();

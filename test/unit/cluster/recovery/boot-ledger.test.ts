@@ -6,7 +6,7 @@ import { createRandom } from "../../../../src/base/random.js";
 import { BootLedger } from "../../../../src/cluster/raft/recovery/boot-ledger.js";
 import { bootNoncesMax, bootPeersMax } from "../../../../src/cluster/limits.js";
 import { dataPaths, prepareDataDirectory } from "../../../../src/storage/data-directory.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 import { crashStyles, DiskCrash, MemoryDisk } from "../../../support/storage/memory-disk.js";
 
 const directory = "/data";
@@ -19,7 +19,7 @@ function empty(): MemoryDisk {
 }
 
 const errors: unknown[] = [];
-const clock = new ManualClock();
+const clock = new VirtualClock();
 
 function open(disk: MemoryDisk, nonce = 1): BootLedger {
   const onError = (error: unknown): void => {

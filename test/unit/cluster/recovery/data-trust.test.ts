@@ -22,7 +22,7 @@ import { writeSmallFile } from "../../../../src/storage/small-file.js";
 import { readSuspicion, writeSuspicion } from "../../../../src/storage/set-aside.js";
 import type { ProbeAnswer } from "../../../../src/net/peers/types.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 import { crashStyles, DiskCrash, MemoryDisk } from "../../../support/storage/memory-disk.js";
 
 const dataDir = "/data";
@@ -44,7 +44,7 @@ const members = addresses.map((address, at) => ({
 function take(disk: MemoryDisk, given: MemberOptions = options): OpenedDirectory {
   return openDataDirectory(given, 5, {
     disk,
-    clock: new ManualClock(),
+    clock: new VirtualClock(),
     logger: silentLogger,
     newId: () => 1,
     onFatal: (error) => {
@@ -56,7 +56,7 @@ function take(disk: MemoryDisk, given: MemberOptions = options): OpenedDirectory
 async function heal(disk: MemoryDisk, { identity, suspicion }: OpenedDirectory): Promise<void> {
   if (suspicion === undefined) throw new Error("only who is not trusted heals");
   let id = 100 + identity.memberId;
-  const clock = new ManualClock();
+  const clock = new VirtualClock();
   const answer: Omit<ProbeAnswer, "memberId" | "nodeId"> = {
     nonce: 2,
     peers: [],
@@ -90,7 +90,7 @@ async function heal(disk: MemoryDisk, { identity, suspicion }: OpenedDirectory):
   };
   healing.then(end, end);
   while (!progress.isOver) {
-    clock.advance(healingProbeIntervalMs);
+    clock.advanceSync(healingProbeIntervalMs);
     await new Promise((resolve) => {
       setImmediate(resolve);
     });

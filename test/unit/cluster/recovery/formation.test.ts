@@ -14,7 +14,7 @@ import type { FormationRecord, ProbeAnswer } from "../../../../src/net/peers/typ
 import { formationProbeIntervalMs, foundingDelayMs } from "../../../../src/cluster/limits.js";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 
 const peers = ["a:1", "b:1", "c:1"];
 const self = {
@@ -434,8 +434,8 @@ describe("forming", () => {
   function form(
     rounds: readonly (readonly ProbedAddress[])[],
     signal = new AbortController().signal,
-  ): { readonly clock: ManualClock; readonly outcome: Promise<FormationRecord> } {
-    const clock = new ManualClock();
+  ): { readonly clock: VirtualClock; readonly outcome: Promise<FormationRecord> } {
+    const clock = new VirtualClock();
     let asked = 0;
     const outcome = awaitFormation(self, {
       transport: {
@@ -456,9 +456,9 @@ describe("forming", () => {
     return { clock, outcome };
   }
 
-  async function turns(clock: ManualClock): Promise<void> {
+  async function turns(clock: VirtualClock): Promise<void> {
     for (let n = 0; n < 50; n += 1) {
-      clock.advance(50);
+      clock.advanceSync(50);
       await new Promise((resolve) => {
         setImmediate(resolve);
       });
@@ -477,7 +477,7 @@ describe("forming", () => {
   });
 
   it("asks the leader for a place as a spare, even if it has met a starting member first", async () => {
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const stopper = new AbortController();
     const formation = formationOf(2);
     const starting = answer(2, { formation });
@@ -521,7 +521,7 @@ describe("forming", () => {
     const startedMs = clock.monotonicMs();
     const waiting = outcome.then(() => clock.monotonicMs() - startedMs);
     for (let ms = 0; ms < 2 * foundingDelayMs; ms += 1) {
-      clock.advance(1);
+      clock.advanceSync(1);
       await new Promise((resolve) => {
         setImmediate(resolve);
       });

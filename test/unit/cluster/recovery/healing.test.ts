@@ -5,7 +5,7 @@ import { healingProbeIntervalMs } from "../../../../src/cluster/limits.js";
 import { awaitLeader, decideHealing } from "../../../../src/cluster/raft/recovery/healing.js";
 import type { ProbedAddress } from "../../../../src/cluster/raft/recovery/probe-peers.js";
 import type { ProbeAnswer } from "../../../../src/net/peers/types.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
 
 const old = { memberId: 1, clusterUuid: "c" };
@@ -73,7 +73,7 @@ describe("a member that is not trusted", () => {
   });
 
   it("needs the same majority in two rounds, also at addresses that it did not know", async () => {
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     let roundsCount = 0;
     const probe = (address: string): Promise<ProbeAnswer> => {
       if (address === "m2:1") roundsCount += 1;
@@ -97,7 +97,7 @@ describe("a member that is not trusted", () => {
       await new Promise((resolve) => {
         setImmediate(resolve);
       });
-      clock.advance(healingProbeIntervalMs);
+      clock.advanceSync(healingProbeIntervalMs);
     }
     expect(found).toEqual(["m1:1", "m2:1", "m3:1"]);
     expect(roundsCount).toBe(4);

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { IncarnationWatch } from "../../../../src/cluster/raft/recovery/incarnation-watch.js";
 import { lineageOf } from "../../../../src/cluster/raft/recovery/lineage.js";
 import type { Introduction } from "../../../../src/net/peers/types.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
 
 const [before, after] = [3, 1_000_000_003];
@@ -22,7 +22,7 @@ function master(memberId: number, logTerm: number): Introduction {
 
 function watchOfFirst(): IncarnationWatch {
   return new IncarnationWatch({
-    clock: new ManualClock(),
+    clock: new VirtualClock(),
     logger: silentLogger,
     self: () => master(1, after),
     directory: () => undefined,

@@ -7,7 +7,7 @@ import { BootLedger } from "../../../../src/cluster/raft/recovery/boot-ledger.js
 import type { DurablePosition } from "../../../../src/net/peers/types.js";
 import type { Message } from "../../../../src/raft/types.js";
 import { prepareDataDirectory } from "../../../../src/storage/data-directory.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 import { indexNamesAt, untilAllVote, write } from "../../../support/cluster/at-a-member.js";
 import { copyDirectory } from "../../../support/cluster/damage.js";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
@@ -29,7 +29,7 @@ describe("the recorded position of a peer", () => {
   };
   const voted: Message = { kind: "voteResponse", ...route, reject: false };
 
-  function openLedger(disk: MemoryDisk, clock: ManualClock, errors: unknown[] = []): BootLedger {
+  function openLedger(disk: MemoryDisk, clock: VirtualClock, errors: unknown[] = []): BootLedger {
     prepareDataDirectory(disk, "/data");
     const ledger = BootLedger.open("/data", 1, {
       disk,
@@ -61,7 +61,7 @@ describe("the recorded position of a peer", () => {
     ["runs an older release", at(4, 9), undefined, true],
   ])("decides after a restart of both if the peer %s", async (_, proof, start, isAdmitted) => {
     const disk = new MemoryDisk();
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const ledger = openLedger(disk, clock);
     if ("kind" in proof) ledger.onMessages([proof]);
     else ledger.onReport(2, { durable: proof });
@@ -75,7 +75,7 @@ describe("the recorded position of a peer", () => {
     "is written later, and %s does not end the process",
     async (code) => {
       const disk = new MemoryDisk();
-      const clock = new ManualClock();
+      const clock = new VirtualClock();
       const errors: unknown[] = [];
       await openLedger(disk, clock).close();
       const ledger = openLedger(disk, clock, errors);
@@ -84,7 +84,7 @@ describe("the recorded position of a peer", () => {
       expect(disk.mutations).toBe(before);
       if (code === "ENOSPC") disk.capacityBytes = 0;
       else disk.failure = { mutation: before + 1, code };
-      clock.advance(positionsSaveDelayMs);
+      clock.advanceSync(positionsSaveDelayMs);
       await ledger.close();
       expect(disk.mutations).toBeGreaterThan(before);
       expect(errors).toEqual([]);

@@ -17,7 +17,7 @@ import { silentLogger } from "../../../support/cluster/silent-logger.js";
 import { FakeTransport } from "../../../support/cluster/fake-transport.js";
 import { MemoryNetwork } from "../../../support/cluster/network.js";
 import { Lane } from "../../../support/cluster/lane.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 import { MemoryDisk } from "../../../support/storage/memory-disk.js";
 import { memoryKeyValue } from "../../../support/storage/memory-key-value.js";
 
@@ -41,7 +41,7 @@ const options: MemberOptions = {
   snapshot: { entriesCount: 1000, logBytes: 2 ** 30 },
 };
 
-function depsOn(disk: MemoryDisk, clock = new ManualClock()): OpenDeps {
+function depsOn(disk: MemoryDisk, clock = new VirtualClock()): OpenDeps {
   const random = createRandom(3);
   const lane = new Lane(clock);
   const network = new MemoryNetwork();
@@ -70,7 +70,7 @@ function depsOn(disk: MemoryDisk, clock = new ManualClock()): OpenDeps {
 
 /** Starts the member, lets it join, and stops it; returns its disk. */
 async function lifeOn(disk: MemoryDisk): Promise<void> {
-  const clock = new ManualClock();
+  const clock = new VirtualClock();
   const member = await RaftMember.open(options, depsOn(disk, clock));
   try {
     await member.listen();
@@ -80,7 +80,7 @@ async function lifeOn(disk: MemoryDisk): Promise<void> {
     });
     joining.catch(() => undefined);
     while (!progress.isOver) {
-      clock.advance(formationProbeIntervalMs);
+      clock.advanceSync(formationProbeIntervalMs);
       await new Promise((resolve) => {
         setImmediate(resolve);
       });

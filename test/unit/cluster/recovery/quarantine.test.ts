@@ -8,7 +8,7 @@ import type { RaftView, Role } from "../../../../src/raft/types.js";
 import { prepareDataDirectory } from "../../../../src/storage/data-directory.js";
 import { readSuspicion, type Suspicion } from "../../../../src/storage/set-aside.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 import { MemoryDisk } from "../../../support/storage/memory-disk.js";
 
 const dataDir = "/data";
@@ -16,7 +16,7 @@ const diverged: Suspicion = { reason: "state-diverged", detail: "at 5" };
 const regressed: Suspicion = { reason: "boot-regress", detail: "m2 says so" };
 
 interface Held {
-  readonly clock: ManualClock;
+  readonly clock: VirtualClock;
   readonly disk: MemoryDisk;
   readonly done: string[];
   readonly fatal: FatalError[];
@@ -25,7 +25,7 @@ interface Held {
 }
 
 function held(successor?: number): Held {
-  const clock = new ManualClock();
+  const clock = new VirtualClock();
   const disk = new MemoryDisk();
   prepareDataDirectory(disk, dataDir);
   const done: string[] = [];
@@ -84,10 +84,10 @@ describe("a member in quarantine", () => {
     one.role = "leader";
     one.begin(diverged);
     expect(one.done.slice(1)).toEqual(["transfer to 3"]);
-    one.clock.advance(100);
+    one.clock.advanceSync(100);
     expect(one.fatal).toEqual([]);
     one.role = "follower";
-    one.clock.advance(100);
+    one.clock.advanceSync(100);
     expect(one.done.slice(2)).toEqual(["stop", "fatal"]);
   });
 
@@ -95,7 +95,7 @@ describe("a member in quarantine", () => {
     const one = held(3);
     one.role = "leader";
     one.begin(diverged);
-    one.clock.advance(handOverWaitMs + 50);
+    one.clock.advanceSync(handOverWaitMs + 50);
     expect(one.done.slice(2)).toEqual(["stop", "fatal"]);
   });
 

@@ -39,7 +39,7 @@ import { damageTail, endedInAnotherBoot, flip, logEnd } from "../../../support/c
 import { nameWithoutSpares, votersAt, write } from "../../../support/cluster/at-a-member.js";
 import { SimCluster, type ClusterOptions } from "../../../support/cluster/sim-cluster.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 import { crashStyles, type MemoryDisk } from "../../../support/storage/memory-disk.js";
 import { memoryKeyValue } from "../../../support/storage/memory-key-value.js";
 import { bootedDisk } from "../../../support/storage/storage-workload.js";
@@ -540,7 +540,7 @@ describe("a new beginning that is cut off", { timeout }, () => {
     const identity = assertDefined(readIdentity(disk, dataDir), "it is formatted");
     const { revives } = identity;
     if (revives === undefined) return reasons;
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const reviving = reviveCluster({ ...identity, revives }, options, {
       disk,
       clock,
@@ -559,7 +559,7 @@ describe("a new beginning that is cut off", { timeout }, () => {
     };
     reviving.then(end, end);
     while (!seen.isOver) {
-      clock.advance(1000);
+      clock.advanceSync(1000);
       await new Promise((resolve) => {
         setImmediate(resolve);
       });

@@ -14,7 +14,7 @@ import { SelfCheck } from "../../../../src/cluster/raft/recovery/self-check.js";
 import type { ProgressView, RaftView, Role } from "../../../../src/raft/types.js";
 import type { Suspicion } from "../../../../src/storage/set-aside.js";
 import type { StateReport } from "../../../../src/net/peers/types.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 
 const founders = [1, 2, 3].map((memberId) => ({
   memberId,
@@ -32,7 +32,7 @@ function positionAt(logIndex: number): ComparablePosition {
 
 interface Watched {
   readonly watch: SelfCheck;
-  readonly clock: ManualClock;
+  readonly clock: VirtualClock;
   readonly sent: StateReport[];
   readonly suspicions: Suspicion[];
   readonly lines: LogFields[];
@@ -48,7 +48,7 @@ interface Watched {
 }
 
 function watched(): Watched {
-  const clock = new ManualClock();
+  const clock = new VirtualClock();
   const sent: StateReport[] = [];
   const suspicions: Suspicion[] = [];
   const lines: LogFields[] = [];
@@ -135,10 +135,10 @@ const wrong = stateAt(5, "wrong");
 describe("a report", () => {
   it("goes out at the start and each second, until the end", () => {
     const one = watched();
-    one.clock.advance(3000);
+    one.clock.advanceSync(3000);
     expect(one.sent).toHaveLength(4);
     one.watch.close();
-    one.clock.advance(3000);
+    one.clock.advanceSync(3000);
     expect(one.sent).toHaveLength(4);
   });
 
@@ -146,10 +146,10 @@ describe("a report", () => {
     const one = watched();
     one.apply(9);
     one.told(3, 4);
-    one.clock.advance(1000);
+    one.clock.advanceSync(1000);
     expect(one.sent.at(-1)).toMatchObject({ appliedLogIndex: 9, hashLogIndex: 9 });
     one.told(2, 7);
-    one.clock.advance(1000);
+    one.clock.advanceSync(1000);
     expect(one.sent.at(-1)).toEqual({
       term: 4,
       lastLogIndex: 9,
@@ -163,10 +163,10 @@ describe("a report", () => {
     });
     // One that is not there yet tells what it has.
     one.told(2, 12);
-    one.clock.advance(1000);
+    one.clock.advanceSync(1000);
     expect(one.sent.at(-1)).toMatchObject({ hashLogIndex: 9 });
     one.apply(12);
-    one.clock.advance(1000);
+    one.clock.advanceSync(1000);
     expect(one.sent.at(-1)).toMatchObject({ hashLogIndex: 12 });
   });
 
@@ -177,7 +177,7 @@ describe("a report", () => {
     one.role = "leader";
     one.leader = 1;
     one.told(3, 8);
-    one.clock.advance(1000);
+    one.clock.advanceSync(1000);
     expect(one.sent.at(-1)).toMatchObject({ hashLogIndex: 9 });
   });
 });
@@ -241,16 +241,16 @@ describe("a different state", () => {
     const one = watched();
     one.apply(5);
     one.told(2, 5, wrong);
-    one.clock.advance(1000);
+    one.clock.advanceSync(1000);
     one.told(3, 5);
-    one.clock.advance(10_000);
+    one.clock.advanceSync(10_000);
     expect(one.eventsNamed("states-differ")).toEqual([]);
 
     const stays = watched();
     stays.apply(5);
     stays.told(2, 5, wrong);
-    stays.clock.advance(1000 * undecidedChecksCount);
-    stays.clock.advance(10_000);
+    stays.clock.advanceSync(1000 * undecidedChecksCount);
+    stays.clock.advanceSync(10_000);
     expect(stays.eventsNamed("states-differ")).toHaveLength(1);
     expect(stays.watch.figures().differingMembersCount).toBe(1);
   });
@@ -259,7 +259,7 @@ describe("a different state", () => {
     const one = watched();
     one.apply(5);
     one.told(9, 5, wrong);
-    one.clock.advance(1000);
+    one.clock.advanceSync(1000);
     one.told(2, 5, wrong);
     expect(one.suspicions).toEqual([]);
   });
@@ -271,14 +271,14 @@ describe("the lag of members", () => {
     one.role = "leader";
     one.leader = 1;
     one.lastLogIndex = 10;
-    one.clock.advance(1000);
+    one.clock.advanceSync(1000);
     one.lastLogIndex = 30;
     one.progress = [
       { member: 1, match: 30 },
       { member: 2, match: 30 },
       { member: 3, match: 10 },
     ];
-    one.clock.advance(5000);
+    one.clock.advanceSync(5000);
     expect(one.watch.figures().lags).toEqual([
       { memberId: 2, entriesCount: 0, seconds: 0 },
       { memberId: 3, entriesCount: 20, seconds: 5 },

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { CommitNotices } from "../../../../src/cluster/raft/replica/driver.js";
 import { commitNoticeDelayMs } from "../../../../src/cluster/limits.js";
 import type { Entry, Message } from "../../../../src/raft/types.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 
 const entry: Entry = { logIndex: 9, term: 1, kind: "normal", data: new Uint8Array(0) };
 
@@ -12,8 +12,8 @@ function append(to: number, commit: number, entries: readonly Entry[] = []): Mes
   return { kind: "append", from: 1, to, term: 1, prevLogIndex: 8, prevLogTerm: 1, commit, entries };
 }
 
-function opened(): { notices: CommitNotices; clock: ManualClock; late: Message[] } {
-  const clock = new ManualClock();
+function opened(): { notices: CommitNotices; clock: VirtualClock; late: Message[] } {
+  const clock = new VirtualClock();
   const late: Message[] = [];
   return { notices: new CommitNotices(clock, (news) => late.push(...news)), clock, late };
 }
@@ -22,9 +22,9 @@ it("goes late and once, the newest for each member", () => {
   const { notices, clock, late } = opened();
   expect(notices.filter([append(2, 7), append(3, 7)])).toEqual([]);
   expect(notices.filter([append(2, 8)])).toEqual([]);
-  clock.advance(commitNoticeDelayMs);
+  clock.advanceSync(commitNoticeDelayMs);
   expect(late).toEqual([append(2, 8), append(3, 7)]);
-  clock.advance(commitNoticeDelayMs);
+  clock.advanceSync(commitNoticeDelayMs);
   expect(late).toHaveLength(2);
 });
 
@@ -34,7 +34,7 @@ it("is spared when entries follow, and goes along with anything else", () => {
   const entries = append(2, 8, [entry]);
   const answer = { kind: "heartbeat", from: 1, to: 3, term: 1, commit: 8, readRound: 1 } as const;
   expect(notices.filter([entries, answer])).toEqual([entries, append(3, 8), answer]);
-  clock.advance(commitNoticeDelayMs);
+  clock.advanceSync(commitNoticeDelayMs);
   expect(late).toEqual([]);
 });
 
@@ -61,6 +61,6 @@ it("is not told by a member that has stopped", () => {
   const { notices, clock, late } = opened();
   notices.filter([append(2, 7)]);
   notices.close();
-  clock.advance(commitNoticeDelayMs);
+  clock.advanceSync(commitNoticeDelayMs);
   expect(late).toEqual([]);
 });

@@ -12,7 +12,7 @@ import {
 } from "../../../../src/cluster/raft/replica/disk-watch.js";
 import { successorLagEntriesMax, reportFreshMs } from "../../../../src/cluster/limits.js";
 import type { Message, ProgressView, RaftView, Role } from "../../../../src/raft/types.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 
 const roomy = { diskLow: false, diskCritical: false };
 const low = { diskLow: true, diskCritical: false };
@@ -187,7 +187,7 @@ describe("the watch on the disk", () => {
 
   interface Watched {
     readonly watch: DiskWatch;
-    readonly clock: ManualClock;
+    readonly clock: VirtualClock;
     readonly handed: number[];
     /** How often those who follow this member were sent away. */
     endedCount: number;
@@ -197,7 +197,7 @@ describe("the watch on the disk", () => {
 
   function watched(): Watched {
     lines.length = 0;
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const handed: number[] = [];
     const watch: DiskWatch = new DiskWatch({
       directory: "/data",
@@ -282,7 +282,7 @@ describe("the watch on the disk", () => {
     };
     expect(dropsAfter([2, low], [3, roomy])).toBe(false);
     expect(dropsAfter([2, roomy])).toBe(true);
-    one.clock.advance(reportFreshMs + 1);
+    one.clock.advanceSync(reportFreshMs + 1);
     expect(dropsAfter([2, roomy])).toBe(false);
     expect(dropsAfter([3, roomy])).toBe(true);
   });

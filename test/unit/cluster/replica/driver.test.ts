@@ -18,7 +18,7 @@ import type { Entry, Message } from "../../../../src/raft/types.js";
 import { type Command, encodeCommand } from "../../../../src/state/commands.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
 import { nodeRegister } from "../../../support/state/commands.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 
 const founders = [{ memberId: 1, nodeId: "m1", address: "10.0.0.1:9300" }];
 
@@ -49,7 +49,7 @@ interface Loop {
   /** Positions of changes of the members that were told. */
   readonly told: number[];
   readonly sent: Message[];
-  readonly clock: ManualClock;
+  readonly clock: VirtualClock;
   /** Number of entries in each batch for the log. */
   readonly logged: number[];
 }
@@ -59,7 +59,7 @@ function loopOf(node: RaftNode): Loop {
   const later: (() => void)[] = [];
   const told: number[] = [];
   const sent: Message[] = [];
-  const clock = new ManualClock();
+  const clock = new VirtualClock();
   const logged: number[] = [];
   const ignore = (): void => undefined;
   const events: DriverEvents = {
@@ -108,7 +108,7 @@ function loopOf(node: RaftNode): Loop {
       send: (messages) => sent.push(...messages),
       soon: (callback) => later.push(callback),
       clock,
-      writeTimer: new WriteTimer(new ManualClock(), ignore),
+      writeTimer: new WriteTimer(new VirtualClock(), ignore),
       tickMs: 100,
     },
     { term: 0, vote: 0, commit: 0 },
@@ -332,7 +332,7 @@ describe("proposals to a leader", () => {
     propose();
     propose();
     expect(later).toEqual([]);
-    clock.advance(1);
+    clock.advanceSync(1);
     run(loop);
     expect(logged).toEqual([8, 2]);
     later.push(...onDurable);

@@ -10,16 +10,16 @@ import {
   failoverSpreadMs,
   failoverTurnMs,
 } from "../../../../src/cluster/limits.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 
 function harness(seed: number): {
-  readonly clock: ManualClock;
+  readonly clock: VirtualClock;
   readonly failover: Failover;
   /** When it campaigned, in ms since the loss. */
   readonly campaigns: number[];
   readonly state: { leaderless: boolean; lastGrantMs: number; forgot: number };
 } {
-  const clock = new ManualClock();
+  const clock = new VirtualClock();
   const campaigns: number[] = [];
   const state = { leaderless: true, lastGrantMs: Number.NEGATIVE_INFINITY, forgot: 0 };
   const host = {
@@ -43,8 +43,8 @@ describe("fast failover", () => {
       const [first, second] = [harness(seed), harness(seed * 31)];
       first.failover.onLeaderLost(0);
       second.failover.onLeaderLost(1);
-      first.clock.advance(longMs);
-      second.clock.advance(longMs);
+      first.clock.advanceSync(longMs);
+      second.clock.advanceSync(longMs);
       expect(first.state.forgot).toBe(1);
       expect(first.campaigns[0]).toBeLessThanOrEqual(failoverJitterMs);
       expect(second.campaigns[0]).toBeGreaterThanOrEqual(failoverTurnMs);
@@ -55,7 +55,7 @@ describe("fast failover", () => {
   it("tries a few times with short pauses, then leaves it to the ordinary timeout", () => {
     const { clock, failover, campaigns } = harness(3);
     failover.onLeaderLost(0);
-    clock.advance(longMs);
+    clock.advanceSync(longMs);
     expect(campaigns).toHaveLength(failoverAttemptsMax);
     for (const [at, when] of campaigns.entries()) {
       const pause = when - (campaigns[at - 1] ?? when - failoverRetryMs);
@@ -68,19 +68,19 @@ describe("fast failover", () => {
     const { clock, failover, campaigns, state } = harness(4);
     state.lastGrantMs = clock.monotonicMs();
     failover.onLeaderLost(1);
-    clock.advance(failoverTurnMs + failoverJitterMs);
+    clock.advanceSync(failoverTurnMs + failoverJitterMs);
     expect(campaigns).toEqual([]);
-    clock.advance(longMs);
+    clock.advanceSync(longMs);
     expect(campaigns.length).toBeGreaterThan(0);
   });
 
   it.each(["before the first try", "between two"])("a leader found %s ends it", (when) => {
     const { clock, failover, campaigns, state } = harness(5);
     failover.onLeaderLost(0);
-    if (when === "between two") clock.advance(failoverJitterMs);
+    if (when === "between two") clock.advanceSync(failoverJitterMs);
     const before = campaigns.length;
     state.leaderless = false;
-    clock.advance(longMs);
+    clock.advanceSync(longMs);
     expect(campaigns).toHaveLength(before);
   });
 
@@ -88,10 +88,10 @@ describe("fast failover", () => {
     const { clock, failover, campaigns } = harness(6);
     failover.onLeaderLost(0);
     failover.onLeaderLost(0);
-    clock.advance(failoverJitterMs);
+    clock.advanceSync(failoverJitterMs);
     expect(campaigns).toHaveLength(1);
     failover.close();
-    clock.advance(longMs);
+    clock.advanceSync(longMs);
     expect(campaigns).toHaveLength(1);
   });
 });

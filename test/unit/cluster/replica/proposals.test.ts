@@ -19,7 +19,7 @@ import {
   type ProposalRoute,
 } from "../../../../src/cluster/raft/replica/proposals.js";
 import type { ForwardResult } from "../../../../src/net/peers/types.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 
 const applied = { ok: true, indexUuid: "", items: [] } as const;
 const notLeader: ForwardResult = { accepted: false, code: "not_leader", message: "no" };
@@ -33,7 +33,7 @@ interface Forwarded {
 }
 
 class Host implements ProposalRoute {
-  readonly clock: ManualClock = new ManualClock();
+  readonly clock: VirtualClock = new VirtualClock();
   readonly proposals: Proposals = new Proposals(this.clock);
   readonly forwards: Forwarded[] = [];
   readonly appends: TaggedProposal[] = [];
@@ -81,7 +81,7 @@ class Host implements ProposalRoute {
   /** Time passes in small steps, with everything that follows from each. */
   async pass(ms: number): Promise<void> {
     for (let n = 0; n < ms; n += 5) {
-      this.clock.advance(Math.min(5, ms - n));
+      this.clock.advanceSync(Math.min(5, ms - n));
       await turn();
     }
   }

@@ -3,17 +3,17 @@ import { describe, expect, it } from "vitest";
 
 import { readRetryMs, readRoundPauseMs, readRoundsMax } from "../../../../src/cluster/limits.js";
 import { Reads } from "../../../../src/cluster/raft/replica/reads.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 
 function harness(): {
   readonly reads: Reads;
-  readonly clock: ManualClock;
+  readonly clock: VirtualClock;
   readonly asked: number[];
   readonly state: { hasLeader: boolean; applied: number };
   readonly done: string[];
   readonly ask: (name: string) => () => void;
 } {
-  const clock = new ManualClock();
+  const clock = new VirtualClock();
   const asked: number[] = [];
   const done: string[] = [];
   const state = { hasLeader: true, applied: 10 };
@@ -93,10 +93,10 @@ describe("read rounds", () => {
     const { reads, clock, asked, done, ask } = harness();
     ask("a");
     reads.startRound();
-    clock.advance(readRetryMs - 1);
+    clock.advanceSync(readRetryMs - 1);
     reads.retry("overdue");
     expect(asked).toEqual([100]);
-    clock.advance(1);
+    clock.advanceSync(1);
     reads.retry("overdue");
     reads.retry("overdue");
     expect(asked).toEqual([100, 100]);
@@ -115,7 +115,7 @@ describe("read rounds", () => {
         const atMs = clock.monotonicMs() + 2.5 * readRetryMs;
         answers.push({ atMs, requestId: asked[seen] ?? 0 });
       }
-      clock.advance(readRetryMs / 2);
+      clock.advanceSync(readRetryMs / 2);
       reads.retry("overdue");
       reads.startRound();
       for (const { atMs, requestId } of answers) {
@@ -138,7 +138,7 @@ describe("read rounds", () => {
     ask("a");
     reads.startRound();
     state.hasLeader = false;
-    clock.advance(readRetryMs);
+    clock.advanceSync(readRetryMs);
     reads.retry("overdue");
     expect(asked).toEqual([100]);
     state.hasLeader = true;
@@ -162,7 +162,7 @@ describe("read rounds", () => {
     ask("slow");
     reads.startRound();
     ask("next");
-    clock.advance(readRoundPauseMs);
+    clock.advanceSync(readRoundPauseMs);
     reads.startRound();
     expect(asked).toEqual([100, 101, 102, 103]);
   });
@@ -171,7 +171,7 @@ describe("read rounds", () => {
     const { reads, clock, asked, ask } = harness();
     for (let n = 0; n < readRoundsMax + 3; n += 1) {
       ask(String(n));
-      clock.advance(readRoundPauseMs);
+      clock.advanceSync(readRoundPauseMs);
       reads.startRound();
     }
     expect(asked).toHaveLength(readRoundsMax);

@@ -6,7 +6,7 @@ import type {
   KubeApi,
   KubeWatchSink,
 } from "../../../../src/kubernetes/client/types.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 
 describe("the header Retry-After", () => {
   const nowMs = Date.UTC(2026, 11, 20, 7);
@@ -52,8 +52,8 @@ class ScriptedApi implements KubeApi {
   }
 }
 
-function setUp(): { clock: ManualClock; server: ScriptedApi; api: RetryAfterApi } {
-  const clock = new ManualClock();
+function setUp(): { clock: VirtualClock; server: ScriptedApi; api: RetryAfterApi } {
+  const clock = new VirtualClock();
   const server = new ScriptedApi();
   return { clock, server, api: new RetryAfterApi(server, clock) };
 }
@@ -75,10 +75,10 @@ describe("a rejected request", () => {
     server.answer = { status, retryAfterMs: given };
     expect((await api.call("PUT", "/a", options)).retryAfterMs).toBe(expected);
     if (expected > 0) {
-      clock.advance(expected - 1);
+      clock.advanceSync(expected - 1);
       expect(await api.call("PUT", "/a", options)).toMatchObject({ status, retryAfterMs: 1 });
       expect(server.requests).toHaveLength(1);
-      clock.advance(1);
+      clock.advanceSync(1);
     }
     await api.call("PUT", "/a", options);
     expect(server.requests).toHaveLength(2);
@@ -119,7 +119,7 @@ describe("a rejected watch", () => {
     };
     server.watchEnd = [429, 3000];
     api.watch("/logs", "7", sink);
-    clock.advance(1000);
+    clock.advanceSync(1000);
     api.watch("/logs", "8", sink);
     expect(ends).toEqual([[429, 3000]]);
     await Promise.resolve();
@@ -131,7 +131,7 @@ describe("a rejected watch", () => {
     await Promise.resolve();
     expect(ends.at(-1)).toEqual(["stopped", 0]);
     expect(server.requests).toEqual(["WATCH /logs"]);
-    clock.advance(2000);
+    clock.advanceSync(2000);
     api.watch("/logs", "8", sink);
     expect(server.requests).toHaveLength(2);
   });

@@ -58,9 +58,9 @@ it.each([
   await operated.finish(webhook.reviewEviction(podOf("n1"), false));
   await operated.finish(webhook.endAnnouncements());
   expect(await operated.finish(webhook.reviewEviction(podOf("n2"), false))).toContain("[books][0]");
-  await operated.cluster.clock.pass(61_000);
+  await operated.cluster.clock.advance(61_000);
   await operated.finish(webhook.endAnnouncements());
-  await operated.cluster.clock.pass(2000);
+  await operated.cluster.clock.advance(2000);
   expect(operated.state.intents.size).toBe(count);
 });
 
@@ -93,7 +93,7 @@ it("updates the next pod as soon as the previous one is back", async () => {
 it("updates the only pod, although its shards can never get their replicas", async () => {
   const operated = await OperatedCluster.start(1);
   await operated.requestIndex("books", 1, 1);
-  await operated.cluster.clock.pass(5000);
+  await operated.cluster.clock.advance(5000);
   const review = webhookOf(operated).reviewDeletion(podOf("n1"), true);
   expect(await operated.finish(review)).toBeUndefined();
 });
@@ -180,7 +180,7 @@ it.each(seeds)(
       for (const one of webhooks) inBackground(one.endAnnouncements().catch(() => undefined));
       const hasLeader = random.below(30) !== 0;
       if (hasLeader !== cluster.plane.leader().isSelf) cluster.plane.lead(hasLeader);
-      expect(await cluster.clock.passUntil(isDown, 2000), `step ${step}`).toBe(false);
+      expect(await cluster.clock.advanceUntil(isDown, 2000), `step ${step}`).toBe(false);
     }
     expect(evictionsCount).toBeGreaterThan(3);
   },

@@ -35,7 +35,7 @@ it.each([0, 5, 3000])("empties the last pods after a Job was killed at %i ms", a
   const operated = await start();
   let isKilled = false;
   inBackground(job(operated, drainSurplus, 2, () => isKilled));
-  await operated.cluster.clock.pass(atMs);
+  await operated.cluster.clock.advance(atMs);
   isKilled = true;
   await operated.finish(job(operated, drainSurplus, 2));
   expect(holders(operated)).toEqual(["data-0", "data-1", "other-9"]);

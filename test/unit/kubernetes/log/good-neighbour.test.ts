@@ -11,11 +11,11 @@ import {
 import { OtherWriters } from "../../../../src/kubernetes/log/log-writer.js";
 import { RateBudget, WriteLimits } from "../../../../src/kubernetes/log/write-limits.js";
 import { ServerTime } from "../../../../src/kubernetes/log/server-time.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 
 describe("a budget", () => {
   it("allows a burst, then so much a second, and makes up for what was taken too much", () => {
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const budget = new RateBudget(clock, { perSecond: 10, burst: 5 });
     for (let no = 0; no < 5; no += 1) {
       expect(budget.waitMs()).toBe(0);
@@ -24,9 +24,9 @@ describe("a budget", () => {
     expect(budget.waitMs()).toBeGreaterThan(0);
     budget.take(1);
     expect(budget.waitMs()).toBe(100);
-    clock.advance(101);
+    clock.advanceSync(101);
     expect(budget.waitMs()).toBe(0);
-    clock.advance(60_000);
+    clock.advanceSync(60_000);
     expect(budget.waitMs(4.9)).toBe(0);
     expect(budget.waitMs(5)).toBeGreaterThan(0);
   });
@@ -34,18 +34,18 @@ describe("a budget", () => {
 
 describe("writes", () => {
   it("are refused when the share of bytes is used up, and go on after a while", () => {
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const limits = new WriteLimits(clock);
     expect([limits.refusal, limits.waitMs]).toEqual([undefined, 0]);
     limits.onBatch(burstBytesMax + 2 * bytesPerSecond);
     expect(limits.refusal).toMatch(/1000000 bytes a second; try again in 2 s/);
     expect(limits.waitMs).toBe(2000);
-    clock.advance(2001);
+    clock.advanceSync(2001);
     expect([limits.refusal, limits.waitMs]).toEqual([undefined, 0]);
   });
 
   it("are at most fifty a second after the first ones", () => {
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const limits = new WriteLimits(clock);
     let count = 0;
     for (let ms = 0; ms < 2000; ms += 1) {
@@ -53,20 +53,20 @@ describe("writes", () => {
         limits.onBatch(100);
         count += 1;
       }
-      clock.advance(1);
+      clock.advanceSync(1);
     }
     expect(count).toBeGreaterThan(115);
     expect(count).toBeLessThanOrEqual(126);
   });
 
   it("of snapshots leave a part to the log, unless the log waits for them", async () => {
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const limits = new WriteLimits(clock);
     await limits.beforeSnapshotBytes(burstBytesMax - logReservedBytes, false);
     const order: string[] = [];
     const patient = limits.beforeSnapshotBytes(1, false).then(() => order.push("patient"));
     await limits.beforeSnapshotBytes(1, true).then(() => order.push("urgent"));
-    clock.advance(10);
+    clock.advanceSync(10);
     await patient;
     expect(order).toEqual(["urgent", "patient"]);
   });
@@ -77,23 +77,23 @@ describe("the server's time", () => {
   const second = (ms: number): number => Math.floor(ms / 1000) * 1000;
 
   it("is found to the part of a second from whole seconds, whatever the own clock says", () => {
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const startMs = clock.monotonicMs();
     const time = new ServerTime(clock);
     for (let no = 0; no < 50; no += 1) {
       const askedMs = clock.monotonicMs();
-      clock.advance(7);
+      clock.advanceSync(7);
       const dateMs = second(wallMs + clock.monotonicMs() - startMs);
-      clock.advance(6);
+      clock.advanceSync(6);
       time.onAnswer(dateMs, askedMs);
-      clock.advance(131);
+      clock.advanceSync(131);
     }
     const trueMs = wallMs + clock.monotonicMs() - startMs;
     expect(Math.abs(time.wallMs() - trueMs)).toBeLessThan(150);
   });
 
   it("stays what it was as long as the answers agree with it", () => {
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const time = new ServerTime(clock);
     const before = time.wallMs();
     time.onAnswer(second(before), clock.monotonicMs());
@@ -103,7 +103,7 @@ describe("the server's time", () => {
 
 describe("a busy log", () => {
   it("is left to the leader for a while, by members that lost on it", () => {
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     let isLeaderElsewhere = true;
     const others = new OtherWriters(clock, () => isLeaderElsewhere);
     for (let no = 1; no < busyBatchesCount; no += 1) others.onBatch();
@@ -115,13 +115,13 @@ describe("a busy log", () => {
     isLeaderElsewhere = false;
     expect(others.mustLeaveToLeader).toBe(false);
     isLeaderElsewhere = true;
-    clock.advance(busyMs);
+    clock.advanceSync(busyMs);
     expect([others.isLeaderBusy, others.mustLeaveToLeader]).toEqual([false, false]);
     expect(others.wroteWithin(busyMs + 1)).toBe(true);
     expect(others.wroteWithin(busyMs)).toBe(false);
     for (let no = 0; no < busyBatchesCount; no += 1) others.onBatch();
     expect(others.mustLeaveToLeader).toBe(true);
-    clock.advance(deferMs);
+    clock.advanceSync(deferMs);
     for (let no = 0; no < busyBatchesCount; no += 1) others.onBatch();
     expect(others.mustLeaveToLeader).toBe(false);
   });

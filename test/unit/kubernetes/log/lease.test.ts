@@ -3,13 +3,13 @@ import { expect, it } from "vitest";
 import { createRandom } from "../../../../src/base/random.js";
 import { leasePath } from "../../../../src/kubernetes/client/paths.js";
 import { Lease } from "../../../../src/kubernetes/log/leader-election.js";
-import { VirtualTime } from "../../../support/devnode/virtual-time.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 import { ModelClient } from "../../../support/kubernetes/model-client.js";
 import { ModelServer } from "../../../support/kubernetes/model-server.js";
 
 const times = { durationMs: 15_000, renewMs: 10_000, retryMs: 2_000 };
 
-function leaseOf(identity: string, clock: VirtualTime, server: ModelServer): Lease {
+function leaseOf(identity: string, clock: VirtualClock, server: ModelServer): Lease {
   const kube = new ModelClient({ server, clock, random: createRandom(1) });
   const callbacks = {
     batch: (): undefined => undefined,
@@ -22,17 +22,17 @@ function leaseOf(identity: string, clock: VirtualTime, server: ModelServer): Lea
 }
 
 it("lets the Lease of a crashed master expire while its annotations change", async () => {
-  const clock = new VirtualTime();
+  const clock = VirtualClock.repeatable();
   const server = new ModelServer(() => clock.wallMs());
   const [crashed, next] = [leaseOf("m1", clock, server), leaseOf("m2", clock, server)];
   crashed.start();
-  expect(await clock.passUntil(() => crashed.isMine, 100)).toBe(true);
+  expect(await clock.advanceUntil(() => crashed.isMine, 100)).toBe(true);
   crashed.stop();
   next.start();
-  await clock.passUntil(() => false, 10_000);
+  await clock.advanceUntil(() => false, 10_000);
   const patch = JSON.stringify({ metadata: { annotations: { "quidditch.io/on-raft": "7 u" } } });
   expect(server.answer("PATCH", `${leasePath("default")}/leader`, patch).status).toBe(200);
-  expect(await clock.passUntil(() => next.isMine, 8000)).toBe(true);
+  expect(await clock.advanceUntil(() => next.isMine, 8000)).toBe(true);
   next.stop();
 });
 
@@ -40,14 +40,14 @@ it.each([
   { successor: undefined, isHeld: false },
   { successor: "m2", isHeld: true },
 ])("after a transfer to $successor, a resignation leaves a holder: $isHeld", async (row) => {
-  const clock = new VirtualTime();
+  const clock = VirtualClock.repeatable();
   const server = new ModelServer(() => clock.wallMs());
   const settle = async (call: Promise<void>): Promise<void> => {
-    await Promise.all([call, clock.passUntil(() => false, 100)]);
+    await Promise.all([call, clock.advanceUntil(() => false, 100)]);
   };
   const [holder, other] = [leaseOf("m1", clock, server), leaseOf("m2", clock, server)];
   holder.start();
-  expect(await clock.passUntil(() => holder.isMine, 100)).toBe(true);
+  expect(await clock.advanceUntil(() => holder.isMine, 100)).toBe(true);
   if (row.successor !== undefined) await settle(other.give(row.successor));
   expect(holder.isMine).toBe(true);
   await settle(holder.resign());

@@ -10,7 +10,7 @@ import type {
   KubeBody,
   KubeWatchSink,
 } from "../../../../src/kubernetes/client/types.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 
 const nothing = encodeBatch([new Uint8Array()]);
 
@@ -47,7 +47,7 @@ describe("a snapshot that is read while the watch goes on", () => {
     ["is not taken when the watch led as far", 7, 9],
   ])("%s", async (_, toldUpTo, expected) => {
     const kube = new LongLog();
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const machine = new Machine(emptyMachineState([]), hashText);
     const options = { namespace: "n", cluster: "q", ringSize: 4, requestTimeoutMs: 1000 };
     const fatal: unknown[] = [];
@@ -80,7 +80,7 @@ describe("a snapshot that is read while the watch goes on", () => {
       },
     );
     follower.start();
-    clock.advance(0);
+    clock.advanceSync(0);
     await new Promise((resolve) => setImmediate(resolve));
     await follower.sync();
     follower.stop();

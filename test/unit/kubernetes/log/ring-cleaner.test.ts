@@ -4,7 +4,7 @@ import { averageTextLengthMax } from "../../../../src/kubernetes/limits.js";
 import { type LogRing, RingCleaner } from "../../../../src/kubernetes/log/log-ring.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
 import { ModelWorld } from "../../../support/kubernetes/worlds.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 import { indexCreate } from "../../../support/state/commands.js";
 import { createRandom } from "../../../../src/base/random.js";
 
@@ -66,7 +66,7 @@ describe("a log of large batches", () => {
 
 describe("an object that the server refuses to empty", () => {
   it("is emptied after the next snapshot", async () => {
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const answers = [{ kind: "refused" }, { kind: "written" }];
     const emptied: number[] = [];
     const put = (position: number): Promise<unknown> => {
@@ -87,7 +87,7 @@ describe("an object that the server refuses to empty", () => {
       const done = cleaner.clean(1);
       await Promise.resolve();
       await Promise.resolve();
-      clock.advance(1000);
+      clock.advanceSync(1000);
       await done;
     }
     expect(emptied).toEqual([1, 1]);

@@ -6,7 +6,7 @@ import { emptyMachineState, hashText } from "../../../../src/cluster/machine/mac
 import { hashState } from "../../../../src/state/hash.js";
 import { createRandom } from "../../../../src/base/random.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 import { ModelClient } from "../../../support/kubernetes/model-client.js";
 import { ModelServer } from "../../../support/kubernetes/model-server.js";
 import { largeState } from "../../../support/api/large-state.js";
@@ -97,7 +97,7 @@ it.each([3, 100, 400])("a deleted snapshot is replaced at position %i of 512", a
   const snapshots = setUp().writerOf("1");
   const saved: unknown[] = [];
   const keeper = new SnapshotKeeper({
-    ...{ snapshots, ringSize: 512, clock: new ManualClock(), logger: silentLogger },
+    ...{ snapshots, ringSize: 512, clock: new VirtualClock(), logger: silentLogger },
     machine: { state: stateOf(1) } as Machine,
     place: () => ({ position, base: 0 }),
     leads: () => true,

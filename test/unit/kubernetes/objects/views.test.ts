@@ -5,7 +5,7 @@ import type { KubeApi, KubeWatchSink } from "../../../../src/kubernetes/client/t
 import { limits } from "../../../../src/kubernetes/objects/limits.js";
 import { deleted, ObjectMirror } from "../../../../src/kubernetes/objects/object-mirror.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
 import { KubectlHarness } from "../../../support/kubernetes/kubectl-harness.js";
 import { indexCreate, intentSet } from "../../../support/state/commands.js";
@@ -336,7 +336,7 @@ describe("a write whose response arrives after a new list", () => {
       },
       close: () => undefined,
     };
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const { signal } = new AbortController();
     const listeners = { onChange: () => undefined, onReady: () => undefined };
     const mirror = new ObjectMirror("/", { kube, clock, log: silentLogger, signal, ...listeners });
@@ -345,7 +345,7 @@ describe("a write whose response arrives after a new list", () => {
     mirror.beginWrite();
     versions = listed;
     sink?.onEnd(410);
-    clock.advance(0);
+    clock.advanceSync(0);
     await new Promise(setImmediate);
     mirror.expect("logs", written);
     expect(mirror.isCurrent("logs")).toBe(true);

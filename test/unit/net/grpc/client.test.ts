@@ -28,20 +28,20 @@ import {
   headers,
 } from "../../../support/net/http2/scripted-server.js";
 import { packed, settled } from "../../../support/net/http2/scripted-server.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 
 const deadlineMs = 2_000;
 const same = (bytes: Buffer): Buffer => bytes;
 const echo = { path: "/test.Bytes/One", requestSerialize: same, responseDeserialize: same };
 
 let server: ScriptedServer;
-let clock: ManualClock;
+let clock: VirtualClock;
 let client: UnaryClient<CallStatus>;
 let session: AbortController;
 
 beforeEach(() => {
   server = new ScriptedServer();
-  clock = new ManualClock();
+  clock = new VirtualClock();
   session = new AbortController();
   const answerBytesMax = 8 * 1024 * 1024;
   const { dial } = server;
@@ -121,7 +121,7 @@ describe("a call", () => {
   it("ends at its deadline, and the server is told", async () => {
     const asked = ask();
     await settled();
-    clock.advance(deadlineMs);
+    clock.advanceSync(deadlineMs);
     expect(await asked).toBe("DEADLINE_EXCEEDED: no answer within 2000 ms");
     await settled();
     expect(server.link.resetCodeOf(1)).toBe(errorCode.cancel);
@@ -296,7 +296,7 @@ describe("after silence", () => {
     server.reply = () => undefined;
     const asked = ask("b", 100);
     await settled();
-    clock.advance(100);
+    clock.advanceSync(100);
     expect(await asked).toMatch(/^DEADLINE_EXCEEDED/);
     server.reply = echoed;
     expect(await ask("c")).toBe("c");
@@ -309,7 +309,7 @@ describe("after silence", () => {
     server.reply = () => pingFrame(Buffer.alloc(8), false);
     const asked = ask("b", 100);
     await settled();
-    clock.advance(100);
+    clock.advanceSync(100);
     expect(await asked).toMatch(/^DEADLINE_EXCEEDED/);
     server.reply = echoed;
     expect(await ask("c")).toBe("c");
@@ -326,7 +326,7 @@ describe("after silence", () => {
     for (const withinMs of [patienceMs - 100, 99, 1, 100]) {
       const asked = ask("?", withinMs);
       await settled();
-      clock.advance(withinMs);
+      clock.advanceSync(withinMs);
       expect(await asked).toMatch(/^DEADLINE_EXCEEDED/);
       linksCounts.push(server.links.length);
     }
@@ -339,7 +339,7 @@ describe("after silence", () => {
     const brief = ask("brief", connectMsMax);
     server.isThere = true;
     server.reply = echoed;
-    clock.advance(connectMsMax);
+    clock.advanceSync(connectMsMax);
     expect(await brief).toMatch(/^DEADLINE_EXCEEDED/);
     expect(await patient).toBe("patient");
   });

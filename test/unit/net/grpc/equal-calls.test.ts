@@ -11,7 +11,7 @@ import type { Header } from "../../../../src/net/http2/hpack.js";
 import { settingId } from "../../../../src/net/http2/frames.js";
 import { TestService } from "../../../support/net/grpc/test-service.js";
 import { RawClient, frame, request } from "../../../support/net/http2/raw-client.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 
 interface Served {
   readonly call: ServerUnaryCall<Buffer, Buffer>;
@@ -19,7 +19,7 @@ interface Served {
 }
 
 let service: TestService;
-let clock: ManualClock;
+let clock: VirtualClock;
 let client: RawClient;
 /** The calls of the handler, which answers when a test says so. */
 let served: Served[];
@@ -27,7 +27,7 @@ let served: Served[];
 let settlingId: number;
 
 beforeEach(async () => {
-  clock = new ManualClock();
+  clock = new VirtualClock();
   service = new TestService("native", clock);
   served = [];
   settlingId = 99;
@@ -128,7 +128,7 @@ it("takes calls together whose deadlines are as good as equal", async () => {
   );
   await settled();
   expect(served).toHaveLength(2);
-  clock.advance(1000);
+  clock.advanceSync(1000);
   expect(await codeOf(1)).toBe(String(status.DEADLINE_EXCEEDED));
   served[0]?.respond(null, Buffer.from("in time"));
   expect(await client.body(3)).toBe(body("in time").toString());

@@ -8,14 +8,14 @@ import { frameFlag, frameType, resetFrame } from "../../../../src/net/http2/fram
 import type { Header } from "../../../../src/net/http2/hpack.js";
 import { TestService, requestBytesMax } from "../../../support/net/grpc/test-service.js";
 import { RawClient, frame, request } from "../../../support/net/http2/raw-client.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 
 let service: TestService;
-let clock: ManualClock;
+let clock: VirtualClock;
 let client: RawClient;
 
 beforeEach(async () => {
-  clock = new ManualClock();
+  clock = new VirtualClock();
   service = new TestService("native", clock);
   await service.start();
   client = RawClient.greeted(service.port);
@@ -132,11 +132,11 @@ describe("a deadline", () => {
     });
     client.send(grpcRequest(1, "One", [["grpc-timeout", timeout]]), data(1, framed(nothing), true));
     await begun;
-    clock.advance(ms - 1);
+    clock.advanceSync(ms - 1);
     client.send(grpcRequest(3, "Missing"), data(3, framed(nothing), true));
     await endOf(3);
     expect(over).toBe(false);
-    clock.advance(1);
+    clock.advanceSync(1);
     const end = await client.find(({ streamId }) => streamId === 1);
     expect(client.fields(end?.payload ?? nothing)["grpc-status"]).toBe("4");
     expect(over).toBe(true);

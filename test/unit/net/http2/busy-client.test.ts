@@ -98,7 +98,7 @@ describe("a client that gives up calls", () => {
     for (let second = 0; second < seconds; second += 1) {
       await client.send(givenUp(id, perSecond), request(id + 2 * perSecond, true));
       id += 2 * perSecond + 2;
-      server.clock.advance(limits.sweepMs);
+      server.clock.advanceSync(limits.sweepMs);
     }
     expect(server.failures).toEqual([]);
     expect(client.answeredCount).toBe(seconds);
@@ -163,7 +163,7 @@ describe("a client of which one reader stands still", () => {
     await client.send(request(1, true, [], silent), request(3, true));
     for (let ms = 0; ms <= limits.answerUnreadMsMax; ms += limits.sweepMs) {
       await client.send(pingFrame(Buffer.alloc(8), true));
-      server.clock.advance(limits.sweepMs);
+      server.clock.advanceSync(limits.sweepMs);
     }
     await client.send(request(5, true, [], silent));
     expect(client.resetCodeOf(3)).toBe(errorCode.enhanceYourCalm);

@@ -131,10 +131,10 @@ describe("a connection", () => {
     const brief = new EchoServer({ idleMsMax: 3000 });
     const idle = RawClient.greeted(await brief.listen());
     await brief.hasRead(idle.socket);
-    brief.clock.advance(2000);
+    brief.clock.advanceSync(2000);
     idle.send(request(1, true));
     expect(await idle.body(1)).toBe("/echo");
-    brief.clock.advance(3000);
+    brief.clock.advanceSync(3000);
     expect(await idle.goAwayCode()).toBe(errorCode.none);
     await brief.close();
   });
@@ -151,7 +151,7 @@ describe("a connection", () => {
       client = RawClient.greeted(await server.listen());
       await server.hasRead(client.socket);
       if (waitMs === 0) server.http2.drain(10_000);
-      else server.clock.advance(waitMs);
+      else server.clock.advanceSync(waitMs);
       await client.find(({ type }) => type === frameType.goAway);
     });
 
@@ -177,7 +177,7 @@ describe("a connection", () => {
     });
 
     it("after a while if the client does not confirm it", async () => {
-      server.clock.advance(testLimits.keepaliveTimeoutMs + sweepMs);
+      server.clock.advanceSync(testLimits.keepaliveTimeoutMs + sweepMs);
       await client.find(() => false);
       expect(client.lastStreams).toEqual([streamIdMax, 0]);
     });
@@ -197,7 +197,7 @@ describe("a connection", () => {
     client.send(request(1, true, [], [":path", "/silent"]));
     await server.hasRead(client.socket);
     server.http2.drain(500);
-    server.clock.advance(500);
+    server.clock.advanceSync(500);
     await client.find(() => false);
     expect(client.lastStreams).toEqual([streamIdMax, 1]);
   });

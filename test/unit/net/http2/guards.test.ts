@@ -172,10 +172,10 @@ describe("a client that is slow", () => {
     clients.push(client);
     client.send(preface);
     await server.hasRead(client.socket);
-    server.clock.advance(limits.greetingMsMax);
+    server.clock.advanceSync(limits.greetingMsMax);
     await othersAreServed();
     expect(client.isClosed).toBe(false);
-    server.clock.advance(limits.sweepMs);
+    server.clock.advanceSync(limits.sweepMs);
     expect(await client.goAwayCode()).toBe(errorCode.enhanceYourCalm);
   });
 
@@ -183,10 +183,10 @@ describe("a client that is slow", () => {
     const client = greeted();
     client.send(frame(frameType.headers, frameFlag.none, 1, block));
     await server.hasRead(client.socket);
-    server.clock.advance(limits.headerBlockMsMax);
+    server.clock.advanceSync(limits.headerBlockMsMax);
     await othersAreServed();
     expect(server.failures).toEqual([]);
-    server.clock.advance(limits.sweepMs);
+    server.clock.advanceSync(limits.sweepMs);
     expect(await client.goAwayCode()).toBe(errorCode.enhanceYourCalm);
   });
 
@@ -198,7 +198,7 @@ describe("a client that is slow", () => {
       // Its answers to the signs of life that it is asked for.
       client.send(pingFrame(Buffer.alloc(8), true));
       await server.hasRead(client.socket);
-      server.clock.advance(limits.sweepMs);
+      server.clock.advanceSync(limits.sweepMs);
     }
     expect(await client.resetCode(1)).toBe(errorCode.cancel);
     client.send(request(3, true));
@@ -213,7 +213,7 @@ describe("a client that is slow", () => {
       client.send(pingFrame(Buffer.alloc(8), true));
       await server.hasRead(client.socket);
       expect(server.openCount).toBe(1);
-      server.clock.advance(limits.sweepMs);
+      server.clock.advanceSync(limits.sweepMs);
     }
     expect(await client.resetCode(1)).toBe(errorCode.enhanceYourCalm);
     expect(server.openCount).toBe(0);
@@ -224,10 +224,10 @@ describe("a client that is slow", () => {
   it("to give a sign of life is disconnected", async () => {
     const client = greeted();
     await server.hasRead(client.socket);
-    server.clock.advance(testLimits.keepaliveIntervalMs);
+    server.clock.advanceSync(testLimits.keepaliveIntervalMs);
     await client.find(({ type }) => type === frameType.ping);
     await othersAreServed();
-    server.clock.advance(testLimits.keepaliveTimeoutMs);
+    server.clock.advanceSync(testLimits.keepaliveTimeoutMs);
     await client.find(() => false);
     expect(client.isClosed).toBe(true);
   });
@@ -312,7 +312,7 @@ describe("a client that wants too much at once", () => {
       await new Promise((resolve) => {
         setImmediate(resolve);
       });
-      patient.clock.advance(limits.sweepMs);
+      patient.clock.advanceSync(limits.sweepMs);
     }
     expect(String(patient.failures[0])).toContain("does not read");
     expect(deaf.writableLength).toBeLessThan(2 * limits.controlUnsentBytesMax);

@@ -133,7 +133,7 @@ describe("a member that restarts at new addresses", () => {
       const two = await members.listen(2, address);
       two.transport.join(cluster);
       await eventually("it is reached", () => {
-        one.clock.advance(at === 2 ? reconnectBackoffMaxMs : msPerPoll);
+        one.clock.advanceSync(at === 2 ? reconnectBackoffMaxMs : msPerPoll);
         return one.transport.connectedAt(2) === address ? true : undefined;
       });
       one.lost.length = 0;
@@ -153,7 +153,7 @@ describe("a member that restarts at new addresses", () => {
     const { one, dialed, round } = await afterRestarts(reconnectBackoffMaxMs);
     dialed.length = 0;
     await eventually("it is dialed for several rounds", () => {
-      one.clock.advance(openingPatienceMaxMs / 4);
+      one.clock.advanceSync(openingPatienceMaxMs / 4);
       return dialed.length > 8 && round.every((address) => dialed.includes(address))
         ? true
         : undefined;
@@ -165,7 +165,7 @@ describe("a member that restarts at new addresses", () => {
     const { one } = await afterRestarts(reconnectBackoffMaxMs);
     one.logged.length = 0;
     const twoRoundsMs = (1 + 1 + 2 + 2) * openingPatienceMinMs + reconnectBackoffMaxMs * 2;
-    for (let ms = 0; ms < twoRoundsMs; ms += 10) one.clock.advance(10);
+    for (let ms = 0; ms < twoRoundsMs; ms += 10) one.clock.advanceSync(10);
     expect(one.logged.filter((event) => event === "peer-silent")).toHaveLength(4);
   });
 });
@@ -251,15 +251,15 @@ describe.each([
     const attempts = (count: number): Promise<true> =>
       eventually("it is tried", () => (sockets.length === count ? true : undefined));
     await attempts(1);
-    one.clock.advance(openingPatienceMinMs + reconnectBackoffMinMs);
+    one.clock.advanceSync(openingPatienceMinMs + reconnectBackoffMinMs);
     await attempts(2);
-    one.clock.advance(openingPatienceMinMs + 1);
+    one.clock.advanceSync(openingPatienceMinMs + 1);
     // Its machine is restarted: the connection of the last attempt will never end.
     silent.close();
     const two = await listen(2, addressOf(formation, 1));
     two.transport.join(formation);
     await eventually("both are connected", () => {
-      one.clock.advance(reconnectBackoffMinMs);
+      one.clock.advanceSync(reconnectBackoffMinMs);
       return one.transport.stats().connectedPeers === 1 ? true : undefined;
     });
     expect(sockets).toHaveLength(2);
@@ -439,7 +439,7 @@ describe.each([
     one.transport.join({ ...cluster, members: known });
     const arrivesAt = (two: Peer): Promise<true> =>
       eventually("it arrives", () => {
-        one.clock.advance(reconnectBackoffMaxMs);
+        one.clock.advanceSync(reconnectBackoffMaxMs);
         one.transport.send([heartbeat(3)]);
         return two.received.length > 0 ? true : undefined;
       });
@@ -461,7 +461,7 @@ describe.each([
     const moved = await listen(2, addressOf(cluster, 2));
     moved.transport.join({ ...cluster, members });
     await eventually("it is found", () => {
-      one.clock.advance(reconnectBackoffMaxMs);
+      one.clock.advanceSync(reconnectBackoffMaxMs);
       return one.transport.stats().connectedPeers === 1 ? true : undefined;
     });
     one.transport.send([heartbeat(3)]);

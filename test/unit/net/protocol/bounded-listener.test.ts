@@ -5,17 +5,17 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 
 import { BoundedListener } from "../../../../src/net/protocol/bounded-listener.js";
 import { FakeLog } from "../../../support/api/grpc-harness.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 
 let server: Server;
 let listener: BoundedListener;
 let log: FakeLog;
-let clock: ManualClock;
+let clock: VirtualClock;
 let port: number;
 let sockets: Socket[];
 
 beforeEach(async () => {
-  [server, log, clock, sockets] = [new Server(), new FakeLog(), new ManualClock(), []];
+  [server, log, clock, sockets] = [new Server(), new FakeLog(), new VirtualClock(), []];
   listener = new BoundedListener(server, { countMax: 3, perHostCountMax: 2 }, { clock, log });
   port = await listener.listen("127.0.0.1", 0);
 });
@@ -56,7 +56,7 @@ it("says that it refuses, but not each time", async () => {
   for (let n = 0; n < 5; n += 1) await isLetIn("127.0.0.1");
   expect(log.lines).toHaveLength(1);
   expect(log.lines[0]?.fields).toMatchObject({ host: "127.0.0.1", refusedCount: 1 });
-  clock.advance(60_000);
+  clock.advanceSync(60_000);
   await isLetIn("127.0.0.1");
   expect(log.lines[1]?.fields).toMatchObject({ refusedCount: 3 });
 });

@@ -8,7 +8,7 @@ import { checkLosses, type LossReport } from "../../../../src/placement/explain/
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import { FakeControlPlane } from "../../../support/api/fake-control-plane.js";
 import { testDeps } from "../../../support/api/grpc-harness.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 import { FillingCluster, gib } from "../../../support/placement/filling-cluster.js";
 import { hourMs, LossWatch } from "../../../support/placement/loss-watch.js";
 import { intentSet, nodeOffline } from "../../../support/state/commands.js";
@@ -263,7 +263,7 @@ describe("the checks of a leader", () => {
 
 describe("the metrics of losses", () => {
   async function samplesOf(report: LossReport | undefined): Promise<string[]> {
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const metrics = createMetrics();
     const deps = testDeps(new FakeControlPlane(clock), clock);
     exposeCluster({ ...deps, metrics, lossReport: () => report });

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 
 import { hashOfSecret, newSecret, TokenReader } from "../../../../src/security/access/tokens.js";
 import { tokenAt } from "../../../support/security/access/token-at.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 import { tokenSet } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
@@ -61,7 +61,7 @@ describe("a time of day that jumps", () => {
 
   it.each([hourMs, -hourMs])("by %d ms ends no secret early or late", (jumpMs) => {
     const [old, young, other] = [newSecret(), newSecret(), newSecret()];
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const cluster = new StateFixture();
     cluster.upgrade();
     const reader = new TokenReader(clock);
@@ -77,20 +77,20 @@ describe("a time of day that jumps", () => {
     set("ci", young, 60_000, 30_000);
     expect(kinds()).toEqual(["caller", "caller"]);
     clock.wallOffsetMs = jumpMs;
-    clock.advance(29_000);
+    clock.advanceSync(29_000);
     // Another token that comes meanwhile changes nothing of these.
     set("more", other, 60_000);
     expect(kinds()).toEqual(["caller", "caller"]);
-    clock.advance(1_000);
+    clock.advanceSync(1_000);
     expect(kinds()).toEqual(["expired", "caller"]);
-    clock.advance(30_000);
+    clock.advanceSync(30_000);
     expect(kinds()).toEqual(["expired", "expired"]);
     expect(reader.tokenOf(cluster.state, other).kind).toBe("caller");
   });
 
   it("ends all that has expired when it jumps by more than a day: the process was suspended", () => {
     const secret = newSecret();
-    const clock = new ManualClock();
+    const clock = new VirtualClock();
     const cluster = new StateFixture();
     cluster.upgrade();
     const expiresAtMs = clock.wallMs() + hourMs;

@@ -17,7 +17,7 @@ import {
 } from "../../../../src/security/audit/audit-log.js";
 import { eventually } from "../../../support/processes.js";
 import { FakeLog } from "../../../support/api/grpc-harness.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 import { scratchDirectory } from "../../../support/storage/scratch.js";
 
 const ann = { name: "ann", via: "certificate", roles: ["operator"] };
@@ -41,11 +41,11 @@ async function refusalOf(audit: AuditLog): Promise<string | undefined> {
 function opened(options: Partial<AuditOptions> = {}): {
   readonly audit: AuditLog;
   readonly path: string;
-  readonly clock: ManualClock;
+  readonly clock: VirtualClock;
   readonly log: FakeLog;
 } {
   const path = options.path ?? join(scratchDirectory(), "audit.log");
-  const [clock, log] = [new ManualClock(), new FakeLog()];
+  const [clock, log] = [new VirtualClock(), new FakeLog()];
   const defaults = { path, fileBytesMax: 1024 ** 2, filesCountMax: 3, isRequired: false };
   const audit = new AuditLog(
     { ...defaults, nodeId: "m1", release: "1", ...options },
@@ -53,7 +53,7 @@ function opened(options: Partial<AuditOptions> = {}): {
   );
   onTestFinished(async () => {
     const closed = audit.close();
-    clock.advance(lastLinesMs);
+    clock.advanceSync(lastLinesMs);
     await closed;
   });
   return { audit, path, clock, log };
@@ -154,7 +154,7 @@ it("writes nothing after it was closed, not even the lines that had failed", asy
   await audit.close();
   expect(log.lines.at(-1)?.fields).toMatchObject({ event: "audit-lines-lost" });
   rmSync(path);
-  clock.advance(retryMs);
+  clock.advanceSync(retryMs);
   audit.reopen();
   audit.write(entry);
   // Waits for a write, if one has started.
@@ -174,7 +174,7 @@ it("lets changes go on while the disk is full, keeps lines, and counts those tha
   expect(audit.trouble).toMatch(/ENOSPC.* [1-9]\d* lines queued, [1-9]\d* lost/);
   expect(log.lines.filter(({ level }) => level === "error")).toHaveLength(1);
   rmSync(path);
-  clock.advance(retryMs);
+  clock.advanceSync(retryMs);
   await eventually("it can be written", () => (audit.trouble === undefined ? true : undefined));
   expect(
     linesIn(path)
@@ -200,7 +200,7 @@ it("refuses changes while it cannot be written, if it is required", async () => 
   await eventually("it is said", () => audit.trouble);
   expect(await refusalOf(audit)).toMatch(/the change was rejected.*ENOSPC.*audit\.required/);
   rmSync(path);
-  clock.advance(retryMs);
+  clock.advanceSync(retryMs);
   await eventually("it can be written", () => (audit.trouble === undefined ? true : undefined));
   expect(await refusalOf(audit)).toBeUndefined();
 });
@@ -211,7 +211,7 @@ it("does not let those who are denied push out what others did", async () => {
   for (let n = 0; n < deniedBurstCount + 5; n += 1) audit.write(denied);
   audit.write(entry);
   await untilLines(path, deniedBurstCount + 2);
-  clock.advance(1000);
+  clock.advanceSync(1000);
   for (let n = 0; n < deniedPerSecondCount + 1; n += 1) audit.write(denied);
   const lines = await untilLines(path, deniedBurstCount + 2 + deniedPerSecondCount);
   expect(lines.at(-deniedPerSecondCount)).toMatchObject({ denied_without_line: 5 });

@@ -19,17 +19,17 @@ import { filesPollMs } from "../../../../src/security/tls/limits.js";
 import { createMetrics } from "../../../../src/api/metrics.js";
 import { eventually } from "../../../support/processes.js";
 import { FakeLog, GrpcHarness } from "../../../support/api/grpc-harness.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 import { Certificates } from "../../../support/security/tls/certificates.js";
 
 const dayMs = 86_400_000;
 let certificates: Certificates;
-let clock: ManualClock;
+let clock: VirtualClock;
 let log: FakeLog;
 
 beforeEach(() => {
   certificates = new Certificates();
-  clock = new ManualClock();
+  clock = new VirtualClock();
   log = new FakeLog();
 });
 
@@ -69,7 +69,7 @@ it("uses new files for new connections, while calls go on", async () => {
   const before = await open(harness.port);
   const serial = before.getPeerX509Certificate()?.serialNumber;
   certificates.issue("m1");
-  clock.advance(filesPollMs);
+  clock.advanceSync(filesPollMs);
   await eventually("the files are read", () => events().includes("tls-files-read") || undefined);
   const after = await open(harness.port);
   expect(after.getPeerX509Certificate()?.serialNumber).not.toBe(serial);

@@ -6,7 +6,7 @@ import { exitCode } from "../../../../src/base/errors.js";
 import type { Finding } from "../../../../src/base/finding.js";
 import { checkTlsFiles, type DaemonTls } from "../../../../src/daemon/daemon-tls.js";
 import { FakeLog } from "../../../support/api/grpc-harness.js";
-import { ManualClock } from "../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
 import {
   newCertificate,
   type CertificateTraits,
@@ -303,12 +303,12 @@ function withChain(issuer: MadeCertificate, between = ""): Files {
 }
 
 let files: MasterFiles;
-let clock: ManualClock;
+let clock: VirtualClock;
 let log: FakeLog;
 
 beforeEach(() => {
   files = new MasterFiles();
-  clock = new ManualClock();
+  clock = new VirtualClock();
   log = new FakeLog();
 });
 

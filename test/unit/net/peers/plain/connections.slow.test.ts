@@ -30,7 +30,7 @@ import {
 import { wire } from "../../../../../src/net/protocol/load.js";
 import { silentLogger } from "../../../../support/cluster/silent-logger.js";
 import { eventually } from "../../../../support/processes.js";
-import { ManualClock } from "../../../../support/api/manual-clock.js";
+import { VirtualClock } from "../../../../support/virtual-clock.js";
 import {
   addressOf,
   closeAll,
@@ -170,7 +170,7 @@ describe("the port", () => {
     unknown.socket.write(opening);
     await closed(unknown.socket);
     expect([silent.socket.destroyed, half.socket.destroyed]).toEqual([false, false]);
-    two.clock.advance(openingBytesTimeoutMs);
+    two.clock.advanceSync(openingBytesTimeoutMs);
     await closed(silent.socket);
     await closed(half.socket);
   });
@@ -229,7 +229,7 @@ describe("a plain connection that breaks the rules", () => {
 /** A peer that takes plain connections and does with them what a test wants. */
 async function fakePeer(
   onConnection: (socket: Socket) => void,
-): Promise<{ link: PlainLink; clock: ManualClock; taken: Socket[] }> {
+): Promise<{ link: PlainLink; clock: VirtualClock; taken: Socket[] }> {
   const taken: Socket[] = [];
   const server = createServer((socket) => {
     taken.push(socket);
@@ -242,7 +242,7 @@ async function fakePeer(
   server.listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
-  const clock = new ManualClock();
+  const clock = new VirtualClock();
   const address = `127.0.0.1:${String(port)}`;
   const link = new PlainLink(
     { address, token: "00".repeat(16), ends },
@@ -271,12 +271,12 @@ describe("the link to a peer", () => {
         taken[attempt - 1]?.destroyed === true ? true : undefined,
       );
       expect(link.isUp).toBe(false);
-      if (attempt < plainFailuresMax) clock.advance(reconnectBackoffMaxMs);
+      if (attempt < plainFailuresMax) clock.advanceSync(reconnectBackoffMaxMs);
     }
-    clock.advance(plainPauseMs - 1);
+    clock.advanceSync(plainPauseMs - 1);
     expect(link.send([heartbeat(1)])).toBe("notPlain");
     expect(link.forward(request, 100)).toBeUndefined();
-    clock.advance(1);
+    clock.advanceSync(1);
     await eventually("it is tried again", () =>
       taken.length === plainFailuresMax + 1 ? true : undefined,
     );
@@ -291,13 +291,13 @@ describe("the link to a peer", () => {
     await eventually("it is tried", () => (taken.length === 1 ? true : undefined));
     expect(link.send([heartbeat(1)])).toBe("notPlain");
     isAccepting = true;
-    clock.advance(plainOpeningTimeoutMs + reconnectBackoffMaxMs);
+    clock.advanceSync(plainOpeningTimeoutMs + reconnectBackoffMaxMs);
     await isUp(link);
     const answer = link.forward(request, 60_000);
-    clock.advance(peerKeepaliveIntervalMs + peerKeepaliveTimeoutMs);
+    clock.advanceSync(peerKeepaliveIntervalMs + peerKeepaliveTimeoutMs);
     expect(link.isUp).toBe(false);
     await expect(answer).rejects.toMatchObject({ code: "leader_lost" });
-    clock.advance(reconnectBackoffMaxMs);
+    clock.advanceSync(reconnectBackoffMaxMs);
     await isUp(link);
     expect(taken).toHaveLength(3);
     link.close();
@@ -333,7 +333,7 @@ describe("the link to a peer", () => {
     });
     await isUp(link);
     const late = link.forward(request, 100);
-    clock.advance(100);
+    clock.advanceSync(100);
     await expect(late).rejects.toMatchObject({ code: "leader_lost" });
     const cut = link.forward(request, 100);
     taken[0]?.resetAndDestroy();
