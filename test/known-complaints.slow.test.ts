@@ -40,7 +40,7 @@ import { LeaderFixture } from "./support/data-nodes/leader-fixture.js";
 import { InlinePlanner } from "./support/data-nodes/inline-planner.js";
 import { SimCluster } from "./support/cluster/sim-cluster.js";
 import { createDirectService } from "./support/api/direct-service.js";
-import { FakeControlPlane } from "./support/api/fake-control-plane.js";
+import { FakeControlPlane } from "./support/fake-control-plane.js";
 import { testDeps } from "./support/api/grpc-harness.js";
 import { indexNameOf, largeState } from "./support/api/large-state.js";
 import { VirtualClock } from "./support/virtual-clock.js";

@@ -14,7 +14,7 @@ import {
   selectedBy,
   type Manifest,
 } from "../support/manifests.js";
-import { FakeControlPlane } from "../support/api/fake-control-plane.js";
+import { FakeControlPlane } from "../support/fake-control-plane.js";
 import { testDeps } from "../support/api/grpc-harness.js";
 import { VirtualClock } from "../support/virtual-clock.js";
 

@@ -13,7 +13,7 @@ import {
 import type { ReadRequest } from "../../src/api/http/route.js";
 import { Slicer } from "../../src/api/grpc/slicer.js";
 import type { IndexRecord } from "../../src/state/model.js";
-import { FakeControlPlane } from "../support/api/fake-control-plane.js";
+import { FakeControlPlane } from "../support/fake-control-plane.js";
 import { GrpcHarness } from "../support/api/grpc-harness.js";
 import { HttpWrites } from "../support/api/http-writes.js";
 import { VirtualClock } from "../support/virtual-clock.js";

@@ -6,7 +6,7 @@ import type { ServerDeps } from "../../../src/api/deps.js";
 import type { FindingsMonitor } from "../../../src/api/findings/monitor.js";
 import { type Heading, headingOf } from "../../../src/base/finding.js";
 import type { MembersView, MemberView, WaitingMaster } from "../../../src/cluster/member.js";
-import { FakeControlPlane } from "../../support/data-nodes/fake-control-plane.js";
+import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { monitorOf } from "../../support/devnode/simulated-findings.js";
 import type { World } from "./world.js";
 
@@ -45,7 +45,7 @@ export class Masters {
   async headingOfEmptied(): Promise<Heading> {
     const status = { waitsBecause: "its disk is empty", reachedLeaderId: "m1" };
     this.#emptiedMonitor ??= monitorOf(this.#scene.cluster, {
-      controlPlane: new FakeControlPlane(),
+      controlPlane: FakeControlPlane.checked(),
       memberStatus: () => status as ReturnType<ServerDeps["memberStatus"]>,
     });
     const { findings } = await this.#emptiedMonitor.report(true);

@@ -5,7 +5,7 @@ import type { Command } from "../../../src/state/commands.js";
 import type { NodeVerdict } from "../../../src/state/commands/nodes.js";
 import type { IndexSettings, ShardCopy, ShardRecord, ShardRef } from "../../../src/state/model.js";
 import { indexCreate, nodeRegister } from "../state/commands.js";
-import type { FakeControlPlane } from "./fake-control-plane.js";
+import type { FakeControlPlane } from "../fake-control-plane.js";
 
 type DistributiveOmit<T, K extends PropertyKey> = T extends unknown ? Omit<T, K> : never;
 /** A decision without what the state itself can fill in. */

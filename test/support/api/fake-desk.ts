@@ -13,7 +13,7 @@ import {
 } from "../../../src/placement/view/leader-stats.js";
 import type { LeaderQueries } from "../../../src/data-nodes/controller.js";
 import { type MovesOutlook, noMoves } from "../../../src/data-nodes/moves-outlook.js";
-import type { FakeControlPlane } from "./fake-control-plane.js";
+import type { FakeControlPlane } from "../fake-control-plane.js";
 
 /** See the file comment. */
 export class FakeLeaderQueries implements LeaderQueries {

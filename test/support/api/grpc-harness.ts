@@ -32,7 +32,7 @@ import type { WatchClusterStateRequest } from "../../../src/net/protocol/gen/qui
 import { descriptorSetFile, messages, wire } from "../../../src/net/protocol/load.js";
 import type { ConnectionSecurity } from "../../../src/net/protocol/security.js";
 import { mustMakeLine } from "../log-lines.js";
-import { FakeControlPlane } from "./fake-control-plane.js";
+import { FakeControlPlane } from "../fake-control-plane.js";
 import { FakeLeaderQueries } from "./fake-desk.js";
 import { inlineWhatIf } from "./inline-what-if.js";
 import { VirtualClock } from "../virtual-clock.js";

@@ -6,7 +6,7 @@ import { createHttpServer, type HttpServer } from "../../../src/api/http/server.
 import { defaultHttpAccess, type HttpAccessOptions } from "../../../src/api/http/access.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { nodeRegister } from "../state/commands.js";
-import { FakeControlPlane } from "./fake-control-plane.js";
+import { FakeControlPlane } from "../fake-control-plane.js";
 import { testDeps } from "./grpc-harness.js";
 import { VirtualClock } from "../virtual-clock.js";
 

@@ -1,6 +1,6 @@
 /** Starts primaries in the state of a fake control plane. */
 import type { Command } from "../../../src/state/commands.js";
-import type { FakeControlPlane } from "./fake-control-plane.js";
+import type { FakeControlPlane } from "../fake-control-plane.js";
 
 /** The node must be registered. */
 export function startPrimary(

@@ -16,7 +16,7 @@ import { pause } from "../../../src/host/pause.js";
 import { createDirectService, type DirectCall } from "../api/direct-service.js";
 import { unreadMetrics } from "../api/unread-metrics.js";
 import { silentLogger } from "../cluster/silent-logger.js";
-import type { FakeControlPlane } from "../data-nodes/fake-control-plane.js";
+import type { FakeControlPlane } from "../fake-control-plane.js";
 import { RecordedTerminal } from "./recorded-terminal.js";
 
 export interface Leader {

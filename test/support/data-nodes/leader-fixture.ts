@@ -23,13 +23,13 @@ import { indexCreate, nodeRegister } from "../state/commands.js";
 import { silentLogger } from "../cluster/silent-logger.js";
 import { mustMakeLine } from "../log-lines.js";
 import { VirtualClock } from "../virtual-clock.js";
-import { FakeControlPlane } from "./fake-control-plane.js";
+import { FakeControlPlane } from "../fake-control-plane.js";
 import { FakeDataNode } from "./fake-data-node.js";
 
 /** See the file comment. */
 export class LeaderFixture {
   readonly clock: VirtualClock = VirtualClock.repeatable(1_000_000);
-  readonly plane: FakeControlPlane = new FakeControlPlane();
+  readonly plane: FakeControlPlane = FakeControlPlane.checked();
   readonly controller: Controller;
   readonly #nodes = new Map<string, FakeDataNode>();
   /** Empty replicas that were cancelled because they were late. */

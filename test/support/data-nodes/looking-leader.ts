@@ -20,7 +20,7 @@ import { ShardEvents } from "../../../src/data-nodes/shard-events.js";
 import { hasCapability } from "../../../src/state/model.js";
 import { silentLogger } from "../cluster/silent-logger.js";
 import type { VirtualClock } from "../virtual-clock.js";
-import type { FakeControlPlane } from "./fake-control-plane.js";
+import type { FakeControlPlane } from "../fake-control-plane.js";
 
 /** What the leader works with. */
 export interface LookingLeaderDeps {

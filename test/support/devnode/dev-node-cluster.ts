@@ -25,7 +25,7 @@ import {
   type ShardRecord,
 } from "../../../src/state/model.js";
 import type { PutDocumentRequest } from "../../../src/net/protocol/gen/quidditch/devnode/PutDocumentRequest.js";
-import { FakeControlPlane } from "../data-nodes/fake-control-plane.js";
+import { FakeControlPlane } from "../fake-control-plane.js";
 import { createNetworkDataNodeClient } from "../data-nodes/network-data-node-client.js";
 import { silentLogger } from "../cluster/silent-logger.js";
 import { limitedCall } from "../limited-call.js";
@@ -72,7 +72,7 @@ export interface Beginning {
 export class DevNodeCluster {
   readonly clock: VirtualClock = VirtualClock.repeatable();
   readonly random: Random;
-  readonly plane: FakeControlPlane = new FakeControlPlane();
+  readonly plane: FakeControlPlane = FakeControlPlane.checked();
   readonly controller: Controller;
   readonly nodes: Map<string, SimulatedNode> = new Map<string, SimulatedNode>();
   /** Nodes of another kind, which the network reaches, too. */

@@ -1,6 +1,6 @@
 /** The findings of a simulated cluster, computed by the monitor of its leader. */
 import { FindingsMonitor } from "../../../src/api/findings/monitor.js";
-import { FakeControlPlane } from "../api/fake-control-plane.js";
+import { FakeControlPlane } from "../fake-control-plane.js";
 import { silentMembers, testDeps } from "../api/grpc-harness.js";
 import type { DevNodeCluster } from "./dev-node-cluster.js";
 

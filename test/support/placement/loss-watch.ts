@@ -6,13 +6,13 @@ import type { LeaderQueries } from "../../../src/data-nodes/controller.js";
 import { inlineWhatIf } from "../api/inline-what-if.js";
 import { silentLogger } from "../cluster/silent-logger.js";
 import { VirtualClock } from "../virtual-clock.js";
-import { FakeControlPlane } from "../data-nodes/fake-control-plane.js";
+import { FakeControlPlane } from "../fake-control-plane.js";
 
 export const hourMs = 3_600_000;
 
 export class LossWatch {
   readonly clock: VirtualClock = VirtualClock.repeatable(1_000_000);
-  readonly plane: FakeControlPlane = new FakeControlPlane();
+  readonly plane: FakeControlPlane = FakeControlPlane.checked();
   readonly checks: LossChecks;
   readonly errors: unknown[] = [];
   checksCount = 0;

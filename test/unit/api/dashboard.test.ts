@@ -18,7 +18,7 @@ import { withFindings } from "../../../src/api/grpc/with-findings.js";
 import { createHttpServer, type HttpServer } from "../../../src/api/http/server.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { AllocationScene } from "../../support/api/allocation-scene.js";
-import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
+import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
 import { silentMembers, testDeps } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";

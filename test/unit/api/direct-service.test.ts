@@ -3,7 +3,7 @@ import { status } from "@grpc/grpc-js";
 import { beforeEach, describe, expect, it } from "vitest";
 
 import { createDirectService, type DirectCall } from "../../support/api/direct-service.js";
-import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
+import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 

@@ -7,7 +7,7 @@ import { eventsOf, snapshotEvents } from "../../../src/api/grpc/watch-events.js"
 import { assertDefined } from "../../../src/base/assert.js";
 import { messages } from "../../../src/net/protocol/load.js";
 import { apply } from "../../../src/state/commands.js";
-import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
+import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { indexCreate } from "../../support/state/commands.js";
 

@@ -9,7 +9,7 @@ import { groupMissingCopies, indicesListedMax } from "../../../src/api/findings/
 import { StartTimes } from "../../../src/api/findings/monitor.js";
 import { indexCreate } from "../../support/state/commands.js";
 import { AllocationScene } from "../../support/api/allocation-scene.js";
-import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
+import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
 const dayMs = 86_400_000;

@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { createHttpServer, type HttpServer } from "../../../src/api/http/server.js";
-import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
+import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { indexCreate } from "../../support/state/commands.js";

@@ -10,7 +10,7 @@ import type { HttpServer } from "../../../src/api/http/server.js";
 import { smileToJson } from "../../../src/api/http/smile.js";
 import type { Command } from "../../../src/state/commands.js";
 import type { ShardRef } from "../../../src/state/model.js";
-import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
+import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import {

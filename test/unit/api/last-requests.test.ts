@@ -6,7 +6,7 @@ import type { Socket } from "node:net";
 import { beforeEach, expect, it, onTestFinished } from "vitest";
 
 import { createHttpServer, type HttpServer } from "../../../src/api/http/server.js";
-import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
+import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { LatencySamples, quantileMs } from "../../../src/api/http/dashboard/latency.js";
 import { samplesKeptCount } from "../../../src/api/http/dashboard/limits.js";
 import { createMetrics } from "../../../src/api/metrics.js";
-import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
+import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { nodeRegister } from "../../support/state/commands.js";
 

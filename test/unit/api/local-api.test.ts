@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 import { plainCaller } from "../../../src/security/access/callers.js";
 import type { CallContext } from "../../../src/api/grpc/call.js";
 import { LocalApi } from "../../../src/api/grpc/local-api.js";
-import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
+import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
 import { indexCreate } from "../../support/state/commands.js";
 import { wire } from "../../../src/net/protocol/load.js";

@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished } from "vitest";
 
 import { createHttpServer } from "../../../src/api/http/server.js";
-import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
+import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { createIndex } from "../../support/data-nodes/pictures.js";

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import { Reader } from "../../../src/api/read-policy.js";
-import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
+import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
 /** Its timers fire a little early, as those of an event loop with a cached time do. */

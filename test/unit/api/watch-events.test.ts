@@ -6,7 +6,7 @@ import { eventBytesTarget } from "../../../src/api/limits.js";
 import { messages } from "../../../src/net/protocol/load.js";
 import { apply } from "../../../src/state/commands.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
-import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
+import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { collectGarbage } from "../../support/garbage.js";
 import {

@@ -12,7 +12,7 @@ import { NodeChecks } from "../../../src/data-nodes/node-checks.js";
 import { Proposer } from "../../../src/data-nodes/leadership.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
-import { FakeControlPlane } from "../../support/data-nodes/fake-control-plane.js";
+import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { FakeDataNode } from "../../support/data-nodes/fake-data-node.js";
 import { indexCreate, nodeRegister } from "../../support/state/commands.js";
 
@@ -32,7 +32,7 @@ const stats: ReportedStats = {
 /** One node that a leader takes care of, with an index of one shard on it. */
 class CaredFor {
   readonly clock: VirtualClock = VirtualClock.repeatable(1_000_000);
-  readonly plane: FakeControlPlane = new FakeControlPlane();
+  readonly plane: FakeControlPlane = FakeControlPlane.checked();
   readonly view: ClusterView;
   readonly figures: ChangedStats = new ChangedStats();
   readonly tracker: NodeTracker;

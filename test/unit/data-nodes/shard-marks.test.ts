@@ -9,7 +9,7 @@ import { limits as leaderLimits } from "../../../src/data-nodes/limits.js";
 import type { Assignment } from "../../../src/state/commands/shard-assign.js";
 import { type Capability, formerPrimaries, type NodeStatus } from "../../../src/state/model.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
-import { FakeControlPlane } from "../../support/data-nodes/fake-control-plane.js";
+import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { FakeDataNode } from "../../support/data-nodes/fake-data-node.js";
 import { LookingLeader } from "../../support/data-nodes/looking-leader.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../support/state/commands.js";
@@ -20,7 +20,7 @@ const names = ["a", "b", "c", "d"];
 class RandomHistory {
   readonly #random: Random;
   readonly #clock = VirtualClock.repeatable(1_000_000);
-  readonly #plane = new FakeControlPlane();
+  readonly #plane = FakeControlPlane.checked();
   readonly #nodes: FakeDataNode[] = [];
   leader: LookingLeader;
   /** Reports that are on their way. */
@@ -254,7 +254,7 @@ it.each([
   ["records", true],
   ["without fencing, does not record", false],
 ])("%s a deleted copy if more shards are due than one run checks", async (_, isFenced) => {
-  const plane = new FakeControlPlane();
+  const plane = FakeControlPlane.checked();
   const { cluster } = plane;
   cluster.ok({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
   for (const nodeId of ["n1", "n2"]) cluster.ok(nodeRegister(nodeId));

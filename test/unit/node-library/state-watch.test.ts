@@ -4,7 +4,7 @@ import { snapshotEvents } from "../../../src/api/grpc/watch-events.js";
 import { messages } from "../../../src/net/protocol/load.js";
 import { nodeClock } from "../../../src/node-library/async.js";
 import { StateWatch, type Watch } from "../../../src/node-library/routing/state-watch.js";
-import { FakeControlPlane } from "../../support/api/fake-control-plane.js";
+import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
 import { indexCreate, keywordFields } from "../../support/state/commands.js";

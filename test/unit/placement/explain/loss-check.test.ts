@@ -6,7 +6,7 @@ import { MasterError } from "../../../../src/base/errors.js";
 import { trendOf } from "../../../../src/placement/explain/growth.js";
 import { checkLosses, type LossReport } from "../../../../src/placement/explain/loss-check.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
-import { FakeControlPlane } from "../../../support/api/fake-control-plane.js";
+import { FakeControlPlane } from "../../../support/fake-control-plane.js";
 import { testDeps } from "../../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 import { FillingCluster, gib } from "../../../support/placement/filling-cluster.js";

@@ -1,0 +1,290 @@
+/**
+ * A control plane without a log: it applies each proposal at once. A test chooses the leader, the
+ * length of the history, and how the next proposal fails.
+ */
+import type { Clock } from "../../src/base/clock.js";
+import { MasterError } from "../../src/base/errors.js";
+import type {
+  CallOptions,
+  Consistency,
+  ControlPlane,
+  LeaderView,
+  Proposed,
+  ProposeOptions,
+  ReadView,
+  Subscription,
+  WatchSink,
+} from "../../src/cluster/control-plane.js";
+import { ClusterTime } from "../../src/cluster/machine/machine.js";
+import { apply, type Command } from "../../src/state/commands.js";
+import type { StateDelta } from "../../src/state/changes.js";
+import type { CommandResult } from "../../src/state/outcome.js";
+import type { Applied } from "../../src/state/draft.js";
+import type { ClusterState } from "../../src/state/model.js";
+import { StateFixture } from "./state/state-fixture.js";
+
+export class FakeControlPlane implements ControlPlane {
+  cluster: StateFixture = new StateFixture();
+  leaderView: LeaderView = {
+    epoch: 1,
+    nodeId: "master-1",
+    grpcAddress: "127.0.0.1:9301",
+    electedAtMs: 1_700_000_000_000,
+    isSelf: true,
+  };
+  /** If false, reads and proposals wait until their signal or their deadline. */
+  hasLeader = true;
+  /** If true, the disk is full, and only other members have the newest state. */
+  fallsBehind = false;
+  /** If false, the quorum does not confirm the leadership. */
+  confirms = true;
+  /** Thrown by the next proposals, oldest first. */
+  readonly failures: MasterError[] = [];
+  /** All proposals, including those that failed. */
+  readonly proposals: { readonly command: Command; readonly options: ProposeOptions }[] = [];
+  /** The applied proposals, as the leader has completed them. */
+  readonly proposed: Command[] = [];
+  /** Number of reads and proposals that wait for a leader. */
+  waiting = 0;
+  /** Versions before this one are forgotten. */
+  historyFrom = 0;
+  readonly #history: StateDelta[] = [];
+  readonly #sinks = new Set<WatchSink>();
+  readonly #listeners = new Set<(leader: LeaderView) => void>();
+  readonly #waitingListeners: (() => void)[] = [];
+  /** Undefined in a {@link checked} control plane. */
+  readonly #clock: Clock | undefined;
+  #time: ClusterTime | undefined;
+  #complete: ((command: Command) => Command) | undefined;
+  #isLost = false;
+  #ids = 0;
+
+  /**
+   * With a clock, this member leads an initialized cluster. It checks no invariants, so a test can
+   * set any state. Without a clock, see {@link checked}.
+   */
+  constructor(clock: Clock | undefined) {
+    this.#clock = clock;
+    if (clock === undefined) return;
+    this.commit({ kind: "cluster.init", clusterUuid: "cluster-uuid", clusterName: "test-cluster" });
+  }
+
+  /** A follower with an empty state and no history. {@link StateFixture} checks each command. */
+  static checked(): FakeControlPlane {
+    const plane = new FakeControlPlane(undefined);
+    plane.historyFrom = Infinity;
+    plane.lead(false);
+    return plane;
+  }
+
+  get state(): ClusterState {
+    return this.cluster.state;
+  }
+
+  /** Watchers receive no event. */
+  set state(state: ClusterState) {
+    this.cluster.state = state;
+  }
+
+  /** Stamps later entries as a leader with this clock does. By default, only entries add time. */
+  useClock(clock: Clock): void {
+    const stamped = (): number => this.cluster.nowMs;
+    const state = {
+      get timeMs() {
+        return stamped();
+      },
+    };
+    this.#time = new ClusterTime(clock, { state });
+  }
+
+  /** Commits a command, as another client would. */
+  commit(command: Command): CommandResult {
+    const before = this.state;
+    const { state, changes, result } = this.#apply(command);
+    this.#time?.update();
+    if (state !== before) {
+      const delta = { before, after: state, changes };
+      if (state.version >= this.historyFrom) this.#history.push(delta);
+      for (const sink of [...this.#sinks]) sink.onDelta(delta);
+    }
+    return result;
+  }
+
+  /** As {@link commit} for a command that must be accepted with all its items. */
+  accept(command: Command): void {
+    const result = this.commit(command);
+    if (!result.ok) throw new Error(result.message);
+    for (const item of result.items) if (!item.ok) throw new Error(item.message);
+  }
+
+  /** Replaces the state, as an installed snapshot does. */
+  install(state: ClusterState): void {
+    this.state = state;
+    this.#history.length = 0;
+    this.historyFrom = state.version;
+    for (const sink of [...this.#sinks]) sink.onSnapshot(state);
+  }
+
+  /** Loses all members: proposals fail until {@link replace}. */
+  lose(): void {
+    this.#isLost = true;
+    this.lead(false);
+  }
+
+  /** Continues as a follower with another state, as after a restore from a backup. */
+  replace(state: ClusterState): void {
+    this.#isLost = false;
+    this.lead(false);
+    const { epoch, nowMs, isThorough } = this.cluster;
+    this.cluster = Object.assign(StateFixture.from(state, this.cluster), {
+      epoch,
+      nowMs,
+      isThorough,
+    });
+  }
+
+  /** Resolves when something waits for a leader. */
+  async someoneWaits(): Promise<void> {
+    if (this.waiting > 0) return;
+    await new Promise<void>((resolve) => {
+      this.#waitingListeners.push(resolve);
+    });
+  }
+
+  /** Running watches. */
+  get watchCount(): number {
+    return this.#sinks.size;
+  }
+
+  /** Ends every watch, as a member does that stops. */
+  endWatches(): void {
+    for (const sink of [...this.#sinks]) sink.onEnd();
+  }
+
+  setLeader(leader: LeaderView): void {
+    this.leaderView = leader;
+    this.cluster.epoch = leader.epoch;
+    for (const listener of this.#listeners) listener(leader);
+  }
+
+  /** Makes this member the leader in a new epoch, or a follower. */
+  lead(isSelf: boolean): void {
+    const epoch = this.cluster.epoch + (isSelf ? 1 : 0);
+    const nodeId = isSelf ? "m1" : "m2";
+    this.setLeader({ epoch, nodeId, grpcAddress: "127.0.0.1:9301", electedAtMs: 0, isSelf });
+  }
+
+  completeCommands(complete: (command: Command) => Command): Subscription {
+    this.#complete = complete;
+    return {
+      close: () => {
+        if (this.#complete === complete) this.#complete = undefined;
+      },
+    };
+  }
+
+  async propose(given: Command, options: ProposeOptions): Promise<Proposed> {
+    this.#requireToKeepUp();
+    this.proposals.push({ command: given, options });
+    const failure = this.failures.shift();
+    if (failure !== undefined) throw failure;
+    if (!this.hasLeader) await this.#waitInVain(options);
+    // The controller must not receive the change while it is still inside this call.
+    if (this.#clock === undefined) await Promise.resolve();
+    const command = this.leaderView.isSelf ? (this.#complete?.(given) ?? given) : given;
+    if (this.#isLost) throw new MasterError("no_leader", "all members are lost");
+    if (options.epoch !== undefined && !this.#leadsIn(options.epoch)) {
+      throw new MasterError("not_leader", "this epoch is over");
+    }
+    this.proposed.push(command);
+    const result = this.commit(command);
+    return { version: this.state.version, result };
+  }
+
+  async read(consistency: Consistency, options: CallOptions): Promise<ReadView> {
+    if (consistency === "linearizable") this.#requireToKeepUp();
+    if (consistency === "linearizable" && !this.hasLeader) await this.#waitInVain(options);
+    return this.local();
+  }
+
+  local(): ReadView {
+    return { state: this.state, leader: this.leaderView, stale: false };
+  }
+
+  watch(fromVersion: number | undefined, sink: WatchSink): Subscription {
+    const from = fromVersion ?? this.state.version;
+    if (fromVersion !== undefined && (from === 0 || from < this.historyFrom)) {
+      sink.onSnapshot(this.state);
+    } else {
+      for (const delta of this.#history) if (delta.after.version > from) sink.onDelta(delta);
+    }
+    this.#sinks.add(sink);
+    return {
+      close: () => {
+        this.#sinks.delete(sink);
+      },
+    };
+  }
+
+  nowMs(): number {
+    return this.#time?.nowMs() ?? this.#clock?.wallMs() ?? this.cluster.nowMs;
+  }
+
+  leader(): LeaderView {
+    return this.leaderView;
+  }
+
+  onLeaderChange(listener: (leader: LeaderView) => void): Subscription {
+    this.#listeners.add(listener);
+    return {
+      close: () => {
+        this.#listeners.delete(listener);
+      },
+    };
+  }
+
+  confirmLeadership(epoch: number): Promise<boolean> {
+    return Promise.resolve(this.hasLeader && this.confirms && this.#leadsIn(epoch));
+  }
+
+  #leadsIn(epoch: number): boolean {
+    return this.leaderView.isSelf && epoch === this.leaderView.epoch;
+  }
+
+  #apply(command: Command): Applied {
+    if (this.#clock === undefined) {
+      this.cluster.nowMs = this.nowMs();
+      return this.cluster.apply(command);
+    }
+    this.#ids += 1;
+    const uuid = `uuid-${String(this.#ids).padStart(17, "0")}`;
+    const context = { nowMs: 1_700_000_000_000 + this.#ids, uuid, epoch: this.leaderView.epoch };
+    const applied = apply(this.state, command, context);
+    this.state = applied.state;
+    return applied;
+  }
+
+  #requireToKeepUp(): void {
+    if (this.fallsBehind) throw new MasterError("falling_behind", "ask another master: no room");
+  }
+
+  /** Ends with the caller's signal or at the deadline. */
+  async #waitInVain(options: CallOptions): Promise<never> {
+    this.waiting += 1;
+    for (const resolve of this.#waitingListeners.splice(0)) resolve();
+    try {
+      await new Promise<void>((resolve) => {
+        if (options.signal?.aborted === true) resolve();
+        options.signal?.addEventListener("abort", () => {
+          resolve();
+        });
+        const { deadlineMs } = options;
+        if (deadlineMs !== undefined)
+          this.#clock?.after(deadlineMs - this.#clock.monotonicMs(), resolve);
+      });
+      throw new MasterError("no_leader", "there is no leader");
+    } finally {
+      this.waiting -= 1;
+    }
+  }
+}
