@@ -1,15 +1,9 @@
 /** Determines which requests the audit log records, and records those that arrive over gRPC. */
-import type { Metadata } from "@grpc/grpc-js";
-
-import { isMethodName, methodFacts } from "../net/protocol/methods.js";
-import {
-  audited,
-  type ChangeFacts,
-  type RequestedChange,
-} from "../security/audit/audited-change.js";
-import type { Caller } from "../security/access/callers.js";
+import { methodFacts, type MethodName } from "../net/protocol/methods.js";
+import { audited, type RequestedChange } from "../security/audit/audited-change.js";
 import type { ServerDeps } from "./deps.js";
-import { trustedOriginalClient, forwardedMarker } from "./request-origin.js";
+import { trustedOriginalClient } from "./request-origin.js";
+import type { CallContext } from "./grpc/call-context.js";
 
 /**
  * Returns the audit rule for a gRPC method, or undefined if calls that pass authorization are not
@@ -17,28 +11,17 @@ import { trustedOriginalClient, forwardedMarker } from "./request-origin.js";
  * setting `audit.required` rejects the call while the audit log cannot be written.
  */
 export function auditRule(
-  method: string,
+  method: MethodName,
 ): Pick<RequestedChange, "lines" | "isRefusable"> | undefined {
-  const audit = isMethodName(method) ? methodFacts[method].audit : "none";
+  const { audit } = methodFacts[method];
   if (audit === "none") return undefined;
   return { lines: audit === "denied" ? "denied" : "all", isRefusable: audit === "required" };
 }
 
-interface AuditedCall {
-  readonly caller: Caller;
-  readonly peerHost: string;
-  readonly peer?: string;
-  readonly metadata: Metadata;
-  readonly requestId: string;
-  readonly changeFacts?: ChangeFacts | undefined;
-}
-
 /**
- * Clients poll this method while the cluster state moves between Raft and the Kubernetes API. A
- * call that repeats the previous, successful one within `pollIntervalMsMax` is such a poll, and is
- * not recorded.
+ * A call of a method with `isPolled` is a poll if it repeats the previous, successful call within
+ * this time.
  */
-const polledMethod = "MoveCluster";
 const pollIntervalMsMax = 10_000;
 
 /** Only the repeats of a request have the ID of its move. */
@@ -47,22 +30,21 @@ function withoutMoveId(key: string, value: unknown): unknown {
 }
 
 /** Returns a handler that also records its calls, or `handler` if the method is not recorded. */
-export function auditedHandler<Request, C extends AuditedCall, Response>(
-  method: string,
-  handler: (request: Request, context: C) => Promise<Response>,
+export function auditedHandler<Request, Response>(
+  method: MethodName,
+  handler: (request: Request, context: CallContext) => Promise<Response>,
   { audit, clock }: Pick<ServerDeps, "audit" | "clock">,
-): (request: Request, context: C) => Promise<Response> {
+): (request: Request, context: CallContext) => Promise<Response> {
   const rule = auditRule(method);
   if (audit === undefined || rule === undefined) return handler;
-  const recorded = (request: Request, context: C): Promise<Response> => {
-    const { caller, peerHost, peer: from = peerHost, metadata, requestId } = context;
+  const recorded = (request: Request, context: CallContext): Promise<Response> => {
+    const { caller, peerHost, peer: from = peerHost, forwardedFor, requestId } = context;
     const { changeFacts: facts = {} } = context;
-    const marker = metadata.get(forwardedMarker)[0]?.toString();
-    const onBehalfOf = trustedOriginalClient(caller, marker);
+    const onBehalfOf = trustedOriginalClient(caller, forwardedFor);
     const change = { ...rule, caller, from, onBehalfOf, requestId, call: method, request, facts };
     return audited(change, () => handler(request, context), audit);
   };
-  if (method !== polledMethod) return recorded;
+  if (methodFacts[method].isPolled !== true) return recorded;
   let last = { key: "", atMs: -Infinity, isAllowed: false };
   return async (request, context) => {
     const atMs = clock.monotonicMs();

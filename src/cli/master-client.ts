@@ -15,12 +15,14 @@ import {
 import { assertDefined } from "../base/assert.js";
 import type { Clock } from "../base/clock.js";
 import { exitCode, FatalError, refusedExit } from "../base/errors.js";
-import type { ClusterStateEvent__Output } from "../net/protocol/gen/quidditch/master/ClusterStateEvent.js";
-import type { ReadBackupResponse__Output } from "../net/protocol/gen/quidditch/master/ReadBackupResponse.js";
-import type { WatchDrainResponse__Output } from "../net/protocol/gen/quidditch/master/WatchDrainResponse.js";
 import { unaryCall } from "../net/protocol/grpc-client.js";
-import { wire } from "../net/protocol/load.js";
-import type { MethodName, MethodWith } from "../net/protocol/methods.js";
+import {
+  methodDefinitions,
+  type MethodName,
+  type MethodWith,
+  type RequestOf,
+  type ResponseOf,
+} from "../net/protocol/methods.js";
 import { credentialsOf, type OutgoingSecurity } from "../net/protocol/security.js";
 import {
   changeFailure,
@@ -37,20 +39,6 @@ import { isSocket } from "./connection.js";
 
 type IdempotentMethod = MethodWith<{ retry: "always" | "by-client" }>;
 type ChangeMethod = Exclude<MethodName, IdempotentMethod>;
-
-type Services = typeof wire.MasterService.service &
-  typeof wire.AllocationAdmin.service &
-  typeof wire.AdminService.service;
-
-/** A master serves all three services on one port, so one client can call all their methods. */
-const methods: Services = Object.assign(
-  {},
-  wire.MasterService.service,
-  wire.AllocationAdmin.service,
-  wire.AdminService.service,
-);
-type RequestOf<M extends MethodName> = Parameters<Services[M]["requestSerialize"]>[0];
-type ResponseOf<M extends MethodName> = ReturnType<Services[M]["responseDeserialize"]>;
 
 export interface ChangeCall {
   readonly budgetMs: number;
@@ -191,11 +179,11 @@ export class MasterClient {
   async watchDrain(
     nodeId: string,
     budgetMs: number,
-    onEvent: (event: WatchDrainResponse__Output) => void,
+    onEvent: (event: ResponseOf<"WatchDrain">) => void,
   ): Promise<void> {
     const endpoint = assertDefined(this.#endpoints[0], "there is an endpoint");
     const deadline = this.#clock.wallMs() + budgetMs;
-    const { path, requestSerialize, responseDeserialize } = methods.WatchDrain;
+    const { path, requestSerialize, responseDeserialize } = methodDefinitions.WatchDrain;
     const stream = this.#channel(endpoint).makeServerStreamRequest(
       path,
       requestSerialize,
@@ -223,10 +211,10 @@ export class MasterClient {
   async watchState(
     request: RequestOf<"WatchClusterState">,
     budgetMs: number,
-    onEvent: (event: ClusterStateEvent__Output) => boolean,
+    onEvent: (event: ResponseOf<"WatchClusterState">) => boolean,
   ): Promise<{ readonly isFinal: boolean; readonly error: FatalError } | undefined> {
     const endpoint = assertDefined(this.#endpoints[0], "there is an endpoint");
-    const { path, requestSerialize, responseDeserialize } = methods.WatchClusterState;
+    const { path, requestSerialize, responseDeserialize } = methodDefinitions.WatchClusterState;
     const options = budgetMs === Infinity ? {} : { deadline: this.#clock.wallMs() + budgetMs };
     const stream = this.#channel(endpoint).makeServerStreamRequest(
       path,
@@ -237,7 +225,7 @@ export class MasterClient {
       options,
     );
     return new Promise((resolve) => {
-      stream.on("data", (event: ClusterStateEvent__Output) => {
+      stream.on("data", (event: ResponseOf<"WatchClusterState">) => {
         if (onEvent(event)) return;
         resolve(undefined);
         stream.cancel();
@@ -252,9 +240,9 @@ export class MasterClient {
   }
 
   /** Reads a backup, skipping masters whose release does not support backups. */
-  async *readBackup(budgetMs: number): AsyncGenerator<ReadBackupResponse__Output, undefined> {
+  async *readBackup(budgetMs: number): AsyncGenerator<ResponseOf<"ReadBackup">, undefined> {
     const [endpoint = "", ...others] = this.#endpoints;
-    const { path, requestSerialize, responseDeserialize } = methods.ReadBackup;
+    const { path, requestSerialize, responseDeserialize } = methodDefinitions.ReadBackup;
     const stream = this.#channel(endpoint).makeServerStreamRequest(
       path,
       requestSerialize,
@@ -311,7 +299,7 @@ export class MasterClient {
     endpoint: string,
     call: { readonly method: M; readonly request: RequestOf<M>; readonly budgetMs: number },
   ): Promise<ResponseOf<M>> {
-    const definition = methods[call.method] as unknown as MethodDefinition<
+    const definition = methodDefinitions[call.method] as unknown as MethodDefinition<
       RequestOf<M>,
       ResponseOf<M>
     >;
@@ -350,10 +338,10 @@ export class MasterClient {
  *   the master has no backups.
  */
 async function* backupPieces(
-  stream: ClientReadableStream<ReadBackupResponse__Output>,
+  stream: ClientReadableStream<ResponseOf<"ReadBackup">>,
   { endpoint, budgetMs }: { readonly endpoint: string; readonly budgetMs: number },
   clock: Clock,
-): AsyncGenerator<ReadBackupResponse__Output, undefined> {
+): AsyncGenerator<ResponseOf<"ReadBackup">, undefined> {
   const silence = { isOver: false };
   const startSilenceTimer = (): { cancel(): void } =>
     clock.after(backupSilenceMs, () => {
@@ -362,7 +350,7 @@ async function* backupPieces(
     });
   let timer = startSilenceTimer();
   try {
-    for await (const piece of stream as AsyncIterable<ReadBackupResponse__Output>) {
+    for await (const piece of stream as AsyncIterable<ResponseOf<"ReadBackup">>) {
       // Time spent in the consumer does not count as silence.
       timer.cancel();
       yield piece;

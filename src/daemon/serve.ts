@@ -58,7 +58,7 @@ import { GrpcMemberLink } from "../api/findings/member-link.js";
 import type { FindingsMonitor } from "../api/findings/monitor.js";
 import { withFindings } from "../api/grpc/with-findings.js";
 import { requestIdMaker } from "../api/request-origin.js";
-import { withSharedCalls } from "../api/grpc/allocation-deps.js";
+import { withLeaderLink } from "../api/grpc/leader-link.js";
 import { refusalsOf } from "../api/findings/refused-nodes.js";
 import { createGrpcServer, type GrpcServer } from "../api/grpc/server.js";
 import { createHttpServer, type HttpServer } from "../api/http/server.js";
@@ -272,7 +272,7 @@ async function startDaemon(
   const parts = { self, running, tls, controller, metrics, audit, log, arrivals };
   const link = new GrpcMemberLink(clock, tls.toLeader());
   const ofServers = withMemoryLimits(depsOfServers(opened, parts), link);
-  const deps = withFindings(withSharedCalls(ofServers, tls.toLeader()), link);
+  const deps = withFindings(withLeaderLink(ofServers, tls.toLeader()), link);
   const kubectl = openKubectl(config, { ...deps, controller, audit, log, soon, onBug });
   const { bindAddr: host, grpcPort, httpPort } = config;
   const server = { networkClock: clock, advertiseHost, descriptorSetFile, host, port: grpcPort };

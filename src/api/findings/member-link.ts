@@ -12,7 +12,7 @@ import type { ListMembersResponse__Output } from "../../net/protocol/gen/quiddit
 import { unaryCall } from "../../net/protocol/grpc-client.js";
 import { wire } from "../../net/protocol/load.js";
 import type { OutgoingSecurity } from "../../net/protocol/security.js";
-import { LeaderConnection } from "../grpc/leader-calls.js";
+import { LeaderConnection } from "../grpc/leader-link.js";
 import { forwardedMarker } from "../request-origin.js";
 
 export type MemberReport =

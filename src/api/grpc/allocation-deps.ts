@@ -3,13 +3,12 @@
  * plans.
  */
 import type { DrainProgress__Output as DrainProgress } from "../../net/protocol/gen/quidditch/master/DrainProgress.js";
-import type { OutgoingSecurity } from "../../net/protocol/security.js";
 import type { ServerDeps } from "../deps.js";
 import { drainProgressCaching, planKeptMs, plansKeptCountMax } from "../limits.js";
 import type { Reader } from "../read-policy.js";
 import { Cache } from "../../base/cache.js";
 import { type WriteDeps, Writer } from "./indices.js";
-import { GrpcLeaderLink, LeaderCalls } from "./leader-calls.js";
+import { LeaderCalls, type LeaderLink } from "./leader-calls.js";
 import type { WhatIfPlan } from "../../placement/explain/what-if-types.js";
 import type { Clock } from "../../base/clock.js";
 
@@ -20,18 +19,15 @@ export interface AllocationDeps extends WriteDeps {
   readonly progress: Cache<DrainProgress>;
 }
 
-/**
- * Adds the objects that the gRPC and HTTP servers share. Without `security`, calls to the leader
- * use plain text.
- */
+/** Adds the objects that the gRPC and HTTP servers share. */
 export function withSharedCalls<Deps extends ServerDeps & { readonly reader: Reader }>(
   deps: Deps,
-  security: OutgoingSecurity | undefined,
+  link: LeaderLink,
 ): AllocationDeps & Deps {
   return {
     ...deps,
     writer: new Writer(deps),
-    leaderCalls: new LeaderCalls(deps, new GrpcLeaderLink(deps.clock, security)),
+    leaderCalls: new LeaderCalls(deps, link),
     plans: new PlanCache(deps.clock),
     progress: new Cache(deps.clock, drainProgressCaching),
   };

@@ -1,80 +1,39 @@
 /**
- * Handlers of ReadBackup, which streams the cluster state, and ReportBackup, which records that the
- * client has stored this backup. A backup is sent in parts, as fast as the client reads them.
- * Meanwhile, the member keeps this version of the state in memory, so the call fails if the client
- * reads too slowly.
+ * The handler of ReadBackup, which streams the cluster state in parts, as fast as the client reads
+ * them. Meanwhile, the member keeps this version of the state in memory, so the call fails if the
+ * client reads too slowly.
  */
 import type { ServerWritableStream } from "@grpc/grpc-js";
 
-import { errorTable, MasterError } from "../../base/errors.js";
+import { MasterError } from "../../base/errors.js";
 import type { BackupPiece, RunningBackup } from "../../cluster/member.js";
-import type { ReadBackupRequest__Output } from "../../net/protocol/gen/quidditch/master/ReadBackupRequest.js";
-import type { ReadBackupResponse } from "../../net/protocol/gen/quidditch/master/ReadBackupResponse.js";
+import type { HandlerRequest, HandlerResponse } from "../../net/protocol/methods.js";
 import type { ServerDeps } from "../deps.js";
 import { backupMsMax, backupSilenceMs, backupsMax } from "../limits.js";
-import {
-  admitStream,
-  type CallContext,
-  contextOf,
-  type Gate,
-  statusName,
-  toMasterError,
-  toStatus,
-  unary,
-} from "./call.js";
-import { auditedHandler } from "../audited-requests.js";
-import type { ReportBackupRequest__Output } from "../../net/protocol/gen/quidditch/master/ReportBackupRequest.js";
-import type { ReportBackupResponse } from "../../net/protocol/gen/quidditch/master/ReportBackupResponse.js";
-import { type WriteDeps, writeOptions } from "./indices.js";
-import { requireCount } from "./convert.js";
+import type { Gate } from "./call.js";
+import type { CallContext } from "./call-context.js";
 
-export type BackupCall = ServerWritableStream<ReadBackupRequest__Output, ReadBackupResponse>;
+export type BackupCall = ServerWritableStream<
+  HandlerRequest<"ReadBackup">,
+  HandlerResponse<"ReadBackup">
+>;
 
-const method = "ReadBackup";
-
-export function readBackup(deps: ServerDeps, gate: Gate): (call: BackupCall) => void {
-  const running = { count: 0 };
-  return (call) => {
-    const startedMs = deps.clock.monotonicMs();
-    const context = contextOf(call, deps);
-    gate.endOnTokenExpiry?.(call, context);
-    const done = (status: number): void => {
-      const seconds = (deps.clock.monotonicMs() - startedMs) / 1000;
-      deps.metrics.grpcCall({ method, status: statusName(status), seconds });
-    };
-    // Without a listener, a broken connection would end the process.
-    call.on("error", () => undefined);
-    const serve = auditedHandler(
-      method,
-      async () => {
-        admitStream(call, gate);
-        if (running.count >= backupsMax) {
-          const text = `this member is already sending ${String(backupsMax)} backups, the maximum: use another member`;
-          throw new MasterError("overloaded", text);
-        }
-        running.count += 1;
-        try {
-          await new BackupSender(call, context, { deps, gate }).run();
-        } finally {
-          running.count -= 1;
-        }
-      },
-      deps,
-    );
-    serve(call.request, context).then(
-      () => {
-        done(0);
-        call.end();
-      },
-      (thrown: unknown) => {
-        const error = toMasterError({ method, thrown, deps, context });
-        done(errorTable[error.code].grpc);
-        call.emit(
-          "error",
-          toStatus(error, deps.controlPlane.leader().grpcAddress, context.requestId),
-        );
-      },
-    );
+export function readBackup(
+  deps: ServerDeps,
+  gate: Gate,
+): (call: BackupCall, context: CallContext) => Promise<void> {
+  let runningCount = 0;
+  return async (call, context) => {
+    if (runningCount >= backupsMax) {
+      const text = `this member is already sending ${String(backupsMax)} backups, the maximum: use another member`;
+      throw new MasterError("overloaded", text);
+    }
+    runningCount += 1;
+    try {
+      await new BackupSender(call, context, { deps, gate }).run();
+    } finally {
+      runningCount -= 1;
+    }
   };
 }
 
@@ -129,7 +88,7 @@ class BackupSender {
   }
 
   /** Resolves when the message was sent, so that the next one can be encoded. */
-  async #send(message: ReadBackupResponse): Promise<void> {
+  async #send(message: HandlerResponse<"ReadBackup">): Promise<void> {
     const { signal } = this.#context;
     await new Promise<void>((resolve, reject) => {
       const end = (error?: MasterError): void => {
@@ -157,7 +116,7 @@ class BackupSender {
 function messageOf(
   { bytes, itemsCount }: BackupPiece,
   summary: RunningBackup | undefined,
-): ReadBackupResponse {
+): HandlerResponse<"ReadBackup"> {
   const data = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (summary === undefined) return { data, items_count: itemsCount };
   const { clusterUuid, clusterName, version, takenAtMs } = summary;
@@ -172,23 +131,4 @@ function messageOf(
       items_count: summary.itemsCount,
     },
   };
-}
-
-export function reportBackup(
-  deps: WriteDeps,
-  gate: Gate,
-): ReturnType<typeof unary<ReportBackupRequest__Output, ReportBackupResponse>> {
-  return unary<ReportBackupRequest__Output, ReportBackupResponse>(
-    "ReportBackup",
-    async (request, context) => {
-      const command = {
-        kind: "cluster.backedUp",
-        version: requireCount(request.version, "version"),
-      } as const;
-      const { version } = await deps.writer.write(command, writeOptions(context));
-      return { message: { cluster_version: version } };
-    },
-    deps,
-    gate,
-  );
 }

@@ -46,23 +46,20 @@ export function bytesOfLongRequest(request: unknown): Buffer | undefined {
   return longRequests.get(request as object);
 }
 
-export function withBoundedRequests(service: object): ServiceDefinition {
-  const methods = Object.entries(service as ServiceDefinition).map(([name, method]) => {
-    const { type } = (method as unknown as { requestType: { type: Descriptor } }).requestType;
-    const check: RequestCheck = {
-      requestProblem: (bytes) => {
-        const isShort = bytes.length <= 2 * itemsPerRequestCountMax;
-        return isShort || hasFewItems(bytes, type, { items: 0, messages: 0 }) ? undefined : tooMany;
-      },
-    };
-    const requestDeserialize = (bytes: Buffer): unknown => {
-      const request = method.requestDeserialize(bytes) as object;
-      if (bytes.length > longRequestBytes) longRequests.set(request, Buffer.from(bytes));
-      return request;
-    };
-    return [name, { ...method, ...check, requestDeserialize }] as const;
-  });
-  return Object.fromEntries(methods);
+export function withBoundedRequests(method: ServiceDefinition[string]): ServiceDefinition[string] {
+  const { type } = (method as unknown as { requestType: { type: Descriptor } }).requestType;
+  const check: RequestCheck = {
+    requestProblem: (bytes) => {
+      const isShort = bytes.length <= 2 * itemsPerRequestCountMax;
+      return isShort || hasFewItems(bytes, type, { items: 0, messages: 0 }) ? undefined : tooMany;
+    },
+  };
+  const requestDeserialize = (bytes: Buffer): unknown => {
+    const request = method.requestDeserialize(bytes) as object;
+    if (bytes.length > longRequestBytes) longRequests.set(request, Buffer.from(bytes));
+    return request;
+  };
+  return { ...method, ...check, requestDeserialize };
 }
 
 /** For the services of libraries. Decoding one field that is repeated a million times is slow. */

@@ -9,11 +9,8 @@ import {
   type ServerErrorResponse,
   type ServerUnaryCall,
   type ServerWritableStream,
-  type ServiceDefinition,
   type ServiceError,
   status as grpcCodes,
-  type UntypedHandleCall,
-  type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
 
 import { type Caller, nobody, mayActAsNode } from "../../security/access/callers.js";
@@ -46,60 +43,10 @@ import { statusText } from "../../base/status-text.js";
 import { hostOf } from "../../base/host-port.js";
 import { bytesOfLongRequest } from "./bounded-requests.js";
 import { nextIteration } from "./slicer.js";
-
-export interface CallContext {
-  readonly caller: Caller;
-  /** Host of the client, without the prefix of IPv4-mapped addresses. */
-  readonly peerHost: string;
-  /** host:port of the client, if known. */
-  readonly peer?: string;
-  /** Name and address of the client, as logs and the history of changes show it. */
-  readonly origin: string;
-  readonly metadata: Metadata;
-  /** ID for logs, or empty if there is none. */
-  readonly requestId: string;
-  /** Aborted when the client cancels or disconnects, and when a gRPC call ends normally. */
-  readonly signal: CancelSignal;
-  /** Monotonic time at which the response must be ready. */
-  readonly deadlineMs: number;
-  /**
-   * The client's deadline as monotonic time, or undefined if it has set none. Unlike `deadlineMs`,
-   * it is not capped at `callBudgetMaxMs`.
-   */
-  readonly callerDeadlineMs: number | undefined;
-  /** The handler stores facts about its change here, for the audit log. */
-  readonly changeFacts?: ChangeFacts | undefined;
-}
-
-/** Response of a handler. The message may be an encoded Buffer: see {@link withReadyBytes}. */
-export interface Answer<T> {
-  readonly message: T;
-  readonly trailer?: Metadata;
-}
-
-/**
- * Returns a copy of the service definition whose response encoders pass a Buffer through unchanged,
- * so that handlers can return messages that are already encoded.
- */
-export function withReadyBytes(service: object): ServiceDefinition {
-  const methods = Object.entries(service as ServiceDefinition);
-  return Object.fromEntries(
-    methods.map(([name, method]) => {
-      const encode = method.responseSerialize;
-      const responseSerialize = (value: unknown): Buffer =>
-        Buffer.isBuffer(value) ? value : encode(value);
-      return [name, { ...method, responseSerialize }];
-    }),
-  );
-}
-
-export type Handler<Request, Response> = (
-  request: Request,
-  context: CallContext,
-) => Promise<Answer<Response>>;
-
-/** Handlers by method name, whose callers must pass a request of the right type. */
-export type Methods = Readonly<Record<string, Handler<never, unknown>>>;
+import type { StreamMethod, UnaryMethod } from "../../net/protocol/methods.js";
+import type { CallContext } from "./call-context.js";
+import { StaleResponse } from "./cluster-state.js";
+import type { BoundHandler } from "./handlers.js";
 
 /** State of the server that all calls share, and that decides if and when they may proceed. */
 export interface Gate {
@@ -135,13 +82,13 @@ type IncomingCall = Pick<
   "getPeer" | "getDeadline" | "metadata" | "on"
 > & { readonly caller?: unknown; field?(name: string): string | undefined };
 
-export function unary<Request, Response>(
-  method: string,
-  handler: Handler<Request, Response>,
+export function unary(
+  method: UnaryMethod,
+  handler: BoundHandler,
   deps: ServerDeps,
   gate: Gate,
-): handleUnaryCall<Request, Response> {
-  const checked: Handler<Request, Response> = (request, context) => {
+): handleUnaryCall<object, unknown> {
+  const checked: BoundHandler = (request, context) => {
     requireOwnNode(request, context.caller);
     return handler(request, context);
   };
@@ -155,13 +102,15 @@ export function unary<Request, Response>(
       deps.metrics.grpcCall({ method, status: statusName(status), seconds, count });
     };
     runHandler(call, context, audited).then(
-      (answer) => {
+      (response) => {
         // Reading `requestId` creates an ID if the client sent none, so only audited calls read it.
         const requestId = isRecorded ? context.requestId : context.givenRequestId;
-        const trailer = withRequestId(answer.trailer, requestId);
-        deliver(answer.message, { call, context, gate, respond: callback }, (respond, count) => {
+        const isStale = response instanceof StaleResponse;
+        const message = isStale ? response.bytes : response;
+        const trailer = trailerOf(isStale, requestId);
+        deliver(message, { call, context, gate, respond: callback }, (respond, count) => {
           done(0, count);
-          respond(null, answer.message, trailer);
+          respond(null, message, trailer);
         });
       },
       (thrown: unknown) => {
@@ -172,16 +121,45 @@ export function unary<Request, Response>(
   };
 }
 
-export function unaryMethods(
-  methods: Methods,
+/** Returns the gRPC handler of a method whose function `send` writes a stream until it resolves. */
+export function streaming<Call extends ServerWritableStream<unknown, unknown>>(
+  method: StreamMethod,
+  send: (call: Call, context: CallContext) => Promise<void>,
   deps: ServerDeps,
   gate: Gate,
-): UntypedServiceImplementation {
-  const implementation: UntypedServiceImplementation = {};
-  for (const [name, handler] of Object.entries(methods)) {
-    implementation[name] = unary<never, unknown>(name, handler, deps, gate) as UntypedHandleCall;
-  }
-  return implementation;
+): (call: Call) => void {
+  return (call) => {
+    const startedMs = deps.clock.monotonicMs();
+    const context = contextOf(call, deps);
+    gate.endOnTokenExpiry?.(call, context);
+    const done = (status: number): void => {
+      const seconds = (deps.clock.monotonicMs() - startedMs) / 1000;
+      deps.metrics.grpcCall({ method, status: statusName(status), seconds });
+    };
+    // Without a listener, a broken connection would end the process.
+    call.on("error", () => undefined);
+    const run = async (): Promise<void> => {
+      admitStream(call, gate);
+      await send(call, context);
+    };
+    auditedHandler(
+      method,
+      run,
+      deps,
+    )(call.request, context).then(
+      () => {
+        done(0);
+        call.end();
+      },
+      (thrown: unknown) => {
+        done(
+          respondWithError({ method, thrown, deps, context }, (status) =>
+            call.emit("error", status),
+          ),
+        );
+      },
+    );
+  };
 }
 
 export function admitStream(call: MetadataCall, gate: Gate): void {
@@ -218,16 +196,6 @@ export function contextOf(
     callerDeadlineMs: hasDeadline ? startMs + requestedMs : undefined,
   };
   return new ServedContext(call, limits, deps.newRequestId);
-}
-
-export function withLimits(
-  context: CallContext,
-  limits: Partial<Pick<CallContext, "deadlineMs" | "signal">>,
-): CallContext {
-  const { caller, peerHost, origin, metadata, requestId } = context;
-  const { signal, deadlineMs, callerDeadlineMs, changeFacts } = context;
-  const who = { caller, peerHost, origin, metadata, requestId };
-  return { ...who, signal, deadlineMs, callerDeadlineMs, changeFacts, ...limits };
 }
 
 /** Computes each field only when it is read, because most handlers need few of them. */
@@ -281,8 +249,8 @@ export class ServedContext implements CallContext {
     return call.field === undefined ? call.metadata.get(name)[0]?.toString() : call.field(name);
   }
 
-  get metadata(): Metadata {
-    return this.#call.metadata;
+  get forwardedFor(): string | undefined {
+    return this.#call.metadata.get(forwardedMarker)[0]?.toString();
   }
 }
 
@@ -366,11 +334,11 @@ function deliver<Response>(
   }
 }
 
-async function runHandler<Request, Response>(
-  call: MetadataCall & { readonly request: Request },
+async function runHandler(
+  call: MetadataCall & { readonly request: object },
   context: CallContext,
-  handler: Handler<Request, Response>,
-): Promise<Answer<Response>> {
+  handler: BoundHandler,
+): Promise<unknown> {
   checkMetadata(call);
   if (bytesOfLongRequest(call.request) !== undefined) await nextIteration();
   return handler(call.request, context);
@@ -383,9 +351,9 @@ function requireOwnNode(request: unknown, caller: Caller): void {
   throw new MasterError("permission_denied", text);
 }
 
-function respondWithError<Response>(
+function respondWithError(
   failure: Parameters<typeof toMasterError>[0] & { readonly deps: ServerDeps },
-  callback: sendUnaryData<Response>,
+  callback: (status: ServerErrorResponse) => void,
 ): number {
   const error = toMasterError(failure);
   const leader = failure.deps.controlPlane.leader().grpcAddress;
@@ -452,16 +420,14 @@ const errorCodeTrailer = "quidditch-error-code";
 const errorDetailsTrailer = "quidditch-error-details";
 const leaderTrailer = "quidditch-leader";
 /** Marks a response from this member's local state, which no leader has confirmed as current. */
-export const staleTrailer = "quidditch-stale";
+const staleTrailer = "quidditch-stale";
 
-function withRequestId(
-  trailer: Metadata | undefined,
-  requestId: string | undefined,
-): Metadata | undefined {
-  if (requestId === undefined || requestId === "") return trailer;
-  const all = trailer?.clone() ?? new Metadata();
-  all.set(requestIdField, requestId);
-  return all;
+function trailerOf(isStale: boolean, requestId = ""): Metadata | undefined {
+  if (!isStale && requestId === "") return undefined;
+  const trailer = new Metadata();
+  if (isStale) trailer.set(staleTrailer, "true");
+  if (requestId !== "") trailer.set(requestIdField, requestId);
+  return trailer;
 }
 
 /**

@@ -10,18 +10,10 @@ import { clusterDefaults, isClusterSetting } from "../../state/allocation-settin
 import { limits as stateLimits } from "../../state/limits.js";
 import type { ClusterState, IndexState } from "../../state/model.js";
 import type { ClusterSetting__Output as ClusterSetting } from "../../net/protocol/gen/quidditch/master/ClusterSetting.js";
-import type { GetClusterSettingsRequest__Output } from "../../net/protocol/gen/quidditch/master/GetClusterSettingsRequest.js";
-import type { GetClusterSettingsResponse } from "../../net/protocol/gen/quidditch/master/GetClusterSettingsResponse.js";
-import type { ListSettingsHistoryRequest__Output } from "../../net/protocol/gen/quidditch/master/ListSettingsHistoryRequest.js";
-import type { ListSettingsHistoryResponse } from "../../net/protocol/gen/quidditch/master/ListSettingsHistoryResponse.js";
-import type { RevertSettingsRequest__Output } from "../../net/protocol/gen/quidditch/master/RevertSettingsRequest.js";
-import type { OpenIndexRequest__Output } from "../../net/protocol/gen/quidditch/master/OpenIndexRequest.js";
-import type { OpenIndexResponse } from "../../net/protocol/gen/quidditch/master/OpenIndexResponse.js";
 import type { SettingChange__Output } from "../../net/protocol/gen/quidditch/master/SettingChange.js";
-import type { UpdateClusterSettingsRequest__Output } from "../../net/protocol/gen/quidditch/master/UpdateClusterSettingsRequest.js";
-import type { UpdateClusterSettingsResponse__Output as UpdateClusterSettingsResponse } from "../../net/protocol/gen/quidditch/master/UpdateClusterSettingsResponse.js";
+import type { HandlerRequest, HandlerResponse, ResponseOf } from "../../net/protocol/methods.js";
 import type { AllocationDeps } from "./allocation-deps.js";
-import type { CallContext } from "./call.js";
+import type { CallContext } from "./call-context.js";
 import { checkClusterSettings } from "../../state/requested-settings.js";
 import {
   isHiddenEntry,
@@ -38,10 +30,10 @@ import { runInSlicesIfLong } from "./slicer.js";
 
 /** Returns all settings that this release defines, and any others that have a stored value. */
 export async function getClusterSettings(
-  request: GetClusterSettingsRequest__Output,
+  request: HandlerRequest<"GetClusterSettings">,
   context: CallContext,
   deps: Pick<AllocationDeps, "reader">,
-): Promise<GetClusterSettingsResponse> {
+): Promise<HandlerResponse<"GetClusterSettings">> {
   const isRequested = matcherOf(request.prefixes);
   const { state } = await deps.reader.read("linearizable", writeOptions(context));
   const known = clusterDefaults(state.settings).map(({ key }) => key);
@@ -55,10 +47,10 @@ export async function getClusterSettings(
  * call instead of ignoring the expiry.
  */
 export async function updateClusterSettings(
-  request: UpdateClusterSettingsRequest__Output & { readonly expires_in_ms?: number },
+  request: HandlerRequest<"UpdateClusterSettings"> & { readonly expires_in_ms?: number },
   context: CallContext,
   deps: AllocationDeps,
-): Promise<UpdateClusterSettingsResponse> {
+): Promise<ResponseOf<"UpdateClusterSettings">> {
   const before = deps.controlPlane.local().state;
   const given = overridingTransient(before.settings, toChanges(request.changes));
   const { changes, warnings } = checkClusterSettings(given, before);
@@ -74,10 +66,10 @@ export async function updateClusterSettings(
 }
 
 export async function revertSettings(
-  request: RevertSettingsRequest__Output,
+  request: HandlerRequest<"RevertSettings">,
   context: CallContext,
   deps: AllocationDeps,
-): Promise<UpdateClusterSettingsResponse> {
+): Promise<ResponseOf<"UpdateClusterSettings">> {
   const { state: before } = await deps.reader.read("linearizable", writeOptions(context));
   const author = authorOf(request.owner, context);
   const command = { kind: "cluster.revertSettings", version: request.version, author } as const;
@@ -98,10 +90,10 @@ export async function revertSettings(
 }
 
 export async function listSettingsHistory(
-  request: ListSettingsHistoryRequest__Output,
+  request: HandlerRequest<"ListSettingsHistory">,
   context: CallContext,
   deps: Pick<AllocationDeps, "reader">,
-): Promise<ListSettingsHistoryResponse> {
+): Promise<HandlerResponse<"ListSettingsHistory">> {
   const isRequested = matcherOf(request.prefixes);
   const { state } = await deps.reader.read("linearizable", writeOptions(context));
   const why = upgradeNeeded(state, "settingsHistory", "the history of settings");
@@ -141,7 +133,7 @@ async function respond(
   write: SettingsWrite,
   { origin }: CallContext,
   deps: AllocationDeps,
-): Promise<UpdateClusterSettingsResponse> {
+): Promise<ResponseOf<"UpdateClusterSettings">> {
   const keys = sortedStrings(write.keys).filter((key) => !isHiddenEntry(key));
   const fields = { event: "cluster-settings-changed", keys: keys.join(" "), origin };
   deps.log.info(fields, "cluster settings were changed");
@@ -168,10 +160,10 @@ function matcherOf(prefixes: readonly string[]): (key: string) => boolean {
 export function setIndexState(
   targetState: IndexState,
 ): (
-  request: OpenIndexRequest__Output,
+  request: HandlerRequest<"OpenIndex">,
   context: CallContext,
   deps: AllocationDeps,
-) => Promise<OpenIndexResponse> {
+) => Promise<ResponseOf<"OpenIndex">> {
   return async (request, context, deps) => {
     const name = requireText(request.index_name, "index_name");
     const { version } = await deps.writer.write(

@@ -4,15 +4,12 @@
  * nodes. A `view` is the state that a read has returned, and is `stale` if no leader has confirmed
  * that it is the newest.
  */
-import { Metadata } from "@grpc/grpc-js";
-
 import { MasterError } from "../../base/errors.js";
 import { compareStrings, sortedStrings } from "../../base/sorted.js";
 import type { LeaderView, ReadView } from "../../cluster/control-plane.js";
 import type { Consistency__Output } from "../../net/protocol/gen/quidditch/master/Consistency.js";
-import type { GetClusterStateRequest__Output } from "../../net/protocol/gen/quidditch/master/GetClusterStateRequest.js";
-import type { GetIndexMetadataRequest__Output } from "../../net/protocol/gen/quidditch/master/GetIndexMetadataRequest.js";
 import { messages } from "../../net/protocol/load.js";
+import type { HandlerRequest } from "../../net/protocol/methods.js";
 import {
   answerBytesMax,
   answerCacheBytesMax,
@@ -23,7 +20,7 @@ import {
   pageTokenLengthMax,
 } from "../limits.js";
 import type { Reader, ReadMode } from "../read-policy.js";
-import { type Answer, type CallContext, staleTrailer } from "./call.js";
+import type { CallContext } from "./call-context.js";
 import { fieldHead, type Fragments } from "./encoded-records.js";
 import { hasLongRouting } from "./encoded-routing.js";
 import {
@@ -52,24 +49,21 @@ export interface ReadDeps {
   readonly fragments: Fragments;
 }
 
-/** A response that is already encoded. */
-export type ReadyBytes = Buffer;
-
 export async function getClusterState(
-  request: GetClusterStateRequest__Output,
+  request: HandlerRequest<"GetClusterState">,
   context: CallContext,
   deps: ReadDeps,
-): Promise<Answer<ReadyBytes>> {
+): Promise<Buffer | StaleResponse> {
   const query = queryOf(request);
   const view = await read(request.consistency, context, deps);
   return withStaleness(await deps.answers.answer(view, query), view);
 }
 
 export async function getIndexMetadata(
-  request: GetIndexMetadataRequest__Output,
+  request: HandlerRequest<"GetIndexMetadata">,
   context: CallContext,
   deps: ReadDeps,
-): Promise<Answer<ReadyBytes>> {
+): Promise<Buffer | StaleResponse> {
   const name = requireText(request.index_name, "index_name");
   const view = await read(request.consistency, context, deps);
   const record = view.state.indices.get(name);
@@ -104,7 +98,7 @@ function* indexWithJsonMapping(record: IndexRecord): Steps<Buffer> {
   return messages.IndexMetadataResponse.serialize({ metadata, mapping_json: json });
 }
 
-function queryOf(request: GetClusterStateRequest__Output): StateQuery {
+function queryOf(request: HandlerRequest<"GetClusterState">): StateQuery {
   const names = request.index_names;
   if (names.length > indexNamesPerRequestMax) {
     const text = `index_names has more than ${String(indexNamesPerRequestMax)} names: send several requests`;
@@ -149,11 +143,17 @@ function modeOf(consistency: Consistency__Output | undefined): ReadMode {
   }
 }
 
-function withStaleness(message: Buffer, view: ReadView): Answer<ReadyBytes> {
-  if (!view.stale) return { message };
-  const trailer = new Metadata();
-  trailer.set(staleTrailer, "true");
-  return { message, trailer };
+/** An encoded response from this member's local state, which no leader has confirmed as current. */
+export class StaleResponse {
+  readonly bytes: Buffer;
+
+  constructor(bytes: Buffer) {
+    this.bytes = bytes;
+  }
+}
+
+function withStaleness(bytes: Buffer, view: ReadView): Buffer | StaleResponse {
+  return view.stale ? new StaleResponse(bytes) : bytes;
 }
 
 /** Protobuf tag of field number 6: ClusterStateResponse.routing_table. */

@@ -21,11 +21,10 @@ import {
   type NodeRecord,
 } from "../../state/model.js";
 import { upgradeNeeded } from "../../state/versions.js";
-import type { AdoptIndexRequest__Output } from "../../net/protocol/gen/quidditch/master/AdoptIndexRequest.js";
-import type { AdoptIndexResponse } from "../../net/protocol/gen/quidditch/master/AdoptIndexResponse.js";
+import type { HandlerRequest, ResponseOf } from "../../net/protocol/methods.js";
 import { firstReportRetryMs, firstReportWaitMs } from "../limits.js";
 import type { AllocationDeps } from "./allocation-deps.js";
-import type { CallContext } from "./call.js";
+import type { CallContext } from "./call-context.js";
 import { writeOptions } from "./indices.js";
 import type { AtLeader } from "./leader-calls.js";
 import { requireCount, requireText, toRequestedSettings, toMappings } from "./convert.js";
@@ -37,15 +36,13 @@ import { compareStrings } from "../../base/sorted.js";
 import { asNodeRecord } from "../../state/absence.js";
 import { limits } from "../../state/limits.js";
 import type { LeaderQueries } from "../../data-nodes/controller.js";
-import type { DiscardIndexRequest__Output } from "../../net/protocol/gen/quidditch/master/DiscardIndexRequest.js";
-import type { DiscardIndexResponse } from "../../net/protocol/gen/quidditch/master/DiscardIndexResponse.js";
 import { runInSlicesIfLong } from "./slicer.js";
 
 export async function adoptIndex(
-  request: AdoptIndexRequest__Output,
+  request: HandlerRequest<"AdoptIndex">,
   { context, leader }: AtLeader,
   deps: AllocationDeps,
-): Promise<AdoptIndexResponse> {
+): Promise<ResponseOf<"AdoptIndex">> {
   const { view } = leader;
   const rejection = upgradeNeeded(
     view.state,
@@ -118,7 +115,7 @@ function nowMsOf({ controlPlane }: AllocationDeps): number {
   return Math.max(0, Math.round(controlPlane.nowMs()));
 }
 
-function toAnswer({ uuid, shards }: FoundIndex, version: number): AdoptIndexResponse {
+function toAnswer({ uuid, shards }: FoundIndex, version: number): ResponseOf<"AdoptIndex"> {
   return {
     index_uuid: uuid,
     cluster_version: version,
@@ -390,10 +387,10 @@ function fitsUuid({ indexUuid }: NodeReportedCopy, uuid: string): boolean {
 }
 
 export async function discardIndex(
-  request: DiscardIndexRequest__Output,
+  request: HandlerRequest<"DiscardIndex">,
   { context, leader }: AtLeader,
   deps: AllocationDeps,
-): Promise<DiscardIndexResponse> {
+): Promise<ResponseOf<"DiscardIndex">> {
   const { state } = leader.view;
   const rejection = upgradeNeeded(state, "discarding", "deleting dangling shards");
   if (rejection !== undefined)

@@ -5,12 +5,6 @@
 import { counted } from "../../base/counted.js";
 import { MasterError } from "../../base/errors.js";
 import type { DeletedIndex__Output as DeletedIndex } from "../../net/protocol/gen/quidditch/master/DeletedIndex.js";
-import type { ListDeletedIndicesRequest__Output } from "../../net/protocol/gen/quidditch/master/ListDeletedIndicesRequest.js";
-import type { ListDeletedIndicesResponse } from "../../net/protocol/gen/quidditch/master/ListDeletedIndicesResponse.js";
-import type { PurgeIndexRequest__Output } from "../../net/protocol/gen/quidditch/master/PurgeIndexRequest.js";
-import type { PurgeIndexResponse } from "../../net/protocol/gen/quidditch/master/PurgeIndexResponse.js";
-import type { UndeleteIndexRequest__Output } from "../../net/protocol/gen/quidditch/master/UndeleteIndexRequest.js";
-import type { UndeleteIndexResponse } from "../../net/protocol/gen/quidditch/master/UndeleteIndexResponse.js";
 import {
   countLostShards,
   restorableIndex,
@@ -21,28 +15,29 @@ import { laterIndexOf } from "../../state/commands/deleted-indices.js";
 import type { ClusterState } from "../../state/model.js";
 import { deletionBlock } from "../../state/protections.js";
 import { isEnabled, upgradeNeeded } from "../../state/versions.js";
+import type { HandlerRequest, HandlerResponse, ResponseOf } from "../../net/protocol/methods.js";
 import { awaitState } from "../await-state.js";
 import { purgeText } from "../findings/index-findings.js";
-import type { CallContext } from "./call.js";
+import type { CallContext } from "./call-context.js";
 import { requireText } from "./convert.js";
 import { writeOptions, type WriteDeps } from "./indices.js";
 
 const purgeWaitMs = 3_000;
 
 export async function listDeletedIndices(
-  _request: ListDeletedIndicesRequest__Output,
+  _request: HandlerRequest<"ListDeletedIndices">,
   context: CallContext,
   deps: WriteDeps,
-): Promise<ListDeletedIndicesResponse> {
+): Promise<HandlerResponse<"ListDeletedIndices">> {
   const { state } = await deps.reader.read("linearizable", writeOptions(context));
   return { indices: deletedIndices(state), cluster_version: state.version };
 }
 
 export async function undeleteIndex(
-  request: UndeleteIndexRequest__Output,
+  request: HandlerRequest<"UndeleteIndex">,
   context: CallContext,
   deps: WriteDeps,
-): Promise<UndeleteIndexResponse> {
+): Promise<ResponseOf<"UndeleteIndex">> {
   const [index, ...earlier] = await findDeleted(request.index, context, deps);
   const { index_name: name, index_uuid: uuid } = index;
   // If a newer index had the same name and was purged, waits briefly until the data nodes have
@@ -72,10 +67,10 @@ export async function undeleteIndex(
 }
 
 export async function purgeIndex(
-  request: PurgeIndexRequest__Output,
+  request: HandlerRequest<"PurgeIndex">,
   context: CallContext,
   deps: WriteDeps,
-): Promise<PurgeIndexResponse> {
+): Promise<HandlerResponse<"PurgeIndex">> {
   const [index, ...earlier] = await findDeleted(request.index, context, deps);
   const { index_name: name, index_uuid: uuid } = index;
   if (earlier.length > 0) {

@@ -17,14 +17,11 @@ import { counted } from "../../base/counted.js";
 import { MasterError } from "../../base/errors.js";
 import { sortedStrings } from "../../base/sorted.js";
 import type { CopyExplanation__Output as CopyMessage } from "../../net/protocol/gen/quidditch/master/CopyExplanation.js";
-import type { ExplainShardRequest__Output } from "../../net/protocol/gen/quidditch/master/ExplainShardRequest.js";
-import type { ExplainShardResponse__Output } from "../../net/protocol/gen/quidditch/master/ExplainShardResponse.js";
 import type { NextStep__Output as NextStepMessage } from "../../net/protocol/gen/quidditch/master/NextStep.js";
 import type { NodeExplanation__Output as NodeMessage } from "../../net/protocol/gen/quidditch/master/NodeExplanation.js";
-import type { SafeToRestartRequest__Output } from "../../net/protocol/gen/quidditch/master/SafeToRestartRequest.js";
-import type { SafeToRestartResponse } from "../../net/protocol/gen/quidditch/master/SafeToRestartResponse.js";
 import type { ShardAtRisk as ShardAtRiskMessage } from "../../net/protocol/gen/quidditch/master/ShardAtRisk.js";
 import type { LeaderQueries } from "../../data-nodes/controller.js";
+import type { HandlerRequest, HandlerResponse, ResponseOf } from "../../net/protocol/methods.js";
 import {
   explainedNodesDefault,
   explainedNodesMax,
@@ -44,10 +41,10 @@ interface ExplainDeps extends Pick<AllocationDeps, "clock"> {
 }
 
 export async function explainShard(
-  request: ExplainShardRequest__Output,
+  request: HandlerRequest<"ExplainShard">,
   { leader }: Pick<AtLeader, "leader">,
   { clock, leaderQueries }: ExplainDeps,
-): Promise<ExplainShardResponse__Output> {
+): Promise<ResponseOf<"ExplainShard">> {
   const { view, leaderStats, moves } = leader;
   const { version } = view.state;
   const { slot } = request;
@@ -79,10 +76,10 @@ export async function explainShard(
 }
 
 export async function safeToRestart(
-  request: SafeToRestartRequest__Output,
+  request: HandlerRequest<"SafeToRestart">,
   { leader }: AtLeader,
   { clock }: Pick<AllocationDeps, "clock">,
-): Promise<SafeToRestartResponse> {
+): Promise<HandlerResponse<"SafeToRestart">> {
   const { view, leaderStats } = leader;
   const { version } = view.state;
   const names = request.node_ids;
@@ -121,7 +118,7 @@ interface ShardName {
   readonly shard: number;
 }
 
-function requestedShard(request: ExplainShardRequest__Output): ShardName {
+function requestedShard(request: HandlerRequest<"ExplainShard">): ShardName {
   return { indexName: request.index_name, shard: requireCount(request.shard_id, "shard_id") };
 }
 

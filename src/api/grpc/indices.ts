@@ -12,19 +12,14 @@ import {
   isActive,
   type NodeRecord,
 } from "../../state/model.js";
-import type { CreateIndexRequest__Output } from "../../net/protocol/gen/quidditch/master/CreateIndexRequest.js";
-import type { CreateIndexResponse } from "../../net/protocol/gen/quidditch/master/CreateIndexResponse.js";
-import type { DeleteIndexRequest__Output } from "../../net/protocol/gen/quidditch/master/DeleteIndexRequest.js";
-import type { DeleteIndexResponse } from "../../net/protocol/gen/quidditch/master/DeleteIndexResponse.js";
 import type { IndexSettings__Output } from "../../net/protocol/gen/quidditch/master/IndexSettings.js";
-import type { UpdateIndexSettingsRequest__Output } from "../../net/protocol/gen/quidditch/master/UpdateIndexSettingsRequest.js";
-import type { UpdateIndexSettingsResponse__Output as UpdateIndexSettingsResponse } from "../../net/protocol/gen/quidditch/master/UpdateIndexSettingsResponse.js";
 import {
   changedIndexSettings,
   hasReplicas,
   newIndexSettings,
   requireShardCount,
 } from "../../state/requested-settings.js";
+import type { HandlerRequest, HandlerResponse, ResponseOf } from "../../net/protocol/methods.js";
 import type { ServerDeps } from "../deps.js";
 import { activeShardsWaitMaxMs, barredNodesShownCount, longValidationMs } from "../limits.js";
 import { MemoryGuard } from "../memory-guard.js";
@@ -34,7 +29,7 @@ import {
   indexFiltersAgainst,
 } from "../../placement/rules/node-selection.js";
 import { sortedBy } from "../../base/sorted.js";
-import type { Answer, CallContext } from "./call.js";
+import type { CallContext } from "./call-context.js";
 import { type Command, requireValid } from "../../state/commands.js";
 import type { IndexSettingsPatch } from "../../state/commands/indices.js";
 import type { Rollover } from "../../state/commands/rollover.js";
@@ -94,10 +89,10 @@ export interface NewIndex {
 export const providedNameKey = "index.provided_name";
 
 export async function createIndex(
-  request: CreateIndexRequest__Output,
+  request: HandlerRequest<"CreateIndex">,
   context: CallContext,
   deps: WriteDeps,
-): Promise<Answer<CreateIndexResponse>> {
+): Promise<HandlerResponse<"CreateIndex">> {
   const name = requireText(request.index_name, "index_name");
   const { fields, named } = toRequestedSettings(requireSettings(request.settings));
   const { numberOfReplicas, ...others } = fields;
@@ -113,13 +108,7 @@ export async function createIndex(
   // older coordination nodes, written in Go, omit the field if it is 0.
   const replicasIfAbsent = usesDefaultReplicas ? undefined : (numberOfReplicas ?? 0);
   const copiesMin = requireCount(request.wait_for_active_shards ?? 1, "wait_for_active_shards");
-  return {
-    message: await makeIndex(
-      { name, asked: requested, copiesMin, replicasIfAbsent },
-      context,
-      deps,
-    ),
-  };
+  return makeIndex({ name, asked: requested, copiesMin, replicasIfAbsent }, context, deps);
 }
 
 function isEmpty(record: object): boolean {
@@ -155,7 +144,7 @@ export async function makeIndex(
   { name, asked, copiesMin: requestedCopies, replicasIfAbsent, ...others }: NewIndex,
   context: CallContext,
   deps: WriteDeps,
-): Promise<CreateIndexResponse & { readonly warnings: readonly string[] }> {
+): Promise<HandlerResponse<"CreateIndex"> & { readonly warnings: readonly string[] }> {
   const {
     checkAliases = requireAliasesNotIndices,
     providedName,
@@ -209,23 +198,23 @@ export async function makeIndex(
 }
 
 export async function deleteIndex(
-  request: DeleteIndexRequest__Output,
+  request: HandlerRequest<"DeleteIndex">,
   context: CallContext,
   deps: WriteDeps,
-): Promise<Answer<DeleteIndexResponse>> {
+): Promise<ResponseOf<"DeleteIndex">> {
   const name = requireText(request.index_name, "index_name");
   const { version } = await deps.writer.write(
     { kind: "index.delete", name, ...toPrecondition(request) },
     writeOptions(context),
   );
-  return { message: { acknowledged: true, version } };
+  return { acknowledged: true, version };
 }
 
 export async function updateIndexSettings(
-  request: UpdateIndexSettingsRequest__Output,
+  request: HandlerRequest<"UpdateIndexSettings">,
   context: CallContext,
   deps: WriteDeps,
-): Promise<Answer<UpdateIndexSettingsResponse>> {
+): Promise<ResponseOf<"UpdateIndexSettings">> {
   const name = requireText(request.index_name, "index_name");
   const requested = toRequestedSettings(requireSettings(request.settings));
   const { state } = deps.controlPlane.local();
@@ -239,9 +228,7 @@ export async function updateIndexSettings(
   const changed = deps.controlPlane.local().state;
   const barred = indexFilterWarnings(changed, name, patch);
   const unassignable = barred.length > 0 ? [] : unassignableWarnings(changed, name, patch);
-  return {
-    message: { acknowledged: true, version, warnings: [...warnings, ...barred, ...unassignable] },
-  };
+  return { acknowledged: true, version, warnings: [...warnings, ...barred, ...unassignable] };
 }
 
 function unassignableWarnings(

@@ -1,10 +1,7 @@
 /**
- * Runs API calls on the leader: locally while this member leads, otherwise by forwarding them over
- * gRPC. During an election, a call waits for the next leader until its deadline. This file also
- * forwards the heartbeats of data nodes.
+ * Runs API calls on the leader: locally while this member leads, otherwise by forwarding them.
+ * During an election, a call waits for the next leader until its deadline.
  */
-import { Metadata, type MethodDefinition } from "@grpc/grpc-js";
-
 import type { ClusterView } from "../../placement/view/cluster-view.js";
 import type { UpcomingMoves } from "../../placement/explain/explain.js";
 import type { LeaderStats } from "../../placement/view/leader-stats.js";
@@ -13,28 +10,11 @@ import { type ErrorCode, MasterError } from "../../base/errors.js";
 import { pause } from "../../host/pause.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
 import { clusterMovedRejection } from "../../state/outcome.js";
-import type { NodeHeartbeatRequest__Output } from "../../net/protocol/gen/quidditch/master/NodeHeartbeatRequest.js";
-import {
-  freshAddressOptions,
-  FreshConnection,
-  SilentPeerError,
-  unaryCall,
-} from "../../net/protocol/grpc-client.js";
-import { wire } from "../../net/protocol/load.js";
-import { methodFacts, type MethodWith } from "../../net/protocol/methods.js";
-import { credentialsOf, type OutgoingSecurity } from "../../net/protocol/security.js";
+import { type HandlerRequest, methodFacts, type MethodWith } from "../../net/protocol/methods.js";
 import type { LeaderQueries } from "../../data-nodes/controller.js";
-import {
-  answerBytesMax,
-  heartbeatForwardMs,
-  heartbeatsForwardedMax,
-  leaderCallsMax,
-  leaderRetryMs,
-} from "../limits.js";
-import { forwardedMarker, requestIdField } from "../request-origin.js";
+import { leaderCallsMax, leaderRetryMs } from "../limits.js";
 import type { Reader } from "../read-policy.js";
-import { type Answer, type CallContext, fromStatus, type Handler, type Methods } from "./call.js";
-import { bytesOfLongRequest } from "./bounded-requests.js";
+import type { CallContext } from "./call-context.js";
 
 /**
  * The leader's placement data: lookup tables over the cluster state (`view`), the reports of data
@@ -67,12 +47,16 @@ export interface LeaderCall<Request, Response> extends ForwardedCall<Request, Re
 
 /** Transport for calls to the leader, which the simulation tests replace with their own. */
 export interface LeaderLink {
-  /** Waits until the deadline of the call at most. Rejects with the error of the gRPC client. */
+  /** Waits until the deadline of the call at most. Rejects with a MasterError. */
   ask<Request, Response>(
     address: string,
     question: ForwardedCall<Request, Response>,
   ): Promise<Response>;
   close(): void;
+}
+
+export interface HeartbeatForwarder {
+  forward(request: HandlerRequest<"NodeHeartbeat">, address: string): void;
 }
 
 interface LeaderCallsDeps {
@@ -112,7 +96,7 @@ export class LeaderCalls {
       if (leader.isSelf) {
         const leaderContext = await this.leader(context);
         if (leaderContext !== undefined) return call.serve(leaderContext);
-      } else if (isForwarded(context)) {
+      } else if (context.forwardedFor !== undefined) {
         // A call is forwarded at most once, because two members can each assume that the other one
         // leads.
         throw new MasterError("not_leader", "this master is not the leader: try again");
@@ -132,20 +116,19 @@ export class LeaderCalls {
    */
   async hereOrAtLeader<Request, Response>(
     call: Pick<LeaderCall<Request, Response>, "method" | "request" | "context">,
-    handle: () => Promise<Answer<Response>>,
-  ): Promise<Answer<Response | Buffer>> {
+    handle: () => Promise<Response>,
+  ): Promise<Response | Buffer> {
     try {
       return await handle();
     } catch (thrown) {
       // `falling_behind` means that nothing was proposed yet, so forwarding is safe.
       if (!(thrown instanceof MasterError) || thrown.code !== "falling_behind") throw thrown;
     }
-    const message = await this.run<Request, Response | Buffer>({
+    return this.run<Request, Response | Buffer>({
       ...call,
-      serve: async () => (await handle()).message,
+      serve: handle,
       decode: (bytes) => bytes,
     });
-    return { message };
   }
 
   /**
@@ -191,7 +174,7 @@ export class LeaderCalls {
       changeFacts.isElsewhere = true;
       return response;
     } catch (thrown) {
-      const error = fromStatus(thrown, address);
+      const error = MasterError.from(thrown);
       const isTransient = transientCodes.includes(error.code);
       const mayRepeat = unchangedCodes.includes(error.code) || isRepeatable(call.method);
       const isLate = isRetry && error.code === "deadline";
@@ -214,160 +197,7 @@ export class LeaderCalls {
   }
 }
 
-type MemberHandler<Deps> = (
-  request: never,
-  context: CallContext,
-  deps: Deps,
-) => Promise<Answer<unknown>>;
-
-/**
- * The member that receives a call runs its handler, unless it must forward the call: see
- * {@link LeaderCalls.hereOrAtLeader}.
- */
-export function memberMethods<
-  Deps extends { readonly leaderCalls: LeaderCalls },
-  Name extends MethodWith<{ runsOn: "member" }>,
->(handlers: Readonly<Record<Name, MemberHandler<Deps>>>, deps: Deps): Methods {
-  const all = Object.entries(handlers) as [Name, MemberHandler<Deps>][];
-  const bound = all.map(([method, handler]) => {
-    const run: Handler<never, unknown> = (request, context) =>
-      deps.leaderCalls.hereOrAtLeader({ method, request, context }, () =>
-        handler(request, context, deps),
-      );
-    return [method, run] as const;
-  });
-  return Object.fromEntries(bound);
-}
-
 function isRepeatable(method: LeaderMethod): boolean {
   const { retry } = methodFacts[method];
   return retry === "always" || retry === "by-master";
-}
-
-function isForwarded(context: CallContext): boolean {
-  return context.metadata.get(forwardedMarker).length > 0;
-}
-
-const methods = { ...wire.MasterService.service, ...wire.AllocationAdmin.service };
-
-export class GrpcLeaderLink implements LeaderLink {
-  readonly #clock: Clock;
-  readonly #connection: LeaderConnection;
-
-  constructor(clock: Clock, security: OutgoingSecurity | undefined) {
-    this.#clock = clock;
-    this.#connection = new LeaderConnection(security);
-  }
-
-  async ask<Request, Response>(
-    address: string,
-    { method, request, context, decode }: ForwardedCall<Request, Response>,
-  ): Promise<Response> {
-    const definition = methods[method] as unknown as MethodDefinition<Request, Response>;
-    const metadata = new Metadata();
-    metadata.set(forwardedMarker, context.origin.replace(/[^ -~]/g, "?"));
-    if (context.requestId !== "") metadata.set(requestIdField, context.requestId);
-    const leftMs = Math.max(0, context.deadlineMs - this.#clock.monotonicMs());
-    const deadline = this.#clock.wallMs() + leftMs;
-    const { signal } = context;
-    const encoding = {
-      ...definition,
-      requestSerialize: (one: Request) =>
-        bytesOfLongRequest(one) ?? definition.requestSerialize(one),
-      responseDeserialize: decode ?? definition.responseDeserialize,
-    };
-    const send = (client: LeaderClient): Promise<Response> =>
-      unaryCall(client, encoding, { request, deadline, signal, metadata });
-    try {
-      return await this.#connection.to(address).call(leftMs, send);
-    } catch (thrown) {
-      if (!(thrown instanceof SilentPeerError)) throw thrown;
-      // Nothing was sent, so the call can be repeated.
-      throw new MasterError("no_leader", thrown.message);
-    }
-  }
-
-  close(): void {
-    this.#connection.close();
-  }
-}
-
-type LeaderClient = InstanceType<typeof wire.MasterService>;
-
-/** Connects lazily, to one master at a time. */
-export class LeaderConnection {
-  readonly #security: OutgoingSecurity | undefined;
-  #connection: FreshConnection<LeaderClient> | undefined;
-  #address = "";
-
-  constructor(security: OutgoingSecurity | undefined) {
-    this.#security = security;
-  }
-
-  to(address: string): FreshConnection<LeaderClient> {
-    if (this.#connection !== undefined && this.#address === address) return this.#connection;
-    this.close();
-    this.#address = address;
-    this.#connection = new FreshConnection(address, () => clientOf(address, this.#security));
-    return this.#connection;
-  }
-
-  close(): void {
-    this.#connection?.close();
-    this.#connection = undefined;
-    this.#address = "";
-  }
-}
-
-function clientOf(address: string, security: OutgoingSecurity | undefined): LeaderClient {
-  return new wire.MasterService(address, credentialsOf(security), {
-    ...freshAddressOptions,
-    "grpc.use_local_subchannel_pool": 1,
-    "grpc.enable_channelz": 0,
-    "grpc.enable_retries": 0,
-    "grpc.enable_http_proxy": 0,
-    "grpc.service_config_disable_resolution": 1,
-    "grpc.max_receive_message_length": answerBytesMax,
-    "grpc.initial_reconnect_backoff_ms": 100,
-    "grpc.max_reconnect_backoff_ms": 2_000,
-  });
-}
-
-/**
- * Forwards heartbeats to the leader, which monitors the data nodes. Heartbeats that cannot be sent
- * immediately are dropped: the next one follows soon, and the leader also probes the nodes.
- */
-export class HeartbeatForwarder {
-  readonly #clock: Clock;
-  readonly #connection: LeaderConnection;
-  #pendingCount = 0;
-
-  constructor(clock: Clock, security: OutgoingSecurity | undefined) {
-    this.#clock = clock;
-    this.#connection = new LeaderConnection(security);
-  }
-
-  forward(request: NodeHeartbeatRequest__Output, address: string): void {
-    if (address === "" || this.#pendingCount >= heartbeatsForwardedMax) return;
-    const metadata = new Metadata();
-    // The marker keeps the receiver from forwarding the heartbeat again if it is not the leader.
-    metadata.set(forwardedMarker, "1");
-    this.#pendingCount += 1;
-    const deadline = this.#clock.wallMs() + heartbeatForwardMs;
-    const send = (client: LeaderClient): Promise<void> =>
-      new Promise((resolve, reject) => {
-        client.NodeHeartbeat(request, metadata, { deadline }, (error) => {
-          if (error === null) resolve();
-          else reject(error);
-        });
-      });
-    const done = (): void => {
-      this.#pendingCount -= 1;
-    };
-    this.#connection.to(address).call(heartbeatForwardMs, send).then(done, done);
-  }
-
-  close(): void {
-    this.#connection.close();
-  }
 }

@@ -21,9 +21,8 @@ import {
 } from "../../state/model.js";
 import { addressOf } from "../../state/node-attributes.js";
 import type { DataNode } from "../../net/protocol/gen/quidditch/master/DataNode.js";
-import type { ListDataNodesRequest__Output } from "../../net/protocol/gen/quidditch/master/ListDataNodesRequest.js";
-import type { ListDataNodesResponse } from "../../net/protocol/gen/quidditch/master/ListDataNodesResponse.js";
 import { wire } from "../../net/protocol/load.js";
+import type { HandlerRequest, HandlerResponse, ResponseOf } from "../../net/protocol/methods.js";
 import {
   dataNodesPerPageCount,
   indexNamesPerRequestMax,
@@ -43,26 +42,18 @@ import {
 } from "./convert.js";
 import { encodedParts } from "./encoded-records.js";
 import type { AtLeader } from "./leader-calls.js";
-import type { ListShardFiguresRequest__Output } from "../../net/protocol/gen/quidditch/master/ListShardFiguresRequest.js";
-import type { ListShardFiguresResponse__Output as ListShardFiguresResponse } from "../../net/protocol/gen/quidditch/master/ListShardFiguresResponse.js";
 import type { IndexFigures__Output as IndexFigures } from "../../net/protocol/gen/quidditch/master/IndexFigures.js";
-import type { ListRecoveriesRequest__Output } from "../../net/protocol/gen/quidditch/master/ListRecoveriesRequest.js";
-import type { ListRecoveriesResponse__Output as ListRecoveriesResponse } from "../../net/protocol/gen/quidditch/master/ListRecoveriesResponse.js";
 import type { Recovery__Output as Recovery } from "../../net/protocol/gen/quidditch/master/Recovery.js";
 import { indexHealth } from "../../state/health.js";
 import type { IndexSummary } from "../../net/protocol/gen/quidditch/master/IndexSummary.js";
-import type { ListIndicesRequest__Output } from "../../net/protocol/gen/quidditch/master/ListIndicesRequest.js";
-import type { ListIndicesResponse } from "../../net/protocol/gen/quidditch/master/ListIndicesResponse.js";
-import type { CallContext } from "./call.js";
+import type { CallContext } from "./call-context.js";
 import { writeOptions } from "./indices.js";
 import { clusterSettingsAgainst, isEmptying } from "../../placement/rules/node-selection.js";
 import { movesOfShard, movesSince } from "../../placement/explain/history.js";
-import type { ListMovesRequest__Output } from "../../net/protocol/gen/quidditch/master/ListMovesRequest.js";
-import type { ListMovesResponse } from "../../net/protocol/gen/quidditch/master/ListMovesResponse.js";
 import type { MoveEntry } from "../../net/protocol/gen/quidditch/master/MoveEntry.js";
 
 export function listDataNodes(
-  request: ListDataNodesRequest__Output,
+  request: HandlerRequest<"ListDataNodes">,
   { leader: { view } }: AtLeader,
   { leaderQueries, clock }: Pick<AllocationDeps, "leaderQueries" | "clock">,
 ): Promise<Buffer> {
@@ -77,14 +68,14 @@ export function listDataNodes(
   const rest = sortedBy(view.dataNodes, (node) => node.nodeId).filter((one) => one.nodeId > after);
   const page = rest.slice(0, pageSize);
   const last = page.at(-1);
-  const summary: ListDataNodesResponse = {
+  const summary: HandlerResponse<"ListDataNodes"> = {
     next_page_token: rest.length > page.length && last !== undefined ? last.nodeId : "",
     cluster_version: view.state.version,
     versions: Object.fromEntries(leaderQueries.versionCounts()),
     stopped_nodes: rest.length > page.length ? [] : stoppedNodes(view),
     removed_node_ids: rest.length > page.length ? [] : removedNodeIds(view),
   };
-  function* parts(): Generator<ListDataNodesResponse, undefined> {
+  function* parts(): Generator<HandlerResponse<"ListDataNodes">, undefined> {
     const means = meanWorkloads(
       view.dataNodes.filter((node) => !mustBeEmpty(node, view)),
       leaderQueries,
@@ -226,10 +217,10 @@ function wholeMs(ms: number): number {
  * sorted by index name. Pages are small enough to be encoded without yielding to the event loop.
  */
 export function listShardFigures(
-  { page_token: after }: ListShardFiguresRequest__Output,
+  { page_token: after }: HandlerRequest<"ListShardFigures">,
   { leader }: Pick<AtLeader, "leader">,
   { nodeReports }: Pick<AllocationDeps, "nodeReports">,
-): ListShardFiguresResponse {
+): ResponseOf<"ListShardFigures"> {
   const names = leader.view.state.indices.sortedKeys().filter((name) => name > after);
   const indices: IndexFigures[] = [];
   let readCount = 0;
@@ -256,7 +247,7 @@ function toFigures(indexName: string, reports: readonly ShardFigures[]): IndexFi
 
 function upcomingMoves(
   leaderQueries: AllocationDeps["leaderQueries"],
-): ListRecoveriesResponse["upcoming"] {
+): ResponseOf<"ListRecoveries">["upcoming"] {
   const outlook = leaderQueries.movesOutlook();
   if (outlook === undefined) return { unplanned_version: 0, index_names: [] };
   const { unplannedVersion, indexNames } = outlook;
@@ -267,10 +258,10 @@ function upcomingMoves(
 }
 
 export function listRecoveries(
-  request: ListRecoveriesRequest__Output,
+  request: HandlerRequest<"ListRecoveries">,
   { leader: { view, leaderStats } }: AtLeader,
   { leaderQueries }: Pick<AllocationDeps, "leaderQueries">,
-): ListRecoveriesResponse {
+): ResponseOf<"ListRecoveries"> {
   const countMax = pageSizeOf(request.page_size, recoveriesListedCount);
   const totals = { recoveries_count: view.recoveries, cluster_version: view.state.version };
   if (request.only_upcoming)
@@ -321,7 +312,7 @@ function incomingCopies(keys: ReadonlySet<string>, nodeId: string, view: Cluster
 const encodeIndices = wire.AllocationAdmin.service.ListIndices.responseSerialize;
 
 export async function listIndices(
-  request: ListIndicesRequest__Output,
+  request: HandlerRequest<"ListIndices">,
   context: CallContext,
   deps: Pick<AllocationDeps, "reader" | "clock">,
 ): Promise<Buffer> {
@@ -347,7 +338,7 @@ function* indexParts(
   names: readonly string[],
   next: string,
   { indices, version }: ClusterState,
-): Generator<ListIndicesResponse, undefined> {
+): Generator<HandlerResponse<"ListIndices">, undefined> {
   for (const name of names) {
     const index = indices.get(name);
     if (index !== undefined) yield { indices: [toSummary(index)] };
@@ -376,7 +367,7 @@ const encodeMoves = wire.AllocationAdmin.service.ListMoves.responseSerialize;
 
 /** Returns the history of moves of one shard, or of all shards, since a cluster state version. */
 export async function listMoves(
-  request: ListMovesRequest__Output,
+  request: HandlerRequest<"ListMoves">,
   context: CallContext,
   { reader, clock }: Pick<AllocationDeps, "reader" | "clock">,
 ): Promise<Buffer> {
@@ -403,8 +394,8 @@ export async function listMoves(
 
 function* moveParts(
   moves: readonly MoveRecord[],
-  summary: ListMovesResponse,
-): Generator<ListMovesResponse, undefined> {
+  summary: HandlerResponse<"ListMoves">,
+): Generator<HandlerResponse<"ListMoves">, undefined> {
   for (const move of moves) yield { moves: [toEntry(move)] };
   yield summary;
   return undefined;

@@ -5,39 +5,35 @@
  */
 import type { MethodDefinition } from "@grpc/proto-loader";
 
-import { wire } from "../../net/protocol/load.js";
-import type { MethodWith } from "../../net/protocol/methods.js";
+import {
+  type HandlerRequest,
+  methodDefinitions,
+  type ResponseOf,
+} from "../../net/protocol/methods.js";
 import type { AllocationDeps } from "./allocation-deps.js";
-import { allocationMethods } from "./allocation-service.js";
-import type { CallContext, Methods } from "./call.js";
-import { indexMethods } from "./master-service.js";
-
-type Definitions = typeof wire.MasterService.service & typeof wire.AllocationAdmin.service;
-const definitions: Definitions = { ...wire.MasterService.service, ...wire.AllocationAdmin.service };
-
-type LocalMethod = MethodWith<{ isLocal: true }>;
-
-type RequestOf<M extends LocalMethod> = ReturnType<Definitions[M]["requestDeserialize"]>;
-type ResponseOf<M extends LocalMethod> = ReturnType<Definitions[M]["responseDeserialize"]>;
+import type { CallContext } from "./call-context.js";
+import { bindHandler, type LocalMethod } from "./handlers.js";
 
 export class LocalApi {
-  readonly #methods: Methods;
+  readonly #deps: AllocationDeps;
 
   constructor(deps: AllocationDeps) {
-    this.#methods = { ...indexMethods(deps), ...allocationMethods(deps) };
+    this.#deps = deps;
   }
 
   /** Omitted fields of the request have their default values. @throws MasterError */
   async call<M extends LocalMethod>(
     method: M,
-    request: Partial<RequestOf<M>>,
+    request: Partial<HandlerRequest<M>>,
     context: CallContext,
   ): Promise<ResponseOf<M>> {
-    const definition = definitions[method] as unknown as MethodDefinition<object, ResponseOf<M>>;
+    const definition = methodDefinitions[method] as unknown as MethodDefinition<
+      object,
+      ResponseOf<M>
+    >;
     const defaults = definition.requestDeserialize(Buffer.alloc(0));
-    const handle = this.#methods[method];
-    const response = await handle?.({ ...defaults, ...request } as never, context);
-    const message = response?.message as ResponseOf<M> | Buffer;
+    const handle = bindHandler<LocalMethod>(method, this.#deps);
+    const message = (await handle({ ...defaults, ...request }, context)) as ResponseOf<M> | Buffer;
     return Buffer.isBuffer(message) ? definition.responseDeserialize(message) : message;
   }
 }

@@ -1,9 +1,7 @@
 /**
- * Handlers of SetNodeIntent, ClearNodeIntent, ListNodeIntents and WatchDrain. An intent is an
- * operator's order to drain, replace, restart or exclude a data node.
+ * Handlers of SetNodeIntent, ClearNodeIntent and ListNodeIntents. An intent is an operator's order
+ * to drain, replace, restart or exclude a data node.
  */
-import { Metadata, type ServerWritableStream } from "@grpc/grpc-js";
-
 import { limits } from "../../placement/limits.js";
 import { isEmptying } from "../../placement/rules/node-selection.js";
 import {
@@ -11,54 +9,30 @@ import {
   type LeavingCopy,
   checkDrainInSteps,
 } from "../../placement/explain/drain-progress.js";
-import { type ErrorCode, errorTable, MasterError } from "../../base/errors.js";
+import { MasterError } from "../../base/errors.js";
 import { sortedBy } from "../../base/sorted.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
 import type { NodeIntentSet } from "../../state/commands/node-intents.js";
 import { type ClusterState, intentKey, type NodeIntent } from "../../state/model.js";
-import type { ClearNodeIntentRequest__Output } from "../../net/protocol/gen/quidditch/master/ClearNodeIntentRequest.js";
-import type { ClearNodeIntentResponse } from "../../net/protocol/gen/quidditch/master/ClearNodeIntentResponse.js";
 import type { DrainProgress__Output as DrainProgress } from "../../net/protocol/gen/quidditch/master/DrainProgress.js";
 import type { LeavingCopy__Output as LeavingCopyMessage } from "../../net/protocol/gen/quidditch/master/LeavingCopy.js";
-import type { ListNodeIntentsRequest__Output } from "../../net/protocol/gen/quidditch/master/ListNodeIntentsRequest.js";
-import type { ListNodeIntentsResponse__Output as ListNodeIntentsResponse } from "../../net/protocol/gen/quidditch/master/ListNodeIntentsResponse.js";
 import type { NodeIntentStatus__Output as NodeIntentStatus } from "../../net/protocol/gen/quidditch/master/NodeIntentStatus.js";
-import type { SetNodeIntentRequest__Output } from "../../net/protocol/gen/quidditch/master/SetNodeIntentRequest.js";
-import type { SetNodeIntentResponse } from "../../net/protocol/gen/quidditch/master/SetNodeIntentResponse.js";
-import {
-  drainWatchCallMs,
-  drainWatchesMax,
-  drainWatchIntervalMs,
-  drainWatchSilenceMs,
-  intentsWithProgressMax,
-} from "../limits.js";
+import type { HandlerRequest, HandlerResponse, ResponseOf } from "../../net/protocol/methods.js";
+import { intentsWithProgressMax } from "../limits.js";
 import { intentKindOf, toAdvice, toDecision, toIntent } from "./allocation-convert.js";
 import type { AllocationDeps } from "./allocation-deps.js";
-import {
-  admitStream,
-  type CallContext,
-  contextOf,
-  type Gate,
-  statusName,
-  toMasterError,
-  toStatus,
-  withLimits,
-} from "./call.js";
+import type { CallContext } from "./call-context.js";
 import { writeOptions } from "./indices.js";
 import type { AtLeader, LeaderContext } from "./leader-calls.js";
 import { requireCount, requireText } from "./convert.js";
 import { Slicer } from "./slicer.js";
-import type { CancelSignal } from "../../base/cancel-signal.js";
-import { pause } from "../../host/pause.js";
-import type { WatchDrainRequest__Output } from "../../net/protocol/gen/quidditch/master/WatchDrainRequest.js";
-import type { WatchDrainResponse } from "../../net/protocol/gen/quidditch/master/WatchDrainResponse.js";
 
 /** Runs on the leader, because the expiry of the intent is computed from the leader's clock. */
 export async function setNodeIntent(
-  request: SetNodeIntentRequest__Output,
+  request: HandlerRequest<"SetNodeIntent">,
   { context }: AtLeader,
   deps: AllocationDeps,
-): Promise<SetNodeIntentResponse> {
+): Promise<HandlerResponse<"SetNodeIntent">> {
   const command = toCommand(request, deps.controlPlane.nowMs());
   const { version } = await (request.replaces_reason === undefined
     ? deps.writer.write(command, writeOptions(context))
@@ -107,10 +81,10 @@ function writeIfNoConflict(
 }
 
 export async function clearNodeIntent(
-  request: ClearNodeIntentRequest__Output,
+  request: HandlerRequest<"ClearNodeIntent">,
   context: CallContext,
   deps: AllocationDeps,
-): Promise<ClearNodeIntentResponse> {
+): Promise<HandlerResponse<"ClearNodeIntent">> {
   const nodeId = requireText(request.node_id, "node_id");
   const kind = intentKindOf(request.kind);
   const { state } = await deps.reader.read("linearizable", writeOptions(context));
@@ -129,10 +103,10 @@ export async function clearNodeIntent(
 }
 
 export async function listNodeIntents(
-  request: ListNodeIntentsRequest__Output,
+  request: HandlerRequest<"ListNodeIntents">,
   { leader }: Pick<AtLeader, "leader">,
   deps: Pick<AllocationDeps, "clock" | "controlPlane" | "progress">,
-): Promise<ListNodeIntentsResponse> {
+): Promise<ResponseOf<"ListNodeIntents">> {
   const { state } = leader.view;
   const nodeId = request.node_id;
   const listed = nodeId === "" ? [...state.intents.values()] : intentsOf(state, nodeId);
@@ -161,7 +135,7 @@ function intentsOf(state: ClusterState, nodeId: string): NodeIntent[] {
   return [...state.intents.values()].filter((intent) => intent.nodeId === nodeId);
 }
 
-function toCommand(request: SetNodeIntentRequest__Output, nowMs: number): NodeIntentSet {
+function toCommand(request: HandlerRequest<"SetNodeIntent">, nowMs: number): NodeIntentSet {
   const intent = intentKindOf(request.kind);
   if (intent === undefined) {
     throw new MasterError(
@@ -252,163 +226,4 @@ function toLeaving(copy: LeavingCopy): LeavingCopyMessage {
     bytes: copy.bytes,
     other_copies_count: copy.otherCopies,
   };
-}
-
-export type DrainCall = ServerWritableStream<WatchDrainRequest__Output, WatchDrainResponse>;
-
-const method = "WatchDrain";
-
-/** Errors during a change of the leader, after which the next poll can succeed. */
-const transientCodes: readonly ErrorCode[] = ["no_leader", "not_leader", "deadline", "leader_lost"];
-
-/**
- * Polls the leader for the progress of drains, and sends changes to the client. The end of a watch
- * does not affect the drain.
- */
-export class DrainWatches {
-  readonly #deps: AllocationDeps;
-  readonly #gate: Gate;
-  readonly #cancellers = new Set<() => void>();
-
-  constructor(deps: AllocationDeps, gate: Gate) {
-    this.#deps = deps;
-    this.#gate = gate;
-  }
-
-  serve(call: DrainCall): void {
-    const { clock, metrics, controlPlane } = this.#deps;
-    const startedMs = clock.monotonicMs();
-    const context = contextOf(call, this.#deps);
-    this.#gate.endOnTokenExpiry?.(call, context);
-    const done = (status: number): void => {
-      const seconds = (clock.monotonicMs() - startedMs) / 1000;
-      metrics.grpcCall({ method, status: statusName(status), seconds });
-    };
-    // Without a listener, a broken connection would end the process.
-    call.on("error", () => undefined);
-    this.#run(call, context).then(
-      () => {
-        done(0);
-        call.end();
-      },
-      (thrown: unknown) => {
-        const error = toMasterError({ method, thrown, deps: this.#deps, context });
-        done(errorTable[error.code].grpc);
-        call.emit("error", toStatus(error, controlPlane.leader().grpcAddress, context.requestId));
-      },
-    );
-  }
-
-  /** Ends all watches when this member stops, so that clients resume them on another member. */
-  endAll(): void {
-    for (const end of [...this.#cancellers]) end();
-  }
-
-  async #run(call: DrainCall, context: CallContext): Promise<void> {
-    admitStream(call, this.#gate);
-    const nodeId = requireText(call.request.node_id, "node_id");
-    if (this.#cancellers.size >= drainWatchesMax) {
-      const text = `this master watches ${String(drainWatchesMax)} drains, the maximum: use another master`;
-      throw new MasterError("overloaded", text);
-    }
-    const aborter = new AbortController();
-    const end = (): void => {
-      aborter.abort("the watch has ended");
-    };
-    context.signal.addEventListener("abort", end, { once: true });
-    this.#cancellers.add(end);
-    try {
-      call.sendMetadata(new Metadata());
-      await this.#pollAndSend(nodeId, call, withLimits(context, { signal: aborter.signal }));
-    } finally {
-      this.#cancellers.delete(end);
-      context.signal.removeEventListener("abort", end);
-    }
-    if (this.#gate.stopping) {
-      throw new MasterError("leader_lost", "this member is stopping: use another one");
-    }
-  }
-
-  async #pollAndSend(nodeId: string, call: DrainCall, context: CallContext): Promise<void> {
-    const { clock } = this.#deps;
-    let sentMs = -Infinity;
-    let sentText = "";
-    let isFirst = true;
-    while (!context.signal.aborted) {
-      const event = await this.#pollEvent(nodeId, context, isFirst);
-      if (event === undefined) return;
-      if (event.event !== "EVENT_NO_ANSWER") isFirst = false;
-      const text = JSON.stringify(event);
-      const isDue = clock.monotonicMs() - sentMs >= drainWatchSilenceMs;
-      if (text !== sentText || isDue) {
-        await write(call, event, context.signal);
-        sentMs = clock.monotonicMs();
-        sentText = text;
-      }
-      if (event.event === "EVENT_EMPTY" || event.event === "EVENT_ENDED") return;
-      await pause(clock, drainWatchIntervalMs, context.signal);
-    }
-  }
-
-  /**
-   * If the node is not being drained, throws `wrong_state` for the leader's first answer
-   * (`isFirst`), and returns EVENT_ENDED for a later answer.
-   */
-  async #pollEvent(
-    nodeId: string,
-    context: CallContext,
-    isFirst: boolean,
-  ): Promise<WatchDrainResponse | undefined> {
-    try {
-      const status = await this.#fetchStatus(nodeId, context);
-      if (status === undefined && isFirst) {
-        const text = `node ${nodeId} is not being drained: call SetNodeIntent first`;
-        throw new MasterError("wrong_state", text, { nodeId });
-      }
-      return eventOf(nodeId, status?.progress ?? undefined);
-    } catch (thrown) {
-      if (context.signal.aborted) return undefined;
-      if (!(thrown instanceof MasterError) || !transientCodes.includes(thrown.code)) throw thrown;
-      return { event: "EVENT_NO_ANSWER", text: thrown.message };
-    }
-  }
-
-  async #fetchStatus(nodeId: string, context: CallContext): Promise<NodeIntentStatus | undefined> {
-    const { clock, leaderCalls } = this.#deps;
-    const request = { node_id: nodeId };
-    const deadlineMs = clock.monotonicMs() + drainWatchCallMs;
-    const answer: ListNodeIntentsResponse = await leaderCalls.run({
-      method: "ListNodeIntents",
-      request,
-      context: withLimits(context, { deadlineMs }),
-      serve: (leader) => listNodeIntents(request, { leader }, this.#deps),
-    });
-    return answer.intents.find((one) => Boolean(one.progress));
-  }
-}
-
-function eventOf(nodeId: string, progress: DrainProgress | undefined): WatchDrainResponse {
-  if (progress === undefined) {
-    return { event: "EVENT_ENDED", text: `node ${nodeId} is no longer being drained` };
-  }
-  if (!progress.is_empty) return { event: "EVENT_PROGRESS", progress };
-  return { event: "EVENT_EMPTY", progress, text: `node ${nodeId} holds no copies` };
-}
-
-async function write(
-  call: DrainCall,
-  event: WatchDrainResponse,
-  signal: CancelSignal,
-): Promise<void> {
-  if (call.write(event)) return;
-  await new Promise<void>((resolve) => {
-    const wake = (): void => {
-      call.off("drain", wake);
-      signal.removeEventListener("abort", wake);
-      resolve();
-    };
-    call.on("drain", wake);
-    signal.addEventListener("abort", wake, { once: true });
-    if (signal.aborted) wake();
-  });
 }

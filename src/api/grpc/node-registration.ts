@@ -13,16 +13,10 @@ import { engineKindField } from "../../state/engine-kind.js";
 import type { ClusterState, NodeRecord } from "../../state/model.js";
 import { requireValid } from "../../state/commands.js";
 import { isEnabled, upgradeNeeded, type Feature } from "../../state/versions.js";
-import type { NodeHeartbeatRequest__Output } from "../../net/protocol/gen/quidditch/master/NodeHeartbeatRequest.js";
-import type { NodeHeartbeatResponse } from "../../net/protocol/gen/quidditch/master/NodeHeartbeatResponse.js";
-import type { RegisterNodeRequest__Output } from "../../net/protocol/gen/quidditch/master/RegisterNodeRequest.js";
-import type { RegisterNodeResponse } from "../../net/protocol/gen/quidditch/master/RegisterNodeResponse.js";
-import type { UnregisterNodeRequest__Output } from "../../net/protocol/gen/quidditch/master/UnregisterNodeRequest.js";
-import type { UnregisterNodeResponse } from "../../net/protocol/gen/quidditch/master/UnregisterNodeResponse.js";
+import type { HandlerRequest, HandlerResponse } from "../../net/protocol/methods.js";
 import { callBudgetDefaultMs, heartbeatForwardMs, registerRetryMs } from "../limits.js";
 import { errorForClient } from "../retirement.js";
-import { forwardedMarker } from "../request-origin.js";
-import { type Answer, type CallContext, withLimits } from "./call.js";
+import { type CallContext, withLimits } from "./call-context.js";
 import type { HeartbeatForwarder, LeaderCalls } from "./leader-calls.js";
 import { type WriteDeps, writeOptions } from "./indices.js";
 import {
@@ -38,7 +32,7 @@ import {
 import { pause } from "../../host/pause.js";
 
 export interface NodeDeps extends WriteDeps {
-  readonly forwarder: Pick<HeartbeatForwarder, "forward">;
+  readonly forwarder: HeartbeatForwarder;
   readonly leaderCalls: LeaderCalls;
   readonly lateCapabilities: LateCapabilities;
   readonly advertiseHost: string;
@@ -46,15 +40,15 @@ export interface NodeDeps extends WriteDeps {
 
 function plainTextField({
   acceptsPlainText,
-}: NodeDeps): Pick<NodeHeartbeatResponse, "accepts_plain_text"> {
+}: NodeDeps): Pick<HandlerResponse<"NodeHeartbeat">, "accepts_plain_text"> {
   return acceptsPlainText === undefined ? {} : { accepts_plain_text: acceptsPlainText };
 }
 
 export async function registerNode(
-  request: RegisterNodeRequest__Output,
+  request: HandlerRequest<"RegisterNode">,
   context: CallContext,
   deps: NodeDeps,
-): Promise<Answer<RegisterNodeResponse | Buffer>> {
+): Promise<HandlerResponse<"RegisterNode"> | Buffer> {
   const { peerHost: host } = context;
   const { node_id: nodeId } = request;
   try {
@@ -73,10 +67,10 @@ export async function registerNode(
 const permanentCodes: readonly ErrorCode[] = ["wrong_state", "invalid_argument"];
 
 async function tryToRegister(
-  request: RegisterNodeRequest__Output,
+  request: HandlerRequest<"RegisterNode">,
   context: CallContext,
   deps: NodeDeps,
-): Promise<Answer<RegisterNodeResponse | Buffer>> {
+): Promise<HandlerResponse<"RegisterNode"> | Buffer> {
   const command = toRegister(request, context, deps);
   requireValid(command);
   requireUsable(request, command);
@@ -99,7 +93,7 @@ async function tryToRegister(
     const call = { method: "RegisterNode", request: resolved, context: attempt } as const;
     return deps.leaderCalls.hereOrAtLeader(call, async () => {
       const message = await register(command, attempt, deps);
-      return { message: { ...message, warnings: warningsFor(request, deps) } };
+      return { ...message, warnings: warningsFor(request, deps) };
     });
   });
   const { nodeId, processUuid, capabilities } = command;
@@ -111,7 +105,7 @@ async function tryToRegister(
  * Rejects a missing node type or a malformed address. The state machine would accept both, and old
  * data nodes would not notice their mistake.
  */
-function requireUsable(request: RegisterNodeRequest__Output, { bindAddr }: NodeRegister): void {
+function requireUsable(request: HandlerRequest<"RegisterNode">, { bindAddr }: NodeRegister): void {
   if (request.node_type === "NODE_TYPE_UNKNOWN") {
     const text = "node_type is required; a node that holds shards is NODE_TYPE_DATA";
     throw new MasterError("invalid_argument", text, { field: "node_type" });
@@ -135,7 +129,7 @@ function requireTlsSupport({ capabilities }: NodeRegister, { controlPlane }: Nod
   if (why !== undefined) throw new MasterError("wrong_state", why.message, why.details);
 }
 
-function warningsFor(request: RegisterNodeRequest__Output, { log }: NodeDeps): string[] {
+function warningsFor(request: HandlerRequest<"RegisterNode">, { log }: NodeDeps): string[] {
   const warnings = unknownCapabilities(request.capabilities).map(
     (name) =>
       `capability [${name}] is unknown to this master and has no effect; ` +
@@ -151,7 +145,7 @@ async function register(
   command: NodeRegister,
   context: CallContext,
   deps: NodeDeps,
-): Promise<RegisterNodeResponse> {
+): Promise<HandlerResponse<"RegisterNode">> {
   const { origin, signal, callerDeadlineMs: deadlineMs, changeFacts } = context;
   const options = { origin, deadlineMs, signal, changeFacts };
   const { version } = await deps.writer.write(
@@ -204,16 +198,16 @@ function isDecodable(state: Pick<ClusterState, "featureVersion">, capability: st
  * unknown node is not an error.
  */
 export async function unregisterNode(
-  request: UnregisterNodeRequest__Output,
+  request: HandlerRequest<"UnregisterNode">,
   context: CallContext,
   deps: NodeDeps,
-): Promise<Answer<UnregisterNodeResponse>> {
+): Promise<HandlerResponse<"UnregisterNode">> {
   const nodeId = requireText(request.node_id, "node_id");
   const { process_uuid: processUuid = "" } = request;
   const process = processUuid === "" ? {} : { processUuid };
   await deps.writer.write({ kind: "node.unregister", nodeId, ...process }, writeOptions(context));
   deps.lateCapabilities.unregistered(nodeId);
-  return { message: { acknowledged: true } };
+  return { acknowledged: true };
 }
 
 /**
@@ -221,13 +215,13 @@ export async function unregisterNode(
  * state.
  */
 export async function nodeHeartbeat(
-  request: NodeHeartbeatRequest__Output,
+  request: HandlerRequest<"NodeHeartbeat">,
   context: CallContext,
   deps: NodeDeps,
-): Promise<Answer<NodeHeartbeatResponse>> {
+): Promise<HandlerResponse<"NodeHeartbeat">> {
   const nodeId = requireText(request.node_id, "node_id");
   const leader = deps.controlPlane.leader();
-  if (!leader.isSelf && context.metadata.get(forwardedMarker).length === 0) {
+  if (!leader.isSelf && context.forwardedFor === undefined) {
     deps.forwarder.forward(request, leader.grpcAddress);
   }
   const state = await stateForHeartbeat(request, context, deps);
@@ -238,18 +232,16 @@ export async function nodeHeartbeat(
     deps.nodeReports.heartbeat(nodeId, toStats(request.stats));
   }
   return {
-    message: {
-      // False makes the node register again.
-      acknowledged: registered && !deps.lateCapabilities.takeDue(known, state),
-      cluster_version: state.version,
-      cluster_uuid: state.clusterUuid,
-      ...plainTextField(deps),
-    },
+    // False makes the node register again.
+    acknowledged: registered && !deps.lateCapabilities.takeDue(known, state),
+    cluster_version: state.version,
+    cluster_uuid: state.clusterUuid,
+    ...plainTextField(deps),
   };
 }
 
 function toRegister(
-  request: RegisterNodeRequest__Output,
+  request: HandlerRequest<"RegisterNode">,
   context: CallContext,
   deps: NodeDeps,
 ): NodeRegister {
@@ -307,7 +299,7 @@ function isTransient(thrown: unknown): boolean {
  */
 function requireRegisteredProcess(
   known: NodeRecord | undefined,
-  request: NodeHeartbeatRequest__Output,
+  request: HandlerRequest<"NodeHeartbeat">,
 ): void {
   if (known === undefined || isSameProcess(known, request)) return;
   const { node_id: nodeId } = request;
@@ -320,7 +312,7 @@ function requireRegisteredProcess(
 
 function isSameProcess(
   known: NodeRecord,
-  { process_uuid: uuid = "" }: NodeHeartbeatRequest__Output,
+  { process_uuid: uuid = "" }: HandlerRequest<"NodeHeartbeat">,
 ): boolean {
   return uuid === "" || known.processUuid === uuid;
 }
@@ -334,7 +326,7 @@ function isSameProcess(
  *   false` instead would make the node register again.
  */
 async function stateForHeartbeat(
-  request: NodeHeartbeatRequest__Output,
+  request: HandlerRequest<"NodeHeartbeat">,
   context: CallContext,
   deps: NodeDeps,
 ): Promise<{

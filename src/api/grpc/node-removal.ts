@@ -4,22 +4,21 @@ import type { Command } from "../../state/commands.js";
 import type { ClusterState, NodeRecord } from "../../state/model.js";
 import { isEnabled } from "../../state/versions.js";
 import type { ClusterView } from "../../placement/view/cluster-view.js";
+import type { HandlerRequest, HandlerResponse } from "../../net/protocol/methods.js";
 import { requireText } from "./convert.js";
 import { writeOptions } from "./indices.js";
 import type { AtLeader } from "./leader-calls.js";
 import type { AllocationDeps } from "./allocation-deps.js";
-import type { RemoveNodeResponse } from "../../net/protocol/gen/quidditch/master/RemoveNodeResponse.js";
-import type { RemoveNodeRequest__Output } from "../../net/protocol/gen/quidditch/master/RemoveNodeRequest.js";
 import { type LastCopy, lostWithout } from "../../placement/explain/last-copies.js";
 
 const namedShardsMax = 10;
 
 /** Removes a lost or stopped node, unless it responds or has the last in-sync copy of a shard. */
 export async function removeNode(
-  request: RemoveNodeRequest__Output,
+  request: HandlerRequest<"RemoveNode">,
   { context, leader }: AtLeader,
   deps: AllocationDeps,
-): Promise<RemoveNodeResponse> {
+): Promise<HandlerResponse<"RemoveNode">> {
   const nodeId = requireText(request.node_id, "node_id");
   const { state } = leader.view;
   const node = state.nodes.get(nodeId);

@@ -16,19 +16,16 @@ import { textProblem } from "../../state/validation.js";
 import type { ItemResult } from "../../state/outcome.js";
 import { type ClusterState, intentKey } from "../../state/model.js";
 import type { AllocationPlan } from "../../net/protocol/gen/quidditch/master/AllocationPlan.js";
-import type { ApplyPlanRequest__Output } from "../../net/protocol/gen/quidditch/master/ApplyPlanRequest.js";
-import type { ApplyPlanResponse } from "../../net/protocol/gen/quidditch/master/ApplyPlanResponse.js";
 import type { Hypothetical__Output } from "../../net/protocol/gen/quidditch/master/Hypothetical.js";
-import type { PlanAllocationRequest__Output } from "../../net/protocol/gen/quidditch/master/PlanAllocationRequest.js";
-import type { PlanAllocationResponse } from "../../net/protocol/gen/quidditch/master/PlanAllocationResponse.js";
 import type { RerouteAnswer } from "../../net/protocol/gen/quidditch/master/RerouteAnswer.js";
+import type { HandlerRequest, HandlerResponse } from "../../net/protocol/methods.js";
 import { rejectedCommandsListedMax, planAssumptionsMax } from "../limits.js";
 import { requireShard, toDecision } from "./allocation-convert.js";
 import { isEnabled } from "../../state/versions.js";
 import { authorOf } from "./cluster-settings.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import { originOf } from "./reroute.js";
-import type { CallContext } from "./call.js";
+import type { CallContext } from "./call-context.js";
 import { checkClusterSettings, checkWhatIfSettings } from "../../state/requested-settings.js";
 import { writeOptions } from "./indices.js";
 import type { AtLeader, LeaderContext } from "./leader-calls.js";
@@ -38,10 +35,10 @@ import { indexFields, indexSettings } from "../../state/settings-table.js";
 import type { LastingChange } from "../../net/protocol/gen/quidditch/master/LastingChange.js";
 
 export async function planAllocation(
-  request: PlanAllocationRequest__Output,
+  request: HandlerRequest<"PlanAllocation">,
   { context, leader: { view, leaderStats } }: AtLeader,
   deps: Pick<AllocationDeps, "plans" | "whatIf">,
-): Promise<PlanAllocationResponse> {
+): Promise<HandlerResponse<"PlanAllocation">> {
   const { state } = view;
   const hypothetical = withCheckedSettings(toHypothetical(request.hypothetical), state);
   requireValidHypothetical(hypothetical, state);
@@ -57,10 +54,10 @@ export async function planAllocation(
  * of moves.
  */
 export async function applyPlan(
-  request: ApplyPlanRequest__Output,
+  request: HandlerRequest<"ApplyPlan">,
   { context, leader }: AtLeader,
   deps: AllocationDeps,
-): Promise<ApplyPlanResponse> {
+): Promise<HandlerResponse<"ApplyPlan">> {
   const planId = requireText(request.plan_id, "plan_id");
   // An invalid owner must fail before the first write, or the plan would be applied only in part.
   const wrong = textProblem("owner", request.owner, limits.ownerLengthMax);
@@ -116,7 +113,7 @@ async function applyAssumption(
   command: Command,
   by: {
     readonly plan: WhatIfPlan;
-    readonly request: ApplyPlanRequest__Output;
+    readonly request: HandlerRequest<"ApplyPlan">;
     readonly context: CallContext;
   },
   deps: AllocationDeps,

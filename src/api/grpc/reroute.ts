@@ -19,10 +19,7 @@ import type { ShardAssign } from "../../state/commands/shard-assign.js";
 import type { ClusterState, IndexRecord, ShardRecord, ShardRef } from "../../state/model.js";
 import type { RerouteAnswer__Output as RerouteAnswer } from "../../net/protocol/gen/quidditch/master/RerouteAnswer.js";
 import type { RerouteCommand__Output } from "../../net/protocol/gen/quidditch/master/RerouteCommand.js";
-import type { RerouteRequest__Output } from "../../net/protocol/gen/quidditch/master/RerouteRequest.js";
-import type { RerouteResponse__Output as RerouteResponse } from "../../net/protocol/gen/quidditch/master/RerouteResponse.js";
-import type { RetryFailedRequest__Output } from "../../net/protocol/gen/quidditch/master/RetryFailedRequest.js";
-import type { RetryFailedResponse } from "../../net/protocol/gen/quidditch/master/RetryFailedResponse.js";
+import type { HandlerRequest, ResponseOf } from "../../net/protocol/methods.js";
 import {
   operatorTextLengthMax,
   rerouteCommandsMax,
@@ -31,7 +28,7 @@ import {
 } from "../limits.js";
 import { requireShard, toDecision } from "./allocation-convert.js";
 import type { AllocationDeps } from "./allocation-deps.js";
-import type { CallContext } from "./call.js";
+import type { CallContext } from "./call-context.js";
 import { writeOptions } from "./indices.js";
 import type { AtLeader } from "./leader-calls.js";
 import { requireCount, requireText } from "./convert.js";
@@ -39,10 +36,10 @@ import { Slicer } from "./slicer.js";
 
 /** Executes the commands only if all are accepted and this is not a dry run. */
 export async function reroute(
-  request: RerouteRequest__Output,
+  request: HandlerRequest<"Reroute">,
   { context, leader }: AtLeader,
   deps: AllocationDeps,
-): Promise<RerouteResponse> {
+): Promise<ResponseOf<"Reroute">> {
   const orders = toOrders(request.commands);
   const checker = new OperatorOrderChecker(leader.view, leader.leaderStats, deps.newId);
   const checked = orders.map((order) => checker.judge(order));
@@ -77,10 +74,10 @@ export async function reroute(
 
 /** Retries failed copies immediately: those of the named shards or, without names, all. */
 export async function retryFailed(
-  request: RetryFailedRequest__Output,
+  request: HandlerRequest<"RetryFailed">,
   context: CallContext,
   deps: AllocationDeps,
-): Promise<RetryFailedResponse> {
+): Promise<ResponseOf<"RetryFailed">> {
   if (request.shards.length > shardsPerRequestMax) {
     const text = `shards has ${counted(request.shards.length, "entry", "entries")}, the limit is`;
     throw new MasterError("invalid_argument", `${text} ${String(shardsPerRequestMax)}`);
@@ -133,7 +130,10 @@ function dryRunOutcomes(
 
 type Outcome = { readonly ok: true } | { readonly ok: false; readonly message: string };
 
-function commandOf(checked: readonly OrderResult[], request: RerouteRequest__Output): ShardAssign {
+function commandOf(
+  checked: readonly OrderResult[],
+  request: HandlerRequest<"Reroute">,
+): ShardAssign {
   const { owner, reason } = request;
   return {
     kind: "shard.assign",

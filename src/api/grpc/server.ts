@@ -13,7 +13,6 @@ import type { Subscription } from "../../cluster/control-plane.js";
 import { type ArrivingCall, NativeServer } from "../../net/grpc/server.js";
 import { BoundedListener } from "../../net/protocol/bounded-listener.js";
 import { LocalListener, NoSocketError } from "../../security/access/local-listener.js";
-import { wire } from "../../net/protocol/load.js";
 import type { ConnectionSecurity } from "../../net/protocol/security.js";
 import type { Admission } from "../admission.js";
 import type { ServerDeps } from "../deps.js";
@@ -35,17 +34,16 @@ import {
   shutdownSlackMs,
   streamsPerConnectionMax,
 } from "../limits.js";
-import { adminService, adminServiceName } from "./admin-service.js";
 import type { AllocationDeps } from "./allocation-deps.js";
-import { allocationService, allocationServiceName } from "./allocation-service.js";
-import { withBoundedRequests, withShortRequests } from "./bounded-requests.js";
-import { type Gate, statusName, toStatus, tokenExpiryGuard, withReadyBytes } from "./call.js";
+import { withShortRequests } from "./bounded-requests.js";
+import { type Gate, statusName, toStatus, tokenExpiryGuard } from "./call.js";
 import { Fragments } from "./encoded-records.js";
-import { HeartbeatForwarder } from "./leader-calls.js";
+import { DrainWatches } from "./drain-watches.js";
+import { GrpcHeartbeatForwarder } from "./leader-link.js";
 import { LateCapabilities } from "./node-registration.js";
 import { LargeAnswers } from "./large-answers.js";
 import { addReflection } from "./reflection.js";
-import { masterService, masterServiceDefinition, serviceName } from "./master-service.js";
+import { serviceDefinition, serviceImplementation, serviceNames } from "./services.js";
 import { StateAnswers } from "./cluster-state.js";
 import { Watches } from "./watch.js";
 import { grpcPermissions } from "../../security/access/permissions.js";
@@ -106,8 +104,9 @@ export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDep
   const endOnTokenExpiry = tokenExpiryGuard(deps.admission, deps.clock);
   const gate: Gate = { stopping: false, largeAnswers, endOnTokenExpiry };
   const fragments = new Fragments();
-  const forwarder = new HeartbeatForwarder(deps.clock, security);
+  const forwarder = new GrpcHeartbeatForwarder(deps.clock, security);
   const watches = new Watches(deps, gate);
+  const drains = new DrainWatches(deps, gate);
   const dismissal = dismissClients(native, watches, deps);
   const serviceDeps = {
     ...deps,
@@ -115,22 +114,19 @@ export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDep
     forwarder,
     lateCapabilities: new LateCapabilities(),
     watches,
+    drains,
     answers: new StateAnswers({ ...deps, fragments }),
     advertiseHost: options.advertiseHost,
   };
-  server.addService(masterServiceDefinition(), masterService(serviceDeps, gate));
-  server.addService(withBoundedRequests(wire.AdminService.service), adminService(deps, gate));
-  const allocation = allocationService(serviceDeps, gate);
-  const allocationDefinition = withReadyBytes(withBoundedRequests(wire.AllocationAdmin.service));
-  server.addService(allocationDefinition, allocation.implementation);
+  server.addService(serviceDefinition(), serviceImplementation(serviceDeps, gate));
   const health = new HealthImplementation();
   const setServing = (serving: boolean): void => {
     const status = serving && !gate.stopping ? "SERVING" : "NOT_SERVING";
-    for (const name of ["", ...servedNames]) health.setStatus(name, status);
+    for (const name of ["", ...serviceNames]) health.setStatus(name, status);
   };
   setServing(false);
   health.addToServer(withShortRequests(server));
-  addReflection(withShortRequests(server), options.descriptorSetFile, servedNames);
+  addReflection(withShortRequests(server), options.descriptorSetFile, serviceNames);
   return {
     bind: async () => {
       const port = await bind(listener, options);
@@ -143,7 +139,7 @@ export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDep
       setServing(false);
       dismissal.close();
       watches.endAll(new MasterError("leader_lost", stoppingText));
-      allocation.endAll();
+      drains.endAll();
       listener.stop(graceMs);
       if (local) local.stop(graceMs);
       const endForwarding = (): void => {
@@ -160,7 +156,6 @@ export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDep
 }
 
 const stoppingText = "this member is stopping: resume on another one";
-const servedNames: readonly string[] = [serviceName, adminServiceName, allocationServiceName];
 
 /** Makes the clients of a retired master connect again, so that they can reach another one. */
 function dismissClients(server: NativeServer, watches: Watches, deps: ServerDeps): Subscription {

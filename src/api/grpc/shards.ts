@@ -8,39 +8,32 @@ import {
   planPlacement,
 } from "../../placement/placing/operator-orders.js";
 import { MasterError } from "../../base/errors.js";
-import type { AllocateShardRequest__Output } from "../../net/protocol/gen/quidditch/master/AllocateShardRequest.js";
-import type { AllocateShardResponse } from "../../net/protocol/gen/quidditch/master/AllocateShardResponse.js";
-import type { RebalanceShardsRequest__Output } from "../../net/protocol/gen/quidditch/master/RebalanceShardsRequest.js";
-import type { RebalanceShardsResponse } from "../../net/protocol/gen/quidditch/master/RebalanceShardsResponse.js";
+import type { HandlerRequest, HandlerResponse } from "../../net/protocol/methods.js";
 import type { ServerDeps } from "../deps.js";
 import { allocateAttemptsMax, indexNamesPerRequestMax } from "../limits.js";
-import type { Answer, CallContext } from "./call.js";
+import type { CallContext } from "./call-context.js";
 import { indexNotFound, requireCount, requireText, toAllocation } from "./convert.js";
 import { type WriteDeps, writeOptions } from "./indices.js";
 import type { LeaderCalls, LeaderContext } from "./leader-calls.js";
 import type { ReportingProcess, ShardFailedItem } from "../../state/commands/shard-reports.js";
 import { type ClusterState, isActive, primaryOf, type ShardRecord } from "../../state/model.js";
-import type { ReportShardFailedRequest__Output } from "../../net/protocol/gen/quidditch/master/ReportShardFailedRequest.js";
-import type { ReportShardFailedResponse } from "../../net/protocol/gen/quidditch/master/ReportShardFailedResponse.js";
-import type { ReportShardStartedRequest__Output } from "../../net/protocol/gen/quidditch/master/ReportShardStartedRequest.js";
-import type { ReportShardStartedResponse } from "../../net/protocol/gen/quidditch/master/ReportShardStartedResponse.js";
 
 /** Succeeds even if the leader has already placed the copy. */
 export async function allocateShard(
-  request: AllocateShardRequest__Output,
+  request: HandlerRequest<"AllocateShard">,
   context: CallContext,
   deps: WriteDeps & { readonly leaderCalls: LeaderCalls },
-): Promise<Answer<AllocateShardResponse>> {
+): Promise<HandlerResponse<"AllocateShard">> {
   const requested: PlacementRequest = {
     indexName: requireText(request.index_name, "index_name"),
     shard: requireCount(request.shard_id, "shard_id"),
     primary: request.is_primary,
     preferredNodeId: request.preferred_node_id,
   };
-  const serve = (leader: LeaderContext): Promise<AllocateShardResponse> =>
+  const serve = (leader: LeaderContext): Promise<HandlerResponse<"AllocateShard">> =>
     placeShard(requested, { leader, context, deps });
   const call = { method: "AllocateShard", request, context, serve } as const;
-  return { message: await deps.leaderCalls.run(call) };
+  return deps.leaderCalls.run(call);
 }
 
 /** Plans again if the shard changes before the assignment is committed. */
@@ -51,7 +44,7 @@ async function placeShard(
     readonly context: CallContext;
     readonly deps: WriteDeps & { readonly leaderCalls: LeaderCalls };
   },
-): Promise<AllocateShardResponse> {
+): Promise<HandlerResponse<"AllocateShard">> {
   const { context, deps } = at;
   let leader: LeaderContext | undefined = at.leader;
   for (let attempt = 1; leader !== undefined; attempt += 1) {
@@ -69,10 +62,10 @@ async function placeShard(
 
 /** Returns the moves that balance the cluster and, unless this is a dry run, starts them. */
 export async function rebalanceShards(
-  request: RebalanceShardsRequest__Output,
+  request: HandlerRequest<"RebalanceShards">,
   context: CallContext,
   deps: WriteDeps & Pick<ServerDeps, "whatIf">,
-): Promise<Answer<RebalanceShardsResponse>> {
+): Promise<HandlerResponse<"RebalanceShards">> {
   const names = request.index_names;
   if (names.length > indexNamesPerRequestMax) {
     const text = `index_names has more than ${String(indexNamesPerRequestMax)} names: send several requests`;
@@ -101,14 +94,12 @@ export async function rebalanceShards(
     moves = moves.filter((_move, at) => items[at]?.ok === true);
   }
   return {
-    message: {
-      relocations: moves.map(({ fromNode, order }) => ({
-        index_name: order.indexName,
-        shard_id: order.shard,
-        from_node: fromNode,
-        to_node: order.nodeId,
-      })),
-    },
+    relocations: moves.map(({ fromNode, order }) => ({
+      index_name: order.indexName,
+      shard_id: order.shard,
+      from_node: fromNode,
+      to_node: order.nodeId,
+    })),
   };
 }
 
@@ -157,7 +148,7 @@ async function assign(
   answer: Extract<PlacementAnswer, { kind: "assign" }>,
   context: CallContext,
   deps: WriteDeps,
-): Promise<AllocateShardResponse> {
+): Promise<HandlerResponse<"AllocateShard">> {
   const { assignment, nodeId } = answer;
   await deps.writer.writeItem(
     {
@@ -179,7 +170,9 @@ async function assign(
   };
 }
 
-function alreadyPlacedResponse(copy: Parameters<typeof toAllocation>[0]): AllocateShardResponse {
+function alreadyPlacedResponse(
+  copy: Parameters<typeof toAllocation>[0],
+): HandlerResponse<"AllocateShard"> {
   return { acknowledged: true, node_id: copy.nodeId, allocation: toAllocation(copy) };
 }
 
@@ -198,10 +191,10 @@ interface Report {
 
 /** Responds only after the start of the copy is committed, so that later reads show it. */
 export async function reportShardStarted(
-  request: ReportShardStartedRequest__Output,
+  request: HandlerRequest<"ReportShardStarted">,
   context: CallContext,
   deps: WriteDeps,
-): Promise<Answer<ReportShardStartedResponse>> {
+): Promise<HandlerResponse<"ReportShardStarted">> {
   const { nodeId, ...report } = reportOf(request);
   const primaryTerm = requireCount(request.primary_term, "primary_term");
   const check = (state: ClusterState): void => {
@@ -212,15 +205,15 @@ export async function reportShardStarted(
     writeOptions(context),
     check,
   );
-  return { message: { acknowledged: true, cluster_version: version } };
+  return { acknowledged: true, cluster_version: version };
 }
 
 /** The node of the copy or the node of the shard's primary can report the failure. */
 export async function reportShardFailed(
-  request: ReportShardFailedRequest__Output,
+  request: HandlerRequest<"ReportShardFailed">,
   context: CallContext,
   deps: WriteDeps,
-): Promise<Answer<ReportShardFailedResponse>> {
+): Promise<HandlerResponse<"ReportShardFailed">> {
   const { nodeId, ...report } = reportOf(request);
   const primaryId = request.primary_allocation_id;
   const byPrimary =
@@ -248,7 +241,7 @@ export async function reportShardFailed(
     writeOptions(context),
     check,
   );
-  return { message: { acknowledged: true, cluster_version: version } };
+  return { acknowledged: true, cluster_version: version };
 }
 
 /**
@@ -309,7 +302,7 @@ function wrongReporterError(
 }
 
 function reportOf(
-  request: ReportShardStartedRequest__Output | ReportShardFailedRequest__Output,
+  request: HandlerRequest<"ReportShardStarted"> | HandlerRequest<"ReportShardFailed">,
 ): Report {
   const nodeId = requireText(request.node_id, "node_id");
   const processUuid = request.process_uuid ?? "";

@@ -2,66 +2,45 @@
  * Handlers of CreateToken, ListTokens and RevokeToken, which manage access tokens. A secret is sent
  * to the client once. The cluster state has only its hash.
  */
-import type { UntypedServiceImplementation } from "@grpc/grpc-js";
-
 import { type AccessRole, accessRoles } from "../../base/access-role.js";
 import { hashOfSecret, newSecret } from "../../security/access/tokens.js";
 import { MasterError } from "../../base/errors.js";
 import type { AccessToken } from "../../state/access-token.js";
 import { limits } from "../../state/limits.js";
 import type { AccessToken as TokenMessage } from "../../net/protocol/gen/quidditch/master/AccessToken.js";
-import type { CreateTokenRequest__Output } from "../../net/protocol/gen/quidditch/master/CreateTokenRequest.js";
-import type { CreateTokenResponse } from "../../net/protocol/gen/quidditch/master/CreateTokenResponse.js";
-import type { ListTokensRequest__Output } from "../../net/protocol/gen/quidditch/master/ListTokensRequest.js";
-import type { ListTokensResponse } from "../../net/protocol/gen/quidditch/master/ListTokensResponse.js";
-import type { RevokeTokenRequest__Output } from "../../net/protocol/gen/quidditch/master/RevokeTokenRequest.js";
-import type { RevokeTokenResponse } from "../../net/protocol/gen/quidditch/master/RevokeTokenResponse.js";
-import { unary, type CallContext, type Gate } from "./call.js";
+import type { HandlerRequest, HandlerResponse } from "../../net/protocol/methods.js";
+import type { CallContext } from "./call-context.js";
 import { writeOptions, type WriteDeps } from "./indices.js";
 import { requireCount, requireText } from "./convert.js";
 
-export function tokenMethods(
-  deps: WriteDeps,
-  gate: Gate,
-): Pick<UntypedServiceImplementation, "CreateToken" | "ListTokens" | "RevokeToken"> {
-  return {
-    CreateToken: unary<CreateTokenRequest__Output, CreateTokenResponse>(
-      "CreateToken",
-      async (request, context) => ({ message: await createToken(request, context, deps) }),
-      deps,
-      gate,
-    ),
-    ListTokens: unary<ListTokensRequest__Output, ListTokensResponse>(
-      "ListTokens",
-      async (_request, context) => {
-        const { state } = await deps.reader.read("linearizable", writeOptions(context));
-        const tokens = state.tokens.sortedValues().map(toMessage);
-        return { message: { tokens, cluster_version: state.version } };
-      },
-      deps,
-      gate,
-    ),
-    RevokeToken: unary<RevokeTokenRequest__Output, RevokeTokenResponse>(
-      "RevokeToken",
-      async (request, context) => {
-        const name = requireText(request.name, "name");
-        const command = { kind: "token.delete", name } as const;
-        const { version } = await deps.writer.write(command, writeOptions(context));
-        const fields = { event: "token-revoked", token: name, by: context.caller.name };
-        deps.log.info({ ...fields, origin: context.origin }, "an access token was revoked");
-        return { message: { cluster_version: version } };
-      },
-      deps,
-      gate,
-    ),
-  };
-}
-
-async function createToken(
-  request: CreateTokenRequest__Output,
+export async function listTokens(
+  _request: HandlerRequest<"ListTokens">,
   context: CallContext,
   deps: WriteDeps,
-): Promise<CreateTokenResponse> {
+): Promise<HandlerResponse<"ListTokens">> {
+  const { state } = await deps.reader.read("linearizable", writeOptions(context));
+  const tokens = state.tokens.sortedValues().map(toMessage);
+  return { tokens, cluster_version: state.version };
+}
+
+export async function revokeToken(
+  request: HandlerRequest<"RevokeToken">,
+  context: CallContext,
+  deps: WriteDeps,
+): Promise<HandlerResponse<"RevokeToken">> {
+  const name = requireText(request.name, "name");
+  const command = { kind: "token.delete", name } as const;
+  const { version } = await deps.writer.write(command, writeOptions(context));
+  const fields = { event: "token-revoked", token: name, by: context.caller.name };
+  deps.log.info({ ...fields, origin: context.origin }, "an access token was revoked");
+  return { cluster_version: version };
+}
+
+export async function createToken(
+  request: HandlerRequest<"CreateToken">,
+  context: CallContext,
+  deps: WriteDeps,
+): Promise<HandlerResponse<"CreateToken">> {
   const name = requireText(request.name, "name");
   const role = requireRole(request.role);
   const secret = newSecret();

@@ -34,7 +34,7 @@ import { optionsOf } from "../../state/commands/aliases.js";
 import { clusterDefaults } from "../../state/allocation-settings.js";
 import type { Template } from "../../state/template.js";
 import { settingsInEffect } from "../../state/transient-settings.js";
-import { flatSettingsOf } from "../http/settings.js";
+import { flatSettingsOf } from "./flat-settings.js";
 
 /** A piece with a large mapping is encoded again when it is sent, so that it needs no memory. */
 type Piece = Buffer | { readonly length: number; readonly encode: () => Buffer };

@@ -11,7 +11,7 @@ import type { ResumingSink, Subscription } from "../../cluster/control-plane.js"
 import type { PastDelta } from "../../state/changes.js";
 import type { ClusterState } from "../../state/model.js";
 import type { ClusterStateEvent } from "../../net/protocol/gen/quidditch/master/ClusterStateEvent.js";
-import type { WatchClusterStateRequest__Output } from "../../net/protocol/gen/quidditch/master/WatchClusterStateRequest.js";
+import type { HandlerRequest } from "../../net/protocol/methods.js";
 import type { ServerDeps } from "../deps.js";
 import {
   eventBytesMax,
@@ -24,15 +24,8 @@ import {
   watchersPerHostMax,
 } from "../limits.js";
 import { awaitState } from "../await-state.js";
-import {
-  admitStream,
-  type CallContext,
-  contextOf,
-  type Gate,
-  statusName,
-  toMasterError,
-  toStatus,
-} from "./call.js";
+import { admitStream, contextOf, type Gate, statusName, toMasterError, toStatus } from "./call.js";
+import type { CallContext } from "./call-context.js";
 import { requireCount } from "./convert.js";
 import { withoutSourceVersions } from "./move-filter.js";
 import { Slicer } from "./slicer.js";
@@ -40,9 +33,9 @@ import { homeOf } from "../../state/model.js";
 import { clusterMovedError, requireNotRetired } from "../retirement.js";
 import { type EventStream, eventsOf, snapshotEvents } from "./watch-events.js";
 
-/** Events can also be written as encoded bytes: see `withReadyBytes` in call.ts. */
+/** Events can also be written as encoded bytes: see services.ts. */
 export type WatchCall = ServerWritableStream<
-  WatchClusterStateRequest__Output,
+  HandlerRequest<"WatchClusterState">,
   ClusterStateEvent | Buffer
 >;
 

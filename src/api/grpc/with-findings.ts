@@ -1,6 +1,4 @@
 /** Creates the monitor of findings, and lets it call ExplainShard through the local API. */
-import { Metadata } from "@grpc/grpc-js";
-
 import type { Caller } from "../../security/access/callers.js";
 import type { ServerDeps } from "../deps.js";
 import type { MemberLink } from "../findings/member-link.js";
@@ -21,7 +19,10 @@ export function withFindings<Deps extends AllocationDeps>(
     ...deps,
     explainShard: (request, signal) =>
       api.call("ExplainShard", request, {
-        ...{ peerHost: "", origin: caller.name, caller, metadata: new Metadata(), requestId: "" },
+        peerHost: "",
+        origin: caller.name,
+        caller,
+        requestId: "",
         signal,
         deadlineMs: deps.clock.monotonicMs() + explainBudgetMs,
         callerDeadlineMs: undefined,

@@ -8,7 +8,7 @@ import type { Clock } from "../../base/clock.js";
 import { type ErrorCode, MasterError } from "../../base/errors.js";
 import { clusterHealth, indexHealth } from "../../state/health.js";
 import { type ClusterState, type IndexRecord, isActive } from "../../state/model.js";
-import { type CallContext, withLimits } from "../grpc/call.js";
+import { type CallContext, withLimits } from "../grpc/call-context.js";
 import {
   entriesPerPageCountMax,
   figuresKeptMs,

@@ -3,7 +3,6 @@
  * permission, parameters, bodies and handler. `/_openapi.json` and the permission checks use the
  * same definitions.
  */
-import { Metadata } from "@grpc/grpc-js";
 import type { FastifyInstance, FastifyReply, FastifyRequest, HTTPMethods } from "fastify";
 
 import { isJsonObject } from "../../base/canonical-json.js";
@@ -12,7 +11,7 @@ import type { ReadView } from "../../cluster/control-plane.js";
 import type { Permission } from "../../security/access/callers.js";
 import type { WithFindings } from "../findings/monitor.js";
 import type { AllocationDeps } from "../grpc/allocation-deps.js";
-import type { CallContext } from "../grpc/call.js";
+import type { CallContext } from "../grpc/call-context.js";
 import type { LocalApi } from "../grpc/local-api.js";
 import { Slicer } from "../grpc/slicer.js";
 import { callBudgetDefaultMs, callBudgetMaxMs, callBudgetMinMs } from "../limits.js";
@@ -31,6 +30,7 @@ import { encoded, requestedFormat, responseFormat, type DataFormat } from "./res
 import type { RequestBody, ResponseBody } from "./schema.js";
 import type { TextCache } from "./text-cache.js";
 import { warningHeaders } from "./warning-headers.js";
+import { methodFacts, type MethodName } from "../../net/protocol/methods.js";
 
 export interface HttpDeps extends Omit<AllocationDeps, "findings">, WithFindings {
   readonly api: LocalApi;
@@ -231,16 +231,19 @@ export interface ChangeRequest extends RouteRequest {
  * body, not a {@link RouteResponse}.
  */
 export function changeRoute({
+  operation,
   respond,
   parameters = [],
   ...route
 }: Description & {
   readonly methods: ApiRoute["methods"];
-  readonly permission: Permission;
+  /** The gRPC method with the same or the most similar effect. The route needs its permission. */
+  readonly operation: MethodName;
   readonly respond: (request: ChangeRequest, deps: HttpDeps) => Promise<unknown>;
 }): ApiRoute {
   return apiRoute({
     ...route,
+    permission: methodFacts[operation].permission,
     parameters: [...parameters, "timeout"],
     respond: (deps) => async (request) => {
       // `timeout` is only validated: it does not limit the wait for the change to be committed.
@@ -278,7 +281,6 @@ function contextOf(
     caller,
     peerHost,
     origin: originOf(caller, peer, undefined),
-    metadata: new Metadata(),
     requestId,
     signal: signalOf(reply),
     // The timeout is for the leader, so the pauses of long checks do not count.

@@ -1,8 +1,7 @@
 /**
  * Formats the settings of indices and of the cluster for responses: flat, nested or with defaults.
- * Also has helpers for updates of settings, and the OpenSearch version that masters report.
+ * Also has helpers for updates of settings.
  */
-import { delayedTimeoutDefaultMs, delayedTimeoutKey } from "../../state/allocation-settings.js";
 import type { IndexRecord } from "../../state/model.js";
 import { knownSettingsOf } from "../../state/opensearch/known-settings.js";
 import { settingRows } from "../../state/requested-settings.js";
@@ -12,39 +11,9 @@ import { indexFields } from "../../state/settings-table.js";
 import { providedNameKey } from "../grpc/indices.js";
 import { RestError } from "./errors.js";
 import { flagOf, type Query } from "./parameters.js";
+import { flatSettingsOf } from "../grpc/flat-settings.js";
 
 type Texts = Readonly<Record<string, string>>;
-
-export function flatSettingsOf({ name, uuid, createdAtMs, settings }: IndexRecord): Texts {
-  const { refreshInterval, compression, tiering, delayedTimeoutMs } = settings;
-  const omittedIfEmpty: readonly (readonly [string, string])[] = [
-    [indexFields.refreshInterval.key, refreshInterval],
-    [indexFields.compressionCodec.key, compression.codec],
-    [indexFields.compressionLevel.key, compression.level === 0 ? "" : String(compression.level)],
-    [indexFields.defaultTier.key, tiering.defaultTier],
-    [
-      delayedTimeoutKey,
-      delayedTimeoutMs === delayedTimeoutDefaultMs ? "" : timeText(delayedTimeoutMs),
-    ],
-  ];
-  return {
-    ...settings.custom,
-    ...Object.fromEntries(omittedIfEmpty.filter(([, value]) => value !== "")),
-    [indexFields.numberOfShards.key]: String(settings.numberOfShards),
-    [indexFields.numberOfReplicas.key]: String(settings.numberOfReplicas),
-    "index.uuid": uuid,
-    "index.creation_date": String(createdAtMs),
-    [providedNameKey]: settings.custom[providedNameKey] ?? name,
-    "index.version.created": openSearchVersion.id,
-  };
-}
-
-/** Formats a duration in the largest unit that gives a whole number, such as `90s` or `2m`. */
-function timeText(ms: number): string {
-  const units = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000 };
-  const [unit, size] = Object.entries(units).find(([, one]) => ms % one === 0) ?? ["ms", 1];
-  return `${String(ms / size)}${unit}`;
-}
 
 /** Like `flatSettingsOf`, plus settings that the state does not store but OpenSearch shows. */
 export function openSearchSettingsOf(index: IndexRecord): Texts {
@@ -149,16 +118,3 @@ export function nothingToUpdate(): RestError {
   const text = "Validation Failed: 1: no settings to update;";
   return new RestError(400, "action_request_validation_exception", text);
 }
-/**
- * The OpenSearch version that masters report. Clients choose their requests by it. Each version
- * number has three parts (major.minor.patch), because the Prometheus exporter requires them.
- */
-export const openSearchVersion = {
-  number: "3.1.0",
-  date: "2025-06-24T00:00:00.000000Z",
-  lucene: "10.2.1",
-  wire: "2.19.0",
-  index: "2.0.0",
-  /** Numeric version ID, shown in the index setting `index.version.created`. */
-  id: "137227827",
-} as const;

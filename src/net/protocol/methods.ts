@@ -1,14 +1,41 @@
-/** The facts about each method of the masters' three gRPC services. */
-import type { wire } from "./load.js";
+/** The facts and types of each method of the masters' three gRPC services. */
+import type { AdminServiceHandlers } from "./gen/quidditch/master/AdminService.js";
+import type { AllocationAdminHandlers } from "./gen/quidditch/master/AllocationAdmin.js";
+import type { MasterServiceHandlers } from "./gen/quidditch/master/MasterService.js";
+import { wire } from "./load.js";
 
-type NamesOf<Service> = keyof {
-  [Name in keyof Service as string extends Name ? never : number extends Name ? never : Name]: 0;
+type Definitions = typeof wire.MasterService.service &
+  typeof wire.AllocationAdmin.service &
+  typeof wire.AdminService.service;
+
+/** Paths, encoders and decoders. A master serves all three services on one port. */
+export const methodDefinitions: Definitions = {
+  ...wire.MasterService.service,
+  ...wire.AllocationAdmin.service,
+  ...wire.AdminService.service,
 };
 
-export type MethodName =
-  | NamesOf<typeof wire.MasterService.service>
-  | NamesOf<typeof wire.AllocationAdmin.service>
-  | NamesOf<typeof wire.AdminService.service>;
+export type MethodName = keyof {
+  [
+    Name in keyof Definitions as string extends Name ? never : number extends Name ? never : Name
+  ]: 0;
+};
+
+type GrpcHandlers = MasterServiceHandlers & AllocationAdminHandlers & AdminServiceHandlers;
+
+/** The methods that respond with a stream. Their handlers in grpc-js take no callback. */
+export type StreamMethod = {
+  [M in MethodName]: Parameters<GrpcHandlers[M]>["length"] extends 1 ? M : never;
+}[MethodName];
+export type UnaryMethod = Exclude<MethodName, StreamMethod>;
+
+// The sender of a message may omit fields. The receiver gets them with their default values.
+export type RequestOf<M extends MethodName> = Parameters<Definitions[M]["requestSerialize"]>[0];
+export type ResponseOf<M extends MethodName> = ReturnType<Definitions[M]["responseDeserialize"]>;
+export type HandlerRequest<M extends MethodName> = ReturnType<Definitions[M]["requestDeserialize"]>;
+export type HandlerResponse<M extends MethodName> = Parameters<
+  Definitions[M]["responseSerialize"]
+>[0];
 
 export interface MethodFacts {
   readonly permission: "read" | "index" | "node" | "operate" | "administer";
@@ -30,12 +57,33 @@ export interface MethodFacts {
   readonly audit: "none" | "denied" | "all" | "required";
   /** Set if HTTP routes may call the handler: it returns a message with all fields, or its bytes. */
   readonly isLocal?: true;
+  /** Set if clients repeat the call to see its progress. The audit log omits the repeats. */
+  readonly isPolled?: true;
+  /** Set if concurrent identical calls share one response, because every search causes one. */
+  readonly isShared?: true;
+  /** Set if the decoder stops early in a long list of names, which the handler then rejects. */
+  readonly hasNameList?: true;
+  /** Set if the dashboard omits the calls from its chart of latencies. */
+  readonly isUncharted?: true;
 }
 
 const table = {
   // MasterService
-  GetClusterState: { permission: "read", runsOn: "member", retry: "always", audit: "none" },
-  WatchClusterState: { permission: "read", runsOn: "receiver", retry: "never", audit: "none" },
+  GetClusterState: {
+    permission: "read",
+    runsOn: "member",
+    retry: "always",
+    audit: "none",
+    isShared: true,
+    hasNameList: true,
+  },
+  WatchClusterState: {
+    permission: "read",
+    runsOn: "receiver",
+    retry: "never",
+    audit: "none",
+    isUncharted: true,
+  },
   CreateIndex: { permission: "index", runsOn: "member", retry: "never", audit: "required" },
   DeleteIndex: {
     permission: "index",
@@ -51,12 +99,30 @@ const table = {
     audit: "required",
     isLocal: true,
   },
-  GetIndexMetadata: { permission: "read", runsOn: "member", retry: "always", audit: "none" },
+  GetIndexMetadata: {
+    permission: "read",
+    runsOn: "member",
+    retry: "always",
+    audit: "none",
+    isShared: true,
+  },
   AllocateShard: { permission: "operate", runsOn: "member", retry: "never", audit: "required" },
-  RebalanceShards: { permission: "operate", runsOn: "member", retry: "never", audit: "required" },
+  RebalanceShards: {
+    permission: "operate",
+    runsOn: "member",
+    retry: "never",
+    audit: "required",
+    hasNameList: true,
+  },
   RegisterNode: { permission: "node", runsOn: "member", retry: "by-master", audit: "all" },
   UnregisterNode: { permission: "node", runsOn: "member", retry: "never", audit: "all" },
-  NodeHeartbeat: { permission: "node", runsOn: "member", retry: "by-master", audit: "denied" },
+  NodeHeartbeat: {
+    permission: "node",
+    runsOn: "member",
+    retry: "by-master",
+    audit: "denied",
+    isUncharted: true,
+  },
   ReportShardStarted: { permission: "node", runsOn: "member", retry: "by-master", audit: "denied" },
   ReportShardFailed: { permission: "node", runsOn: "member", retry: "by-master", audit: "denied" },
   GetAccess: { permission: "node", runsOn: "receiver", retry: "by-client", audit: "denied" },
@@ -70,7 +136,13 @@ const table = {
     audit: "none",
     isLocal: true,
   },
-  WatchDrain: { permission: "read", runsOn: "receiver", retry: "never", audit: "none" },
+  WatchDrain: {
+    permission: "read",
+    runsOn: "receiver",
+    retry: "never",
+    audit: "none",
+    isUncharted: true,
+  },
   SafeToRestart: { permission: "read", runsOn: "leader", retry: "always", audit: "none" },
   Reroute: {
     permission: "operate",
@@ -208,6 +280,7 @@ const table = {
     runsOn: "receiver",
     retry: "by-client",
     audit: "required",
+    isPolled: true,
   },
   RewriteLog: { permission: "administer", runsOn: "receiver", retry: "never", audit: "required" },
   CreateToken: { permission: "administer", runsOn: "receiver", retry: "never", audit: "required" },
@@ -226,6 +299,8 @@ export const methodFacts: Readonly<Record<MethodName, MethodFacts>> = table;
 export type MethodWith<Facts extends Partial<MethodFacts>> = {
   [Name in MethodName]: (typeof table)[Name] extends Facts ? Name : never;
 }[MethodName];
+
+export const methodNames = Object.keys(table) as readonly MethodName[];
 
 export function isMethodName(name: string): name is MethodName {
   return Object.hasOwn(methodFacts, name);

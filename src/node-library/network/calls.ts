@@ -20,23 +20,8 @@ import type { ShardInfo } from "../../net/protocol/gen/quidditch/data/ShardInfo.
 import type { ShardStats } from "../../net/protocol/gen/quidditch/data/ShardStats.js";
 import type { UpdateShardRequest__Output } from "../../net/protocol/gen/quidditch/data/UpdateShardRequest.js";
 import type { UpdateShardResponse } from "../../net/protocol/gen/quidditch/data/UpdateShardResponse.js";
-import type { ClusterStateResponse__Output } from "../../net/protocol/gen/quidditch/master/ClusterStateResponse.js";
-import type { GetAccessRequest } from "../../net/protocol/gen/quidditch/master/GetAccessRequest.js";
-import type { GetAccessResponse__Output } from "../../net/protocol/gen/quidditch/master/GetAccessResponse.js";
-import type { GetClusterStateRequest } from "../../net/protocol/gen/quidditch/master/GetClusterStateRequest.js";
-import type { GetIndexMetadataRequest } from "../../net/protocol/gen/quidditch/master/GetIndexMetadataRequest.js";
-import type { IndexMetadataResponse__Output } from "../../net/protocol/gen/quidditch/master/IndexMetadataResponse.js";
-import type { NodeHeartbeatRequest } from "../../net/protocol/gen/quidditch/master/NodeHeartbeatRequest.js";
-import type { NodeHeartbeatResponse__Output } from "../../net/protocol/gen/quidditch/master/NodeHeartbeatResponse.js";
 import type { NodeStats } from "../../net/protocol/gen/quidditch/master/NodeStats.js";
-import type { RegisterNodeRequest } from "../../net/protocol/gen/quidditch/master/RegisterNodeRequest.js";
-import type { RegisterNodeResponse__Output } from "../../net/protocol/gen/quidditch/master/RegisterNodeResponse.js";
-import type { ReportShardFailedRequest } from "../../net/protocol/gen/quidditch/master/ReportShardFailedRequest.js";
-import type { ReportShardFailedResponse__Output } from "../../net/protocol/gen/quidditch/master/ReportShardFailedResponse.js";
-import type { ReportShardStartedRequest } from "../../net/protocol/gen/quidditch/master/ReportShardStartedRequest.js";
-import type { ReportShardStartedResponse__Output } from "../../net/protocol/gen/quidditch/master/ReportShardStartedResponse.js";
-import type { UnregisterNodeRequest } from "../../net/protocol/gen/quidditch/master/UnregisterNodeRequest.js";
-import type { UnregisterNodeResponse__Output } from "../../net/protocol/gen/quidditch/master/UnregisterNodeResponse.js";
+import type { MethodName, MethodWith, RequestOf, ResponseOf } from "../../net/protocol/methods.js";
 
 export interface CallLimits {
   /** Maximum duration of the call, or Infinity for no limit. */
@@ -44,28 +29,14 @@ export interface CallLimits {
   readonly signal: AbortSignal;
 }
 
-interface Exchange<Req, Res> {
-  readonly request: Req;
-  readonly response: Res;
-}
-
-export interface MasterCalls {
-  readonly RegisterNode: Exchange<RegisterNodeRequest, RegisterNodeResponse__Output>;
-  readonly UnregisterNode: Exchange<UnregisterNodeRequest, UnregisterNodeResponse__Output>;
-  readonly NodeHeartbeat: Exchange<NodeHeartbeatRequest, NodeHeartbeatResponse__Output>;
-  readonly ReportShardStarted: Exchange<
-    ReportShardStartedRequest,
-    ReportShardStartedResponse__Output
-  >;
-  readonly ReportShardFailed: Exchange<ReportShardFailedRequest, ReportShardFailedResponse__Output>;
-}
+type Exchanges<Names extends MethodName> = {
+  readonly [M in Names]: { readonly request: RequestOf<M>; readonly response: ResponseOf<M> };
+};
 
 /** The calls of a node that serves clients. */
-export interface MasterReads {
-  readonly GetClusterState: Exchange<GetClusterStateRequest, ClusterStateResponse__Output>;
-  readonly GetIndexMetadata: Exchange<GetIndexMetadataRequest, IndexMetadataResponse__Output>;
-  readonly GetAccess: Exchange<GetAccessRequest, GetAccessResponse__Output>;
-}
+export type MasterReads = Exchanges<"GetClusterState" | "GetIndexMetadata" | "GetAccess">;
+
+export type MasterCalls = Exchanges<Exclude<MethodWith<{ permission: "node" }>, keyof MasterReads>>;
 
 /** Connects to one master when a call needs it, and again after a failure. */
 export interface MasterLink {

@@ -2,8 +2,12 @@
 import type { MethodDefinition } from "@grpc/proto-loader";
 
 import { assertDefined } from "../../../src/base/assert.js";
-import { messages, wire } from "../../../src/net/protocol/load.js";
-import { methodFacts, type MethodName } from "../../../src/net/protocol/methods.js";
+import { messages } from "../../../src/net/protocol/load.js";
+import {
+  methodDefinitions,
+  methodFacts,
+  type MethodName,
+} from "../../../src/net/protocol/methods.js";
 import type { GrpcRequest } from "./input.js";
 
 export interface FieldDescriptor {
@@ -20,13 +24,9 @@ export interface MessageDescriptor {
   readonly nestedType: readonly MessageDescriptor[];
 }
 
-const definitions = {
-  ...wire.MasterService.service,
-  ...wire.AllocationAdmin.service,
-  ...wire.AdminService.service,
-} as unknown as Readonly<Record<MethodName, MethodDefinition<object, object>>>;
-
-export const methodNames = Object.keys(methodFacts) as readonly MethodName[];
+const definitions = methodDefinitions as unknown as Readonly<
+  Record<MethodName, MethodDefinition<object, object>>
+>;
 
 export function requestDescriptor(method: MethodName): MessageDescriptor {
   return definitions[method].requestType.type as MessageDescriptor;

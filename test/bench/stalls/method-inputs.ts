@@ -4,7 +4,6 @@ import {
   descriptorOf,
   grpcRequest,
   isChangeMethod,
-  methodNames,
   requestDescriptor,
   type FieldDescriptor,
   type MessageDescriptor,
@@ -12,6 +11,7 @@ import {
 import type { Input } from "./input.js";
 import { largeIndex, scratch } from "./large-state.js";
 import { word } from "./shapes.js";
+import { methodNames } from "../../../src/net/protocol/methods.js";
 
 /** Leaves space for the other fields of a request. */
 const fieldBytes = requestBytesMax - 1_024;

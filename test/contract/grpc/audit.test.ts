@@ -1,5 +1,5 @@
 /** Who gets a line in the audit log, on both gRPC servers and over HTTP: one for each change. */
-import { Metadata, status } from "@grpc/grpc-js";
+import { status } from "@grpc/grpc-js";
 import { describe, expect, it, onTestFinished } from "vitest";
 
 import type { AccessRole } from "../../../src/base/access-role.js";
@@ -15,6 +15,7 @@ import { AllocationOutcomeClient } from "../../support/api/allocation-outcome-cl
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { nodeRegister } from "../../support/state/commands.js";
+import type { CallContext } from "../../../src/api/grpc/call-context.js";
 
 /** Keeps what it is told; `refusal` is what changes are refused with. */
 class FakeAudit implements Audit {
@@ -100,7 +101,15 @@ it("treats a repeated MoveCluster as a poll only after a recorded success", asyn
   };
   const move = auditedHandler("MoveCluster", handler, { audit, clock: new VirtualClock() });
   const caller: Caller = { name: "eve", via: "plain", roles: ["admin"] };
-  const context = { caller, peerHost: "127.0.0.1", metadata: new Metadata(), requestId: "r" };
+  const context: CallContext = {
+    caller,
+    peerHost: "127.0.0.1",
+    origin: "eve",
+    requestId: "r",
+    signal: new AbortController().signal,
+    deadlineMs: Infinity,
+    callerDeadlineMs: undefined,
+  };
   const call = (): Promise<void> => move({ to: "raft" }, context);
   audit.refusal = new MasterError("overloaded", "the audit log cannot be written");
   await Promise.allSettled([call(), call()]);

@@ -13,26 +13,19 @@ import { CallError } from "../../../src/node-library/call-error.js";
 import type { ServerDeps } from "../../../src/api/deps.js";
 import { Fragments } from "../../../src/api/grpc/encoded-records.js";
 import { forwardedMarker } from "../../../src/api/request-origin.js";
-import { adminService } from "../../../src/api/grpc/admin-service.js";
-import { allocationService } from "../../../src/api/grpc/allocation-service.js";
-import type { DrainProgress__Output as DrainProgress } from "../../../src/net/protocol/gen/quidditch/master/DrainProgress.js";
-import { Cache } from "../../../src/base/cache.js";
-import { PlanCache } from "../../../src/api/grpc/allocation-deps.js";
-import { masterService } from "../../../src/api/grpc/master-service.js";
+import { withSharedCalls } from "../../../src/api/grpc/allocation-deps.js";
 import { LateCapabilities } from "../../../src/api/grpc/node-registration.js";
-import {
-  LeaderCalls,
-  type LeaderLink,
-  type ForwardedCall,
-} from "../../../src/api/grpc/leader-calls.js";
+import type { LeaderLink, ForwardedCall } from "../../../src/api/grpc/leader-calls.js";
 import { StateAnswers } from "../../../src/api/grpc/cluster-state.js";
 import { Watches } from "../../../src/api/grpc/watch.js";
-import { Writer } from "../../../src/api/grpc/indices.js";
-import { drainProgressCaching, heartbeatForwardMs } from "../../../src/api/limits.js";
+import { heartbeatForwardMs } from "../../../src/api/limits.js";
 import { Reader } from "../../../src/api/read-policy.js";
-import { wire } from "../../../src/net/protocol/load.js";
 import { receivedRequest, receivedResponse } from "../wire-messages.js";
 import { inlineWhatIf } from "./inline-what-if.js";
+import { fromStatus } from "../../../src/api/grpc/call.js";
+import { DrainWatches } from "../../../src/api/grpc/drain-watches.js";
+import { serviceImplementation } from "../../../src/api/grpc/services.js";
+import { methodDefinitions } from "../../../src/net/protocol/methods.js";
 
 /** What a member's service works with. */
 export interface DirectServiceDeps extends Omit<ServerDeps, "whatIf" | "self"> {
@@ -86,14 +79,8 @@ export function createDirectService(given: DirectServiceDeps): DirectCall {
       deps.passOn(call, address).catch(() => undefined);
     },
   };
-  const shared = {
-    ...deps,
-    reader,
-    writer: new Writer({ ...deps, reader }),
-    leaderCalls: new LeaderCalls({ ...deps, reader }, linkOf(deps)),
-  };
   const answering = {
-    ...shared,
+    ...withSharedCalls({ ...deps, reader }, linkOf(deps)),
     fragments,
     forwarder,
     lateCapabilities: new LateCapabilities(),
@@ -101,30 +88,17 @@ export function createDirectService(given: DirectServiceDeps): DirectCall {
     admission: new Admission({ plainRoles: ["admin"] }),
     answers: new StateAnswers({ ...deps, fragments }),
   };
-  const asking = {
-    ...shared,
-    plans: new PlanCache(deps.clock),
-    progress: new Cache<DrainProgress>(deps.clock, drainProgressCaching),
-  };
-  const handlers = {
-    ...masterService(answering, gate),
-    ...allocationService(asking, gate).implementation,
-    ...(given.memberAdmin !== undefined && adminService(shared, gate)),
-  };
-  const service = {
-    ...wire.MasterService.service,
-    ...wire.AllocationAdmin.service,
-    ...wire.AdminService.service,
-  };
+  const drains = new DrainWatches(answering, gate);
+  const handlers = serviceImplementation({ ...answering, drains }, gate);
   return (method, request, caller) => {
-    const received = receivedRequest(service, method, request);
+    const received = receivedRequest(methodDefinitions, method, request);
     const handler = handlers[method] as Handler;
     return new Promise((resolve, reject) => {
       const call = callOf(received, caller, deps);
       handler(call, (error, value) => {
         call.close();
         if (error === null && value !== undefined) {
-          resolve(receivedResponse(service, method, value));
+          resolve(receivedResponse(methodDefinitions, method, value));
         } else {
           const { code = status.UNKNOWN, details = "neither answer nor error" } = error ?? {};
           reject(Object.assign(new CallError(code, details), { metadata: error?.metadata }));
@@ -146,7 +120,7 @@ function linkOf(deps: DirectServiceDeps): LeaderLink {
       return new Promise<Response>((resolve, reject) => {
         const fail = (thrown: unknown): void => {
           timer.cancel();
-          reject(asServiceError(thrown));
+          reject(fromStatus(asServiceError(thrown), address));
         };
         const timer = deps.clock.after(deadlineMs, () => {
           fail(new CallError(status.DEADLINE_EXCEEDED, "no answer in time"));

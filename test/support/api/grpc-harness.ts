@@ -21,7 +21,8 @@ import { systemClock } from "../../../src/host/system-clock.js";
 import { GrpcMemberLink, type MemberLink } from "../../../src/api/findings/member-link.js";
 import type { WithFindings } from "../../../src/api/findings/monitor.js";
 import { withFindings } from "../../../src/api/grpc/with-findings.js";
-import { type AllocationDeps, withSharedCalls } from "../../../src/api/grpc/allocation-deps.js";
+import type { AllocationDeps } from "../../../src/api/grpc/allocation-deps.js";
+import { withLeaderLink } from "../../../src/api/grpc/leader-link.js";
 import { createGrpcServer, type GrpcServer } from "../../../src/api/grpc/server.js";
 import { createMetrics } from "../../../src/api/metrics.js";
 import { Reader } from "../../../src/api/read-policy.js";
@@ -177,7 +178,7 @@ export function testDeps(
       metrics.staleRead();
     }),
   };
-  return withFindings(withSharedCalls(deps, security), silentMembers);
+  return withFindings(withLeaderLink(deps, security), silentMembers);
 }
 
 /** Other masters that run no server. */

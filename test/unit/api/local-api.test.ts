@@ -1,9 +1,8 @@
 /** Calls of the gRPC API within the process. */
-import { Metadata } from "@grpc/grpc-js";
 import { expect, it } from "vitest";
 
 import { plainCaller } from "../../../src/security/access/callers.js";
-import type { CallContext } from "../../../src/api/grpc/call.js";
+import type { CallContext } from "../../../src/api/grpc/call-context.js";
 import { LocalApi } from "../../../src/api/grpc/local-api.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
@@ -19,7 +18,6 @@ it("returns complete messages, and the errors that a client would get", async ()
     caller: plainCaller(["admin"]),
     peerHost: "127.0.0.1",
     origin: "127.0.0.1:9",
-    metadata: new Metadata(),
     requestId: "",
     signal: new AbortController().signal,
     callerDeadlineMs: undefined,

@@ -3,7 +3,11 @@ import { describe, expect, it } from "vitest";
 
 import { auditRule } from "../../../src/api/audited-requests.js";
 import { wire } from "../../../src/net/protocol/load.js";
-import { type MethodFacts, methodFacts } from "../../../src/net/protocol/methods.js";
+import {
+  type MethodFacts,
+  methodFacts,
+  type MethodName,
+} from "../../../src/net/protocol/methods.js";
 
 const released = {
   permissions: {
@@ -88,7 +92,7 @@ describe("the table of methods", () => {
       for (const name of namesIn(list)) {
         const isRecorded = needed !== "read" && !/^(?:List|Get)/.test(name);
         const lines = needed !== "node" || name.endsWith("egisterNode") ? "all" : "denied";
-        expect(auditRule(name), name).toEqual(
+        expect(auditRule(name as MethodName), name).toEqual(
           isRecorded ? { lines, isRefusable: needed !== "node" } : undefined,
         );
       }

@@ -9,6 +9,7 @@ import type { ControlPlane } from "../../../cluster/control-plane.js";
 import type { ClusterMetrics } from "../../metrics.js";
 import type { LatencySample } from "./answers.js";
 import { leaderBudgetMs, sampleIntervalMs, samplesKeptCount, watchedMs } from "./limits.js";
+import { isMethodName, methodFacts } from "../../../net/protocol/methods.js";
 
 /**
  * A histogram that maps each upper bound, in seconds, to the number of events that took at most
@@ -99,8 +100,8 @@ export class LatencySamples {
     const metric = await this.#deps.metrics.registry.getSingleMetric(name)?.get();
     for (const { labels, value } of metric?.values ?? []) {
       const { le, method = "" } = labels;
-      // Excludes streams, whose duration depends on the client, and heartbeats.
-      if (le === undefined || /^Watch|^NodeHeartbeat$/.test(String(method))) continue;
+      const call = String(method);
+      if (le === undefined || (isMethodName(call) && methodFacts[call].isUncharted)) continue;
       const bound = le === "+Inf" ? Infinity : Number(le);
       sums.set(bound, (sums.get(bound) ?? 0) + value);
     }

@@ -3,8 +3,6 @@
  * it: members, data nodes, recoveries, and intents (plans of operators for a data node, such as a
  * drain). Without a leader, the last data stays available.
  */
-import { Metadata } from "@grpc/grpc-js";
-
 import { Cache } from "../../../base/cache.js";
 import type { Clock } from "../../../base/clock.js";
 import type { Caller } from "../../../security/access/callers.js";
@@ -12,7 +10,7 @@ import type { MembersView } from "../../../cluster/member.js";
 import type { LeaderView, Subscription } from "../../../cluster/control-plane.js";
 import type { ListRecoveriesResponse__Output } from "../../../net/protocol/gen/quidditch/master/ListRecoveriesResponse.js";
 import type { NodeIntentStatus__Output } from "../../../net/protocol/gen/quidditch/master/NodeIntentStatus.js";
-import type { CallContext } from "../../grpc/call.js";
+import type { CallContext } from "../../grpc/call-context.js";
 import { listNodes, type NodeFiguresById } from "../figures.js";
 import type { HttpDeps } from "../route.js";
 import { figuresKeptMs, leaderBudgetMs, movesListedMax, leaderLoadPercentMax } from "./limits.js";
@@ -115,7 +113,6 @@ export class LeaderFigures {
       peerHost: "",
       origin: dashboard.name,
       caller: dashboard,
-      metadata: new Metadata(),
       requestId: "",
       signal,
       deadlineMs: this.#deps.clock.monotonicMs() + leaderBudgetMs,

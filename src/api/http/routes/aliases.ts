@@ -49,7 +49,7 @@ const namedAliases = {
 const nameParameters: readonly string[] = ["index", "name"];
 
 const addAliasRoute: Omit<Parameters<typeof changeRoute>[0], "methods" | "paths"> = {
-  permission: "index",
+  operation: "UpdateIndexSettings",
   summary: "Add an alias to indices",
   parameters: nameParameters,
   body: optionalBody(object({ ...aliasOptions, "index?": text, "alias?": text })),
@@ -74,7 +74,7 @@ export const aliasRoutes: readonly ApiRoute[] = [
   changeRoute({
     methods: ["POST"],
     paths: ["/_aliases"],
-    permission: "index",
+    operation: "UpdateIndexSettings",
     summary: "Add and remove aliases. Either all actions take effect, or none",
     body: requiredBody(
       object({
@@ -107,7 +107,7 @@ export const aliasRoutes: readonly ApiRoute[] = [
   changeRoute({
     methods: ["DELETE"],
     paths: ["/:index/_alias/:name", "/:index/_aliases/:name"],
-    permission: "index",
+    operation: "UpdateIndexSettings",
     summary: "Remove aliases from indices",
     response: acknowledged,
     respond: (change, deps) => {

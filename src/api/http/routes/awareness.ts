@@ -30,7 +30,7 @@ export const awarenessRoutes: readonly ApiRoute[] = [
   changeRoute({
     methods: ["PUT"],
     paths: ["/_cluster/decommission/awareness/:attribute/:value"],
-    permission: "operate",
+    operation: "UpdateClusterSettings",
     summary: "Not supported. Exclude the zone with a setting instead",
     parameters: ["no_delay"],
     response: acknowledged,
@@ -47,7 +47,7 @@ export const awarenessRoutes: readonly ApiRoute[] = [
   changeRoute({
     methods: ["DELETE"],
     paths: ["/_cluster/decommission/awareness"],
-    permission: "operate",
+    operation: "UpdateClusterSettings",
     summary: "Recommissioning has no effect, because zones are never decommissioned",
     parameters: [],
     response: acknowledged,
@@ -67,7 +67,7 @@ export const awarenessRoutes: readonly ApiRoute[] = [
   changeRoute({
     methods: ["PUT"],
     paths: [weightsPath],
-    permission: "operate",
+    operation: "UpdateClusterSettings",
     summary: "Not supported. Coordination nodes distribute searches",
     parameters: [],
     body: weightsBody,
@@ -86,7 +86,7 @@ export const awarenessRoutes: readonly ApiRoute[] = [
   changeRoute({
     methods: ["DELETE"],
     paths: [weightsPath, "/_cluster/routing/awareness/weights"],
-    permission: "operate",
+    operation: "UpdateClusterSettings",
     summary: "Delete the weights of zones. There are none",
     parameters: [],
     body: weightsBody,

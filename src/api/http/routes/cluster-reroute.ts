@@ -27,7 +27,7 @@ export const rerouteRoutes: readonly ApiRoute[] = [
   changeRoute({
     methods: ["POST"],
     paths: ["/_cluster/reroute"],
-    permission: "operate",
+    operation: "Reroute",
     summary: "Move, cancel or allocate copies",
     parameters: ["dry_run", "explain", "retry_failed", "metric", "flat_settings"],
     body: optionalBody(

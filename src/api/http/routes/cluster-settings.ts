@@ -53,7 +53,7 @@ export const clusterSettingsRoutes: readonly ApiRoute[] = [
   changeRoute({
     methods: ["PUT"],
     paths: ["/_cluster/settings"],
-    permission: "operate",
+    operation: "UpdateClusterSettings",
     summary: "Change settings of the cluster",
     parameters: ["flat_settings"],
     body: requiredBody(object({ "persistent?": open, "transient?": open })),

@@ -51,7 +51,7 @@ export const danglingRoutes: readonly ApiRoute[] = [
   changeRoute({
     methods: ["POST"],
     paths: ["/_dangling/:index_uuid"],
-    permission: "operate",
+    operation: "AdoptIndex",
     summary: "Create an index from its dangling shards",
     parameters: ["accept_data_loss"],
     response: acknowledged,
@@ -60,7 +60,7 @@ export const danglingRoutes: readonly ApiRoute[] = [
   changeRoute({
     methods: ["DELETE"],
     paths: ["/_dangling/:index_uuid"],
-    permission: "operate",
+    operation: "DiscardIndex",
     summary: "Delete the dangling shards of an index",
     parameters: ["accept_data_loss"],
     response: acknowledged,

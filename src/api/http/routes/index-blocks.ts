@@ -18,7 +18,7 @@ export const indexBlockRoutes: readonly ApiRoute[] = [
   changeRoute({
     methods: ["PUT"],
     paths: ["/:index/_block/:block"],
-    permission: "index",
+    operation: "UpdateIndexSettings",
     summary: `Block requests to indices: ${blocks.join(", ")}`,
     parameters: selectionParameters,
     response: responseBody(

@@ -47,13 +47,12 @@ import {
 } from "../setting-checks.js";
 import {
   unsetDefaults,
-  flatSettingsOf,
   nothingToUpdate,
   openSearchSettingsOf,
-  openSearchVersion,
   settableNames,
   shownSettings,
 } from "../settings.js";
+import { flatSettingsOf, openSearchVersion } from "../../grpc/flat-settings.js";
 
 export const indexSettingsRoutes: readonly ApiRoute[] = [
   readRoute({
@@ -74,7 +73,7 @@ export const indexSettingsRoutes: readonly ApiRoute[] = [
   changeRoute({
     methods: ["PUT"],
     paths: ["/_settings", "/:index/_settings"],
-    permission: "index",
+    operation: "UpdateIndexSettings",
     summary: "Change settings of indices",
     parameters: [...selectionParameters, "preserve_existing", "flat_settings"],
     body: requiredBody(described(open, "Settings by name. null resets a setting to its default")),

@@ -88,7 +88,7 @@ export const indexRoutes: readonly ApiRoute[] = [
   changeRoute({
     methods: ["PUT"],
     paths: ["/:index"],
-    permission: "index",
+    operation: "CreateIndex",
     summary: "Create an index",
     parameters: [waitParameter],
     body: optionalBody(object(indexParts)),
@@ -98,7 +98,7 @@ export const indexRoutes: readonly ApiRoute[] = [
   changeRoute({
     methods: ["DELETE"],
     paths: ["/:index"],
-    permission: "index",
+    operation: "DeleteIndex",
     summary: "Delete indices",
     parameters: selectionParameters,
     response: acknowledged,
@@ -107,7 +107,7 @@ export const indexRoutes: readonly ApiRoute[] = [
   changeRoute({
     methods: ["POST"],
     paths: ["/:index/_open"],
-    permission: "index",
+    operation: "OpenIndex",
     summary: "Open indices",
     parameters: [
       ...[...selectionParameters, waitParameter],
@@ -119,7 +119,7 @@ export const indexRoutes: readonly ApiRoute[] = [
   changeRoute({
     methods: ["POST"],
     paths: ["/:index/_close"],
-    permission: "index",
+    operation: "CloseIndex",
     summary: "Close indices",
     parameters: [...selectionParameters, waitParameter],
     response: responseBody(

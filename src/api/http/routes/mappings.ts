@@ -83,7 +83,7 @@ export const mappingRoutes: readonly ApiRoute[] = [
   changeRoute({
     methods: ["PUT", "POST"],
     paths: ["/:index/_mapping", "/:index/_mappings"],
-    permission: "index",
+    operation: "UpdateIndexSettings",
     summary: "Add fields to mappings",
     parameters: [...selectionParameters, "write_index_only"],
     body: requiredBody(object({ "properties?": described(mapOf(open), "Fields by name") })),

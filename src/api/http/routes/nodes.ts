@@ -33,7 +33,8 @@ import {
   text,
   type Schema,
 } from "../schema.js";
-import { openSearchVersion, shownSettings } from "../settings.js";
+import { shownSettings } from "../settings.js";
+import { openSearchVersion } from "../../grpc/flat-settings.js";
 
 export const nodeHead: Readonly<Record<string, Schema>> = {
   ...all(text, "name transport_address host ip"),

@@ -38,7 +38,7 @@ export const rolloverRoutes: readonly ApiRoute[] = [
   changeRoute({
     methods: ["POST"],
     paths: ["/:index/_rollover", "/:index/_rollover/:newIndex"],
-    permission: "index",
+    operation: "CreateIndex",
     summary: "Create an index that replaces the write index of an alias, if a condition is met",
     parameters: ["dry_run", waitParameter],
     body: optionalBody(

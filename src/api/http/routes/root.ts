@@ -1,5 +1,5 @@
 /** `GET /`: clients read it first, to identify the server. */
-import { openSearchVersion } from "../settings.js";
+import { openSearchVersion } from "../../grpc/flat-settings.js";
 import { readRoute, type ApiRoute } from "../route.js";
 import { all, flag, object, responseBody, text } from "../schema.js";
 

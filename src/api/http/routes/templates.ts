@@ -76,7 +76,7 @@ function writeRoutes(kind: TemplateKind, path: string, body: RequestBody): reado
     changeRoute({
       methods: ["PUT", "POST"],
       paths: [path],
-      permission: "index",
+      operation: "CreateIndex",
       summary: "Create or replace a template",
       parameters: ["create", "cause", ...(kind === "legacy" ? ["order"] : [])],
       body,
@@ -86,7 +86,7 @@ function writeRoutes(kind: TemplateKind, path: string, body: RequestBody): reado
     changeRoute({
       methods: ["DELETE"],
       paths: [path],
-      permission: "index",
+      operation: "CreateIndex",
       summary: "Delete templates",
       response: acknowledged,
       respond: (change, deps) => removeTemplates(kind, change, deps),
@@ -96,7 +96,7 @@ function writeRoutes(kind: TemplateKind, path: string, body: RequestBody): reado
 
 const simulation = {
   methods: ["POST"],
-  permission: "read",
+  operation: "GetIndexMetadata",
   parameters: ["cause", "create"],
   body: optionalBody(indexTemplate),
   response: responseBody(

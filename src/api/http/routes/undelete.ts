@@ -20,7 +20,7 @@ export const undeleteRoutes: readonly ApiRoute[] = [
   changeRoute({
     methods: ["POST"],
     paths: ["/:index/_undelete"],
-    permission: "operate",
+    operation: "UndeleteIndex",
     summary: "Restore a deleted index by its name or UUID",
     parameters: ["without_aliases"],
     response: responseBody("IndexUndeleted", object({ acknowledged: flag, index: deletedIndex })),

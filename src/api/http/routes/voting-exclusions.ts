@@ -17,7 +17,7 @@ import {
   requestKey,
   votingExclusions,
 } from "../../../state/voting-exclusions.js";
-import type { CallContext } from "../../grpc/call.js";
+import type { CallContext } from "../../grpc/call-context.js";
 import { writeOptions } from "../../grpc/indices.js";
 import { exclusionContactAgeMaxMs } from "../../limits.js";
 import { flagOf } from "../parameters.js";
@@ -30,6 +30,7 @@ import {
   type HttpDeps,
 } from "../route.js";
 import { emptyResponse } from "../schema.js";
+import { methodFacts } from "../../../net/protocol/methods.js";
 
 const memberKind: ExclusionKind = "member";
 
@@ -37,7 +38,7 @@ export const votingExclusionRoutes: readonly ApiRoute[] = [
   changeRoute({
     methods: ["POST"],
     paths: ["/_cluster/voting_config_exclusions", "/_cluster/voting_config_exclusions/:node_name"],
-    permission: "operate",
+    operation: "TransferLeadership",
     summary: "Prepare to stop masters: check that a majority remains, and move the leadership",
     parameters: ["node_ids", "node_names"],
     response: emptyResponse,
@@ -46,7 +47,7 @@ export const votingExclusionRoutes: readonly ApiRoute[] = [
   apiRoute({
     methods: ["DELETE"],
     paths: ["/_cluster/voting_config_exclusions"],
-    permission: "operate",
+    permission: methodFacts.TransferLeadership.permission,
     summary: "Clear the voting exclusions",
     parameters: ["wait_for_removal"],
     response: emptyResponse,

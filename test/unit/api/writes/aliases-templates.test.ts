@@ -1,5 +1,4 @@
 /** Aliases and templates over HTTP, and what a new index gets from them. */
-import { Metadata } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { plainCaller } from "../../../../src/security/access/callers.js";
@@ -144,7 +143,6 @@ describe("an index template", () => {
       caller: plainCaller(["admin"]),
       peerHost: "127.0.0.1",
       origin: "127.0.0.1:1",
-      metadata: new Metadata(),
       requestId: "",
       signal: new AbortController().signal,
       deadlineMs: http.clock.monotonicMs() + 5_000,
