@@ -1,9 +1,8 @@
-/** Runs the admin program as an operator does, and keeps what it said. */
+/** Runs quidditch-admin as a process, and records its output. */
 import { spawn } from "node:child_process";
 
 import { adminProgram } from "./processes.js";
 
-/** What a run came to. */
 export interface AdminRun {
   readonly code: number | null;
   readonly stdout: string;
@@ -13,13 +12,12 @@ export interface AdminRun {
 /** A run that can be interrupted. */
 export interface StartedAdmin {
   readonly done: Promise<AdminRun>;
-  /** What it has said so far. */
+  /** Standard output so far. */
   stdout(): string;
   stderr(): string;
   interrupt(): void;
 }
 
-/** Starts the program. */
 export function startAdmin(args: readonly string[]): StartedAdmin {
   const child = spawn(adminProgram, args, {
     stdio: ["ignore", "pipe", "pipe"],
@@ -43,7 +41,6 @@ export function startAdmin(args: readonly string[]): StartedAdmin {
   };
 }
 
-/** Runs the program to its end. */
 export function runAdmin(...args: readonly string[]): Promise<AdminRun> {
   return startAdmin(args).done;
 }

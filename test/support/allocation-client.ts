@@ -1,4 +1,4 @@
-/** AllocationAdmin as a test calls it: promises, a deadline on each call. */
+/** A client of AllocationAdmin with promises and a deadline on each call. */
 import { credentials, type ClientReadableStream } from "@grpc/grpc-js";
 
 import type { AllocationAdminClient } from "../../src/net/protocol/gen/quidditch/master/AllocationAdmin.js";
@@ -9,7 +9,6 @@ import type { WatchDrainResponse__Output } from "../../src/net/protocol/gen/quid
 import { wire } from "../../src/net/protocol/load.js";
 import { unary } from "./master-client.js";
 
-/** See the file comment. */
 export class AllocationClient {
   readonly #raw: AllocationAdminClient;
 
@@ -29,7 +28,7 @@ export class AllocationClient {
     });
   }
 
-  /** How many data nodes have said what they hold, and so get copies. */
+  /** Number of data nodes that have reported their shards and can therefore receive copies. */
   async readyCount(): Promise<number> {
     const { nodes } = await unary<ListDataNodesResponse__Output>((deadline, callback) => {
       this.#raw.ListDataNodes({ page_size: 1_000 }, { deadline }, callback);
@@ -37,12 +36,12 @@ export class AllocationClient {
     return nodes.filter((node) => node.is_ready).length;
   }
 
-  /** What a drain says until it ends or is cancelled. */
+  /** Streams the events of a drain until it ends or is cancelled. */
   watchDrain(nodeId: string): ClientReadableStream<WatchDrainResponse__Output> {
     return this.#raw.WatchDrain({ node_id: nodeId });
   }
 
-  /** Everything that happened to copies after a version, oldest first. */
+  /** Returns the history of all copies after a version, oldest first. */
   async movesSince(version: number): Promise<MoveEntry__Output[]> {
     const moves: MoveEntry__Output[] = [];
     let token = "";

@@ -1,6 +1,6 @@
 /**
- * What people read of the settings, made from their table: the tables of docs/configuration.md and
- * the lines of config/master.yml and node.yml. The words around them are kept.
+ * Generates the tables of docs/configuration.md, and the lines of config/master.yml and node.yml,
+ * from the table of settings. The surrounding text is kept.
  */
 import { format } from "prettier";
 
@@ -10,7 +10,7 @@ import { keysWithoutEffect } from "../../src/config/load.js";
 import { topics } from "../../src/config/settings.js";
 import { allSettings as nodeSettings } from "../../src/sqlite-node/config/node-config.js";
 
-/** The page with its tables made anew. @throws when it has no table under one of the headings */
+/** Regenerates the tables of the page. @throws if one of the headings has no table */
 export async function configurationPage(page: string): Promise<string> {
   const tables = new Map([
     ...topics.map((topic) => [topic.title, topicTable(topic)] as const),
@@ -27,7 +27,7 @@ export async function configurationPage(page: string): Promise<string> {
   return format(made, { parser: "markdown", printWidth: 100 });
 }
 
-/** The file with all below its first paragraph made anew. */
+/** Keeps the first paragraph of the file, and generates the rest. */
 export function sampleFile(file: string): string {
   const [head = ""] = file.split("\n\n", 1);
   return `${[head, ...topics.map(topicLines)].join("\n\n")}\n`;

@@ -1,7 +1,7 @@
 /**
- * Input as no honest sender writes it, made of what honest ones write: cut off, changed, repeated,
- * mixed with others. And the judge of a decoder that gets it: it reads or refuses, in little time
- * and memory. `DECODER_RUNS=100000 npm test -- test/security` looks for longer, each time elsewhere.
+ * Fuzzes decoders with valid input that is truncated, changed, repeated or mixed. A decoder must
+ * accept or reject each input with little time and memory. `DECODER_RUNS=100000 npm test --
+ * test/security` searches longer, with a new seed each time.
  */
 import process from "node:process";
 import { getHeapStatistics } from "node:v8";
@@ -17,7 +17,7 @@ const memoryBytesMax: number = 96 * 1024 * 1024;
 
 interface Edit {
   readonly kind: "cut" | "byte" | "bit" | "number" | "insert" | "repeat" | "drop";
-  /** Where, as a part of the length. */
+  /** Position as a fraction of the length. */
   readonly place: number;
   readonly value: number;
   readonly noise: Uint8Array;
@@ -30,7 +30,7 @@ const edit: fc.Arbitrary<Edit> = fc.record({
   noise: fc.uint8Array({ maxLength: 12 }),
 });
 
-/** See the file comment. One in eight is whole, and one in eight is noise alone. */
+/** Corrupts the samples. One result in eight is intact, and one in eight is pure noise. */
 export function disordered(samples: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Buffer> {
   const changed = fc
     .tuple(samples, fc.array(edit, { minLength: 1, maxLength: 5 }))
@@ -85,7 +85,7 @@ const oddValues: fc.Arbitrary<unknown> = fc.oneof(
   fc.nat(2000).map((depth) => JSON.parse("[".repeat(depth + 1) + "]".repeat(depth + 1)) as unknown),
 );
 
-/** JSON of which some values, anywhere in it, are others than they should be, or missing. */
+/** Generates JSON in which some values, at any depth, are wrong or missing. */
 export function disorderedJson(samples: fc.Arbitrary<unknown>): fc.Arbitrary<unknown> {
   const change = fc.tuple(fc.nat(), fc.option(oddValues, { nil: undefined, freq: 5 }));
   return fc.tuple(samples, fc.array(change, { maxLength: 3 })).map(([sample, changes]) =>
@@ -97,7 +97,7 @@ export function disorderedJson(samples: fc.Arbitrary<unknown>): fc.Arbitrary<unk
   );
 }
 
-/** As JSON; nothing for a value that was left out. */
+/** Returns the JSON text, or an empty text for an omitted value. */
 export function jsonText(value: unknown): string {
   return value === undefined ? "" : JSON.stringify(value);
 }
@@ -112,7 +112,7 @@ function placesIn(value: unknown, depthMax = 8): Place[] {
   return [[], ...below.flatMap(deeper)];
 }
 
-/** A copy with `odd` in one place; undefined leaves the place out. */
+/** Returns a copy with `odd` at one path. Undefined omits the value there. */
 function replaced(value: unknown, [key, ...rest]: Place, odd: unknown): unknown {
   if (key === undefined) return odd;
   const entries = Object.entries(value as object).flatMap(([name, one]: [string, unknown]) => {
@@ -122,17 +122,17 @@ function replaced(value: unknown, [key, ...rest]: Place, odd: unknown): unknown 
   return Array.isArray(value) ? entries.map(([, one]) => one) : Object.fromEntries(entries);
 }
 
-/** What a decoder is: it returns when it has read, and throws when it refuses. */
+/** A decoder returns if it accepts the input, and throws if it rejects it. */
 export interface Decoder<T> {
   readonly inputs: fc.Arbitrary<T>;
   readonly read: (input: T) => unknown;
-  /** Whether what was thrown is the refusal that callers expect; anything else ends a process. */
+  /** Returns true for the errors that callers expect. Any other error would end a process. */
   readonly isRefusal: (thrown: unknown) => boolean;
-  /** Inputs in CI; 300 unless said. */
+  /** Number of inputs in CI. Default: 300. */
   readonly runsCount?: number;
 }
 
-/** Fails with the seed and the smallest input that a decoder can neither read nor refuse. */
+/** Fails with the seed and the smallest input that a decoder neither accepts nor rejects. */
 export async function judge<T>(decoder: Decoder<T>): Promise<void> {
   const { inputs, read, isRefusal, runsCount = 300 } = decoder;
   const seen = { read: 0, refused: 0 };
@@ -152,11 +152,11 @@ export async function judge<T>(decoder: Decoder<T>): Promise<void> {
     }),
     runsWanted === "" ? { seed: 15, numRuns: runsCount } : { numRuns: Number(runsWanted) },
   );
-  // Both came to pass, so the input is neither all right nor all noise.
+  // Both outcomes must occur, so the input is neither always valid nor always noise.
   expect(Math.min(seen.read, seen.refused), JSON.stringify(seen)).toBeGreaterThan(0);
 }
 
-/** Of this thread: others may be busy meanwhile. */
+/** Measures only this thread, because others may be busy. */
 function spent(): { readonly cpuMs: number; readonly memoryBytes: number } {
   const { user, system } = process.threadCpuUsage();
   const { used_heap_size: heap, external_memory: external } = getHeapStatistics();

@@ -1,4 +1,4 @@
-/** Documents on a reference data node, as a test writes and reads them. */
+/** Writes and reads documents on a reference data node. */
 import type { DocumentServiceClient } from "../../src/net/protocol/gen/quidditch/devnode/DocumentService.js";
 import type { ListDocumentsResponse__Output } from "../../src/net/protocol/gen/quidditch/devnode/ListDocumentsResponse.js";
 import type { PutDocumentResponse__Output } from "../../src/net/protocol/gen/quidditch/devnode/PutDocumentResponse.js";
@@ -6,7 +6,6 @@ import { wire } from "../../src/net/protocol/load.js";
 import { credentialsOf, type OutgoingSecurity } from "../../src/net/protocol/security.js";
 import { unary } from "./master-client.js";
 
-/** See the file comment. */
 export class DocumentClient {
   readonly #client: DocumentServiceClient;
 

@@ -1,6 +1,6 @@
 /**
- * What a member logs when it doubts its own data or a peer's, or has started anew over a doubt. No
- * test that leaves the data on its disks alone may see one of these.
+ * Events that a member logs when it suspects damage to its own or a peer's data, or restarts for
+ * that reason. They must not occur in a test that does not damage a disk.
  */
 export const doubtEvents: ReadonlySet<string> = new Set([
   ...["suspect", "reborn", "peer-state-differs", "states-differ"],

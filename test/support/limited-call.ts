@@ -1,19 +1,19 @@
-/** A call on a simulated network with a deadline and a caller who may go, both in virtual time. */
+/** Adds a deadline and cancellation, in virtual time, to a call on a simulated network. */
 import { status } from "@grpc/grpc-js";
 
 import type { Clock } from "../../src/base/clock.js";
 import { CallError } from "../../src/node-library/call-error.js";
 
-/** When a call ends without an answer; `deadlineMs` Infinity = never. */
+/** Limits that end a call without a response. `deadlineMs` can be Infinity. */
 export interface Limits {
   readonly deadlineMs: number;
   readonly signal: AbortSignal;
 }
 
 /**
- * Runs a call; its own signal is aborted when nobody waits for the answer any more.
+ * Runs a call, and aborts its signal when the caller stops waiting for the response.
  *
- * @throws CallError DEADLINE_EXCEEDED or CANCELLED, or what the call throws.
+ * @throws CallError DEADLINE_EXCEEDED or CANCELLED, or the error of the call.
  */
 export function limitedCall<T>(
   clock: Clock,

@@ -1,7 +1,7 @@
 /**
- * What every line of a log has to be, so that machines can use it: one JSON object with a level, a
- * time, a kebab-case event and a text, and no key twice. Parsers keep the last of two equal keys,
- * so that a field called `level` hides the level of the line.
+ * Checks that log lines are machine-readable: one JSON object with a level, a time, a kebab-case
+ * event and a text, and no duplicate key. Parsers keep the last of two equal keys, so a field
+ * called `level` would hide the level of the line.
  */
 
 import type { LogFields } from "../../src/base/log.js";
@@ -11,10 +11,9 @@ const levels = ["debug", "info", "warn", "error", "fatal"];
 const eventName = /^[a-z0-9]+(-[a-z0-9]+)*$/;
 
 /**
- * Checks what a logger of a test is told, so that lines which no daemon of a test writes are looked
- * at, too.
+ * Validates the arguments of a test logger. This covers lines that no daemon writes in a test.
  *
- * @throws Error when it would make a line that machines cannot read.
+ * @throws Error if the line would not be machine-readable.
  */
 export function mustMakeLine(fields: LogFields, text: string): void {
   const hidden = ["level", "time", "msg"].filter((key) => Object.hasOwn(fields, key));
@@ -23,7 +22,7 @@ export function mustMakeLine(fields: LogFields, text: string): void {
   if (text === "") throw new Error(`${fields.event} has no text`);
 }
 
-/** What is wrong with a line; undefined for a good one. */
+/** Returns the defect of a line, or undefined if it is valid. */
 export function lineFault(line: string): string | undefined {
   let parsed: unknown;
   try {
@@ -34,7 +33,7 @@ export function lineFault(line: string): string | undefined {
   if (typeof parsed !== "object" || parsed === null || Array.isArray(parsed)) {
     return "it is not an object";
   }
-  // Written again, a line that had a key twice is shorter.
+  // A line with a duplicate key is shorter when it is serialized again.
   if (JSON.stringify(parsed).length !== line.length) return "a key stands twice in it";
   const { level, time, event, msg } = parsed as Record<string, unknown>;
   if (typeof level !== "string" || !levels.includes(level)) return "it has no level";
@@ -45,7 +44,7 @@ export function lineFault(line: string): string | undefined {
   return typeof msg === "string" && msg !== "" ? undefined : "it has no text";
 }
 
-/** The lines of a log that are not as they have to be, each with the reason. */
+/** Returns the invalid lines of a log, each with the reason. */
 export function logFaults(log: string): readonly string[] {
   return log
     .split("\n")

@@ -1,4 +1,7 @@
-/** The Kubernetes objects of config/kubernetes/ as data, with as much of their shape as tests look at. */
+/**
+ * Reads the Kubernetes objects of config/kubernetes/. The types have only the fields that tests
+ * use.
+ */
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { parseAllDocuments } from "yaml";
@@ -8,30 +11,25 @@ export function projectPath(path: string): string {
   return fileURLToPath(new URL(`../../${path}`, import.meta.url));
 }
 
-/** Where the chart is. */
 export const chartFolder: string = projectPath("config/kubernetes");
 
 /** The program that renders the chart. */
 export const helm: string = globalThis.process.env["HELM"] ?? "helm";
-/** Said by tests that cannot run it. */
+/** Reason for skipping a test without Helm. */
 export const noHelm = "needs Helm; HELM=/path/to/helm names it";
 
-/** Labels, or what selects them. */
 type Labels = Readonly<Record<string, string>>;
 
-/** One variable of a container. */
 interface Variable {
   readonly name: string;
   readonly value?: string;
   readonly valueFrom?: { readonly fieldRef?: { readonly fieldPath: string } };
 }
 
-/** A probe over HTTP. */
 export interface Probe {
   readonly httpGet: { readonly path: string; readonly port: string; readonly scheme?: string };
 }
 
-/** The container of a master. */
 export interface Container {
   readonly image: string;
   readonly command?: readonly string[];
@@ -45,7 +43,6 @@ export interface Container {
   readonly lifecycle: { readonly preStop: { readonly exec: { readonly command: string[] } } };
 }
 
-/** A pod of masters. */
 interface Pod {
   readonly serviceAccountName: string;
   readonly terminationGracePeriodSeconds: number;
@@ -54,7 +51,6 @@ interface Pod {
   readonly containers: readonly [Container];
 }
 
-/** One rule of a Role. */
 export interface Rule {
   readonly apiGroups: readonly string[];
   readonly resources: readonly string[];
@@ -62,7 +58,6 @@ export interface Rule {
   readonly verbs: readonly string[];
 }
 
-/** An object of any kind. */
 export interface Manifest {
   readonly apiVersion: string;
   readonly kind: string;
@@ -75,14 +70,14 @@ export interface Manifest {
     readonly replicas?: number;
     readonly serviceName?: string;
     readonly clusterIP?: string;
-    /** Of a Service the labels themselves. */
+    /** A Service has the labels directly. */
     readonly selector?: Labels | { readonly matchLabels: Labels };
     readonly ports?: readonly { readonly name: string; readonly targetPort: string }[];
     readonly template?: { readonly metadata: { readonly labels: Labels }; readonly spec: Pod };
   };
 }
 
-/** All objects of a text in YAML; throws what is wrong with it. */
+/** Parses all objects in a YAML text. Throws if it is invalid. */
 export function manifestsOf(text: string): readonly Manifest[] {
   return parseAllDocuments(text).flatMap((document) => {
     const [problem] = document.errors;
@@ -92,7 +87,7 @@ export function manifestsOf(text: string): readonly Manifest[] {
   });
 }
 
-/** The objects of a rendering as the repository keeps it. */
+/** Reads the objects of a rendered chart in the repository. */
 export function renderedManifests(file: "kubernetes.yaml" | "raft.yaml"): readonly Manifest[] {
   return manifestsOf(readFileSync(`${chartFolder}/rendered/${file}`, "utf8"));
 }

@@ -1,4 +1,4 @@
-/** MasterService as a test calls it: promises, a deadline on each call, plain request objects. */
+/** A client of MasterService with promises, plain request objects and a deadline on each call. */
 import type { ServiceError } from "@grpc/grpc-js";
 
 import type { ClusterStateResponse__Output } from "../../src/net/protocol/gen/quidditch/master/ClusterStateResponse.js";
@@ -8,12 +8,11 @@ import type { MasterServiceClient } from "../../src/net/protocol/gen/quidditch/m
 import { wire } from "../../src/net/protocol/load.js";
 import { credentialsOf, type OutgoingSecurity } from "../../src/net/protocol/security.js";
 
-/** See the file comment. */
 export class MasterClient {
   readonly address: string;
   readonly raw: MasterServiceClient;
 
-  /** `security` absent = plain text. */
+  /** Uses plain text if `security` is absent. */
   constructor(address: string, security?: OutgoingSecurity) {
     this.address = address;
     this.raw = new wire.MasterService(address, credentialsOf(security), {
@@ -55,7 +54,7 @@ export class MasterClient {
     });
   }
 
-  /** Everything, with all copies. */
+  /** Returns the whole state, with all copies. */
   state(
     consistency?: "CONSISTENCY_LINEARIZABLE" | "CONSISTENCY_LOCAL",
     timeoutMs?: number,
@@ -72,7 +71,7 @@ export class MasterClient {
     }, timeoutMs);
   }
 
-  /** Who leads, by the word of a quorum, and nothing that grows with the state. */
+  /** Returns the leader that a quorum confirms. The response does not grow with the state. */
   async leaderId(timeoutMs: number): Promise<string | undefined> {
     const request = { consistency: "CONSISTENCY_LINEARIZABLE" } as const;
     const state = await unary<ClusterStateResponse__Output>((deadline, callback) => {

@@ -1,4 +1,4 @@
-/** What a master says of itself over HTTP, for tests that compare members. */
+/** Reads a master's status over HTTP, for tests that compare members. */
 
 /** The part of `GET /_health` that tests compare. */
 export interface MemberStatus {
@@ -8,7 +8,6 @@ export interface MemberStatus {
   readonly appliedLogIndex: number;
 }
 
-/** Asks one member. */
 export async function memberStatus(httpPort: number, host = "127.0.0.1"): Promise<MemberStatus> {
   const response = await fetch(`http://${host}:${String(httpPort)}/_health`, {
     signal: AbortSignal.timeout(2000),

@@ -24,7 +24,7 @@ const downloads = {
   elasticdump: ["elasticdump/package-lock.json", "npm"],
 } as const;
 
-/** A method, its arguments, and nothing else, because all clients use the same names. */
+/** A method and its arguments. All clients use the same names. */
 export type Call = readonly [name: string, parameters?: Readonly<Record<string, unknown>>];
 
 /** The calls of the clients for JavaScript and Python. */

@@ -1,11 +1,11 @@
 /**
- * Runs the commands that a page of the documentation prints, word for word: its fenced `sh` blocks.
- * A block is named by a text that no other block of the page has. Only what the caller lists is
- * replaced: host names, ports and folders that are other ones in a test.
+ * Runs the fenced `sh` blocks of a documentation page verbatim. A block is identified by a text
+ * that no other block of the page contains. Only the texts that the caller lists are replaced, such
+ * as host names, ports and folders.
  *
- * test/unit/docs/commands.test.ts fails for a block that nothing runs. It finds these calls by their
- * names and their first two arguments, which therefore have to be literals. Scripts that run blocks
- * elsewhere, as in a container, call run-block.mjs.
+ * test/unit/docs/commands.test.ts fails if no test runs a block. It finds these calls by their
+ * names and their first two arguments, which must therefore be literals. Scripts that run blocks
+ * elsewhere, such as in a container, call run-block.mjs.
  */
 import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
@@ -18,26 +18,27 @@ const root = fileURLToPath(new URL("../..", import.meta.url));
 export interface Block {
   /** As in `docs/members.md`. */
   readonly page: string;
-  /** Of its first command. */
+  /** Line of the first command. */
   readonly line: number;
   readonly text: string;
 }
 
-/** How the commands of a page run. */
+/** Options for running the commands of a page. */
 export interface BlockRun {
-  /** Texts of the page, and what stands in their place; each must occur. */
+  /** Replacements by original text. Each text must occur. */
   readonly replaced?: Readonly<Record<string, string>>;
-  /** Shell code that runs before, for functions that stand for programs; it replaces nothing. */
+  /** Shell code that runs first, to define functions that imitate programs. */
   readonly before?: string;
-  /** Besides PATH, which has the programs of dist/. */
+  /** Environment variables in addition to PATH, which includes dist/. */
   readonly variables?: Readonly<Record<string, string>>;
   readonly directory?: string;
-  /** Words before the shell, as `unshare` and its flags; the shell reads from standard input. */
+  /**
+   * Command that starts the shell, such as `unshare` with flags. The shell reads standard input.
+   */
   readonly within?: readonly string[];
   readonly timeoutMs?: number;
 }
 
-/** What the commands printed. */
 export interface BlockOutput {
   readonly stdout: string;
   readonly stderr: string;
@@ -65,12 +66,11 @@ export async function runPage(page: string, how: BlockRun = {}): Promise<BlockOu
   return await runShell(blocksOf(page), how);
 }
 
-/** The text of one block, for a test that has to run it in its own way. */
+/** Returns the text of one block, for a test that runs it differently. */
 export function blockText(page: string, part: string): string {
   return blockOf(page, part).text;
 }
 
-/** The blocks of a page. */
 export function blocksOf(page: string): readonly Block[] {
   const text = readFileSync(join(root, page), "utf8");
   return [...text.matchAll(/^( *)```sh\n(.*?)^ *```$/gms)].map((match) => {
@@ -80,7 +80,7 @@ export function blocksOf(page: string): readonly Block[] {
   });
 }
 
-/** The only block with a text. */
+/** Returns the only block that contains `part`. */
 export function blockOf(page: string, part: string): Block {
   const found = blocksOf(page).filter(({ text }) => text.includes(part));
   const [block] = found;
@@ -96,7 +96,7 @@ async function runShell(blocks: readonly Block[], how: BlockRun): Promise<BlockO
   const child = spawn(program ?? "bash", args, {
     cwd: how.directory ?? root,
     env: { PATH: programs, ...how.variables },
-    // A group of its own, so that nothing which the commands started outlives them.
+    // A separate process group, so that no child process outlives the commands.
     detached: true,
   });
   let [stdout, stderr] = ["", ""];
@@ -104,20 +104,21 @@ async function runShell(blocks: readonly Block[], how: BlockRun): Promise<BlockO
   child.stderr.on("data", (chunk: Buffer) => (stderr += chunk.toString()));
   // A shell that failed early reads no more.
   child.stdin.on("error", () => undefined);
-  // Read whole before anything runs: a command that reads standard input would take the next ones.
+  // The braces make the shell read everything first. Otherwise, a command that reads standard input
+  // would consume the following commands.
   child.stdin.end(`{\n${how.before ?? ""}\n${commands}\nexit\n} < /dev/null\n`);
   const endGroup = (): void => {
     try {
       if (child.pid !== undefined) process.kill(-child.pid, "SIGKILL");
     } catch {
-      // Nothing of it is left.
+      // The process group has already ended.
     }
   };
   const timer = setTimeout(endGroup, how.timeoutMs ?? timeoutMsDefault);
   try {
     const code = await new Promise<number | null>((resolve, reject) => {
       child.on("error", reject);
-      // What was left in the background holds the pipes open.
+      // Background processes keep the pipes open.
       child.on("exit", endGroup);
       child.on("close", resolve);
     });

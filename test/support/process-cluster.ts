@@ -63,8 +63,8 @@ export class ProcessCluster {
   }
 
   /**
-   * Prepares a cluster without starting it; its data goes below `on` when that is given. Flags in
-   * `membership` take the place of the list of peers: what another mode finds its cluster by.
+   * Prepares a cluster without starting it. Its data is stored in `on`, if given. The flags in
+   * `membership` replace the list of peers, for modes that find their cluster differently.
    */
   static async create(
     size = 3,

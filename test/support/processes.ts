@@ -11,7 +11,6 @@ export const masterProgram: string = join(root, "dist/quidditch-master");
 export const adminProgram: string = join(root, "dist/quidditch-admin");
 export const devnodeProgram: string = join(root, "dist/quidditch-devnode");
 
-/** How a process ended. */
 export interface Exit {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
@@ -21,7 +20,7 @@ export interface Exit {
 export class ManagedProcess {
   readonly name: string;
   readonly logFile: string;
-  /** Another build may take its place between two starts. */
+  /** A test can replace it with another build between two starts. */
   program: string;
   readonly #args: readonly string[];
   readonly #log: WriteStream;
@@ -52,7 +51,7 @@ export class ManagedProcess {
     return this.#child !== undefined;
   }
 
-  /** With `stderr`, an open file of this process, the log goes there. */
+  /** If `stderr` is a file descriptor, the log is written to it. */
   start(extraArgs: readonly string[] = [], stderr: number | "pipe" = "pipe"): void {
     if (this.#child !== undefined) throw new Error(`${this.name} is running already`);
     const child = spawn(this.program, [...this.#args, ...extraArgs], {
@@ -77,12 +76,12 @@ export class ManagedProcess {
     this.#child?.kill(name);
   }
 
-  /** From now on nobody reads what the process writes to its log. */
+  /** Stops reading the log of the process. */
   leaveLog(): void {
     this.#child?.stderr?.destroy();
   }
 
-  /** Resolves when the process has ended by itself or by a signal. */
+  /** Resolves when the process has exited or was killed. */
   exit(): Promise<Exit> {
     return this.#exit;
   }
@@ -101,7 +100,7 @@ export class ManagedProcess {
     return readFileSync(this.logFile, "utf8");
   }
 
-  /** What is wrong with the lines that this build's master wrote. */
+  /** Returns the invalid log lines of this build's master. */
   logFaults(): readonly string[] {
     const isOurs = [...this.#programs].every((program) => program === masterProgram);
     return isOurs && this.#programs.size > 0 ? logFaults(this.log()) : [];
@@ -112,16 +111,16 @@ export class ManagedProcess {
   }
 }
 
-/** Ports below those that the kernel gives to whoever asks for any, so many for each test worker. */
+/** Each test worker has a range of ports below the kernel's ephemeral ports. */
 const firstPort = 11_000;
 const portsPerWorkerCount = 1_300;
 const workersCountMax = 16;
 
 const worker = Number(globalThis.process.env["VITEST_POOL_ID"] ?? 0) % workersCountMax;
-/** Begins anywhere, because other runs on this machine have the same workers. */
+/** Starts at a random offset, because other runs on this machine use the same ranges. */
 let portsCount = Math.floor(Math.random() * portsPerWorkerCount);
 
-/** Ports on which nobody listens, all different; no other test of this run gets them. */
+/** Returns distinct unused ports. No other test of this run gets them. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = [];
   while (ports.length < count) {

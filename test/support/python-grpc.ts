@@ -28,7 +28,7 @@ export async function needPythonGrpc(context: TestContext): Promise<void> {
   }
 }
 
-/** Makes the stubs in a new folder below `directory`, and returns that. */
+/** Generates the stubs in a new folder in `directory`, and returns that folder. */
 export async function makePythonStubs(
   directory: string,
   files: readonly string[],

@@ -1,6 +1,6 @@
 /**
- * Programs that do nothing but write down how they were called: for commands of the documentation
- * that need another machine, hours, or a cluster of somebody else's.
+ * Stub programs that only record their arguments. They replace commands in the documentation that
+ * need another machine, several hours, or an external cluster.
  */
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -12,7 +12,7 @@ const standIn = `#!/bin/sh
 echo quidditchindex/books
 `;
 
-/** What was called while `run` had stand-ins for `programs` first in its PATH, word by word. */
+/** Calls `run` with a PATH that has stubs for `programs` first. Returns the words of each call. */
 export async function callsOf(
   programs: readonly string[],
   run: (variables: Readonly<Record<string, string>>) => Promise<unknown>,

@@ -1,4 +1,4 @@
-/** Reads and writes without a pause; what one member cannot answer, the next one is asked. */
+/** Reads and writes continuously. If a member fails, the call is retried on the next one. */
 import { setTimeout as pause } from "node:timers/promises";
 
 import { status, type ServiceError } from "@grpc/grpc-js";
@@ -8,7 +8,7 @@ import type { MasterClient } from "./master-client.js";
 /** One call of a round; `n` counts the rounds. */
 type Call = (client: MasterClient, n: number) => Promise<unknown>;
 
-/** See the file comment. It closes the clients that it is given. */
+/** Closes the clients that it is given. */
 export class SteadyLoad {
   readonly failures: string[] = [];
   callsCount = 0;
@@ -16,18 +16,18 @@ export class SteadyLoad {
   readonly #over: Promise<unknown>;
   #isOver = false;
 
-  /** Besides reads and writes it repeats `more`. */
+  /** Each round also makes the calls in `more`. */
   constructor(clients: readonly MasterClient[], more: readonly Call[] = []) {
     this.#clients = clients;
     this.#over = Promise.all([
       this.#repeat((client) => client.state("CONSISTENCY_LINEARIZABLE", 3_000)),
       this.#repeat((client, n) =>
-        // A Go node takes no name for a second time.
+        // A Go node rejects an index name that was used before.
         (n % 2 === 0
           ? client.createIndex(`short-${String(n)}`, { timeoutMs: 3_000 })
           : client.deleteIndex(`short-${String(n - 1)}`)
         )
-          // An earlier attempt whose answer was lost.
+          // An earlier attempt may have succeeded although its response was lost.
           .catch((error: unknown) => {
             const { code } = error as ServiceError;
             if (code !== status.ALREADY_EXISTS && code !== status.NOT_FOUND) throw error;
@@ -53,13 +53,13 @@ export class SteadyLoad {
           reasons.length = 0;
           break;
         } catch (thrown) {
-          // No other member may make up for a refusal.
+          // A denied call is a failure, even if another member accepts it.
           const isDenied = (thrown as ServiceError).code === status.PERMISSION_DENIED;
           (isDenied ? this.failures : reasons).push(String(thrown));
         }
       }
       if (reasons.length > 0) this.failures.push(reasons.join("; "));
-      // Enough to meet every restart; the masters need the processor too.
+      // Frequent enough to overlap every restart, but leaves processor time for the masters.
       await pause(10);
     }
   }

@@ -1,6 +1,6 @@
 /**
- * A certificate for 127.0.0.1 that signs itself, made anew for each test: no file to expire, no
- * program to install. X.509 needs a dozen nested fields in DER, and nothing else here needs DER.
+ * Creates a self-signed certificate for 127.0.0.1 in each test, so that no file can expire and no
+ * program is required. It encodes the few DER fields of X.509 by hand.
  */
 import { generateKeyPairSync, sign } from "node:crypto";
 
@@ -24,7 +24,6 @@ function bytes(hex: string): Buffer {
   return Buffer.from(hex, "hex");
 }
 
-/** See the file comment. */
 export function makeTestCertificate(): TestCertificate {
   const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const algorithm = der(sequence, bytes("06082a8648ce3d040302"));

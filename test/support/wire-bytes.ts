@@ -1,4 +1,4 @@
-/** Well-formed protobuf that belongs to no message in particular: any fields, any depth. */
+/** Generates well-formed protobuf without a schema, with any fields at any depth. */
 import fc from "fast-check";
 
 const wireType = { varint: 0, fixed64: 1, bytes: 2, fixed32: 5 } as const;
@@ -43,7 +43,6 @@ function tagged(number: number, type: number, ...parts: readonly Buffer[]): Buff
   return Buffer.concat([varint(BigInt(Math.max(1, number) * 8 + type)), ...parts]);
 }
 
-/** See the file comment. */
 export const anyFields: fc.Arbitrary<Buffer> = fc.letrec<{ fields: Buffer }>((tie) => ({
   fields: fc
     .array(field(fc.oneof({ depthSize: "small" }, fc.constant(Buffer.alloc(0)), tie("fields"))), {

@@ -1,6 +1,6 @@
 /**
- * Messages as the other end of a connection gets them: encoded and decoded, so that defaults are
- * filled in, presence is what the wire makes of it, and nothing is shared with the sender.
+ * Encodes and decodes messages as a connection does. The receiver gets default values and field
+ * presence as on the wire, and shares no objects with the sender.
  */
 import type { MethodDefinition, ServiceDefinition } from "@grpc/grpc-js";
 
@@ -16,7 +16,7 @@ export function receivedRequest(
   return requestDeserialize(requestSerialize(request));
 }
 
-/** A response as its caller sees it; ready bytes are taken as they are. */
+/** Returns a response as its caller sees it. A response that is already encoded is only decoded. */
 export function receivedResponse(
   service: ServiceDefinition,
   method: string,

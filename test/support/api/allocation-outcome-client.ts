@@ -1,4 +1,4 @@
-/** A client of AllocationAdmin whose calls end in an answer or in what the member said against it. */
+/** A client of AllocationAdmin whose calls resolve with either the response or the error. */
 import { credentials, Metadata } from "@grpc/grpc-js";
 import type { ServiceError } from "@grpc/grpc-js";
 
@@ -29,24 +29,22 @@ type MethodName =
 type RequestOf<M extends MethodName> = Parameters<Definition[M]["requestSerialize"]>[0];
 type ResponseOf<M extends MethodName> = ReturnType<Definition[M]["responseDeserialize"]>;
 
-/** What a member said against a call. */
+/** The error with which a member rejected a call. */
 export interface Refusal {
   readonly code: number;
   readonly text: string;
   readonly errorCode: string;
 }
 
-/** A watched drain. */
 export interface WatchedDrain {
   readonly events: WatchDrainResponse__Output[];
-  /** Ends with undefined when the stream ended well. */
+  /** Resolves with undefined if the stream ended without an error. */
   readonly ended: Promise<ServiceError | undefined>;
   /** Resolves when that many events have come, or the stream has ended. */
   until(count: number): Promise<void>;
   cancel(): void;
 }
 
-/** See the file comment. */
 export class AllocationOutcomeClient {
   readonly #client: InstanceType<typeof wire.AllocationAdmin>;
 

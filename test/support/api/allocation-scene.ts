@@ -1,4 +1,4 @@
-/** Brings a fake control plane's state to where a test of placement begins, in few words. */
+/** Short setup steps for placement tests, applied to the state of a fake control plane. */
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Assignment } from "../../../src/state/commands/shard-assign.js";
 import type { Command } from "../../../src/state/commands.js";
@@ -8,10 +8,10 @@ import { indexCreate, nodeRegister } from "../state/commands.js";
 import type { FakeControlPlane } from "../fake-control-plane.js";
 
 type DistributiveOmit<T, K extends PropertyKey> = T extends unknown ? Omit<T, K> : never;
-/** A decision without what the state itself can fill in. */
+/** An assignment without the fields that can be read from the state. */
 type Decision = DistributiveOmit<Assignment, keyof ShardRef | "expectedShardVersion">;
 
-/** See the file comment. All indices have one shard. */
+/** All indices have one shard. */
 export class AllocationScene {
   readonly #controlPlane: FakeControlPlane;
   #idsCount = 0;
@@ -25,7 +25,7 @@ export class AllocationScene {
     for (const command of commands) this.#controlPlane.accept(command);
   }
 
-  /** Data nodes on hosts of their own. */
+  /** Registers data nodes, each on a separate host. */
   nodes(...nodeIds: readonly string[]): void {
     const before = this.#controlPlane.state.nodes.size;
     for (const [position, nodeId] of nodeIds.entries()) {
@@ -34,7 +34,7 @@ export class AllocationScene {
     }
   }
 
-  /** An index whose copies are started: the primary on the first node. */
+  /** Creates an index with started copies. The primary is on the first node. */
   startedIndex(
     name: string,
     nodeIds: readonly string[],
@@ -59,12 +59,12 @@ export class AllocationScene {
     this.commit({ kind: "shard.started", items: [item] });
   }
 
-  /** A copy moves from one node to another, to its end. */
+  /** Moves a copy to another node, and completes the move. */
   moveCopy(name: string, fromNode: string, toNode: string): void {
     this.start(name, this.sendCopy(name, fromNode, toNode));
   }
 
-  /** A copy begins to move; gives the slot of the one that arrives. */
+  /** Starts a move, and returns the slot of the target copy. */
   sendCopy(name: string, fromNode: string, toNode: string): number {
     const { slot } = assertDefined(
       this.shard(name).copies.find((copy) => copy.nodeId === fromNode),
@@ -83,7 +83,7 @@ export class AllocationScene {
     this.commit({ kind: "shard.failed", epoch: 0, items: [item] });
   }
 
-  /** The node is judged offline. */
+  /** Marks the node offline. */
   lose(
     nodeId: string,
     how: Pick<NodeVerdict, "status" | "reason"> = { status: "offline", reason: "silent" },
@@ -102,7 +102,7 @@ export class AllocationScene {
     return assertDefined(found, `slot ${String(slot)} of ${name}`);
   }
 
-  /** Copies as short words, sorted by slot. */
+  /** Describes each copy in a short text, sorted by slot. */
   copiesOf(name: string): string[] {
     return this.shard(name).copies.map(({ role, state, nodeId }) => `${role} ${state} ${nodeId}`);
   }

@@ -1,7 +1,7 @@
 /**
- * The three gRPC services of one member without gRPC: the real handlers, with all that
- * surrounds them, called as functions in virtual time. Simulated clients and data nodes speak the
- * API's own semantics through it. Watches are not served: they are streams.
+ * Calls the real handlers of a member's three gRPC services as functions, in virtual time.
+ * Simulated clients and data nodes get the behaviour of the API without gRPC. Watches are not
+ * supported, because they are streams.
  */
 import { Admission } from "../../../src/api/admission.js";
 import type { CancelSignal } from "../../../src/base/cancel-signal.js";
@@ -27,16 +27,15 @@ import { DrainWatches } from "../../../src/api/grpc/drain-watches.js";
 import { serviceImplementation } from "../../../src/api/grpc/services.js";
 import { methodDefinitions } from "../../../src/net/protocol/methods.js";
 
-/** What a member's service works with. */
 export interface DirectServiceDeps extends Omit<ServerDeps, "whatIf" | "self"> {
   /** The host that others reach this member by. */
   readonly advertiseHost: string;
   readonly release?: string;
-  /** Passes a call on to the leader at `address`, with `forwarded` set. It may never settle. */
+  /** Forwards a call to the leader at `address`, with `forwarded` set. It may never settle. */
   readonly passOn: (call: PassedCall, address: string) => Promise<object>;
 }
 
-/** A call that another member is to answer. */
+/** A call that is forwarded to another member. */
 export interface PassedCall {
   readonly method: string;
   readonly request: object;
@@ -44,24 +43,23 @@ export interface PassedCall {
   readonly signal: CancelSignal;
 }
 
-/** Who calls, and for how long. */
 export interface DirectCaller {
   /** `host:port` as this member sees it. */
   readonly peerAddress: string;
-  /** Aborted when the caller has gone. */
+  /** Aborted when the caller disconnects. */
   readonly signal: CancelSignal;
-  /** Time until the caller's own deadline; absent or Infinity = it set none. */
+  /** Time until the caller's deadline. Absent or Infinity if it has none. */
   readonly deadlineMs?: number;
-  /** A heartbeat that another member passed on. */
+  /** True for a heartbeat that another member forwarded. */
   readonly forwarded?: boolean;
 }
 
-/** Takes what a client would send, gives what it would get. @throws CallError with its status. */
+/** Takes a request and returns the response. @throws CallError with the gRPC status. */
 export type DirectCall = (method: string, request: object, caller: DirectCaller) => Promise<object>;
 
 type Handler = (call: object, done: (error: ServiceError | null, value?: object) => void) => void;
 
-/** Makes the service of one process; it keeps nothing open. */
+/** Creates the service of one process. It needs no cleanup. */
 export function createDirectService(given: DirectServiceDeps): DirectCall {
   const self = { nodeId: "", version: given.release ?? "", grpcAddress: "", httpAddress: "" };
   const deps = { ...given, whatIf: inlineWhatIf, self: { ...self, dataDirectory: undefined } };
@@ -75,7 +73,7 @@ export function createDirectService(given: DirectServiceDeps): DirectCall {
       if (address === "") return;
       const { signal } = new AbortController();
       const call = { method: "NodeHeartbeat", request, deadlineMs: heartbeatForwardMs, signal };
-      // A heartbeat that is lost is made good by the next one.
+      // The next heartbeat replaces a lost one.
       deps.passOn(call, address).catch(() => undefined);
     },
   };
@@ -108,7 +106,7 @@ export function createDirectService(given: DirectServiceDeps): DirectCall {
   };
 }
 
-/** The way to the leader as the network has it, with the deadline that a gRPC client keeps. */
+/** Connects to the leader over the simulated network, and enforces deadlines like a gRPC client. */
 function linkOf(deps: DirectServiceDeps): LeaderLink {
   return {
     ask: <Request, Response>(
@@ -142,14 +140,14 @@ function asServiceError(thrown: unknown): Error {
   return Object.assign(error, { details: error.message, metadata });
 }
 
-/** What handlers see of a gRPC call. */
+/** The part of a gRPC call that handlers use. */
 interface HandledCall {
   readonly request: object;
   readonly metadata: Metadata;
   getPeer(): string;
   getDeadline(): number;
   on(event: string, listener: () => void): void;
-  /** The answer is given: nobody can cancel any more. */
+  /** Called after the response, when the call can no longer be cancelled. */
   close(): void;
 }
 

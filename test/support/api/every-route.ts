@@ -1,11 +1,10 @@
 /**
- * Asks every route of the OpenAPI document once, over a fake control plane with indices, copies
- * that recover, and templates. What changes something comes after what reads.
+ * Requests every route of the OpenAPI document once, reads before writes. The server uses a fake
+ * control plane with indices, recovering copies and templates.
  */
 import type { Command } from "../../../src/state/commands.js";
 import { HttpWrites } from "./http-writes.js";
 
-/** One question and its answer. */
 export interface Answered {
   /** As `GET /{index}/_settings`. */
   readonly route: string;
@@ -15,14 +14,13 @@ export interface Answered {
   readonly text: string;
 }
 
-/** The OpenAPI document, as far as tests look into it. */
+/** The fields of the OpenAPI document that tests read. */
 export interface Document {
   readonly openapi: string;
   readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
   readonly components: Readonly<Record<string, Readonly<Record<string, ResponseOf>>>>;
 }
 
-/** One method of a path. */
 export interface Operation {
   readonly summary?: string;
   readonly parameters?: readonly Readonly<Record<string, unknown>>[];
@@ -37,7 +35,7 @@ interface ResponseOf {
 
 const template = { index_patterns: ["x*"], composed_of: ["part"], priority: 3 };
 
-/** What stands for the parts of paths where nothing else is said. */
+/** Default values of path parameters. */
 const parts: Readonly<Record<string, string>> = {
   index: "logs",
   name: "all",
@@ -58,7 +56,7 @@ const parts: Readonly<Record<string, string>> = {
   thread_pool_patterns: "all",
 };
 
-/** Paths that need other names. */
+/** Paths that need other values than the defaults. */
 const reads: Readonly<Record<string, string>> = {
   "/_index_template/{name}": "/_index_template/t1",
   "/_component_template/{name}": "/_component_template/part",
@@ -172,7 +170,6 @@ const writes: readonly (readonly [route: string, path: string, body?: object])[]
   ["POST /{index}/_undelete", "/logs/_undelete?without_aliases=true"],
 ];
 
-/** See the file comment. */
 export async function askEveryRoute(): Promise<{
   readonly document: Document;
   readonly answers: readonly Answered[];
@@ -212,7 +209,7 @@ export async function askEveryRoute(): Promise<{
         reads[path] ?? path.replace(/\{(\w+)\}/g, (_, name: string) => parts[name] ?? "");
       answers.push(await ask(`GET ${path}`, `${filled}${queryFor(path)}`));
     }
-    // Our list of them says more than the types of OpenSearch's client know.
+    // Our list of dangling indices has more fields than the types of OpenSearch's client.
     server.showDangling("lost", "n1");
     server.showDangling("stray", "n2");
     for (const one of writes) answers.push(await ask(...one));
@@ -227,7 +224,7 @@ function queryFor(path: string): string {
   return /hot_?threads$/.test(path) ? "?interval=1ms" : "";
 }
 
-/** Of shard 0 a primary that works and a replica that recovers from it. */
+/** Gives shard 0 a started primary and a replica that recovers from it. */
 function startCopies({ controlPlane }: HttpWrites): void {
   const uuid = (): string => controlPlane.state.indices.get("logs")?.uuid ?? "";
   const assign = (nodeId: string, slot: number, source: "empty" | "peer"): void => {

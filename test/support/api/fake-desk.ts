@@ -1,6 +1,6 @@
 /**
- * The desk of a member that knows what its test says: while its control plane leads, its view is
- * that of the state as it is now.
+ * Fake leader queries with data that a test sets. While the control plane is the leader, the view
+ * shows its current state.
  */
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import type { UpcomingMoves } from "../../../src/placement/explain/explain.js";
@@ -15,19 +15,18 @@ import type { LeaderQueries } from "../../../src/data-nodes/controller.js";
 import { type MovesOutlook, noMoves } from "../../../src/data-nodes/moves-outlook.js";
 import type { FakeControlPlane } from "../fake-control-plane.js";
 
-/** See the file comment. */
 export class FakeLeaderQueries implements LeaderQueries {
-  /** What the leader's memory holds besides the state. */
+  /** Data that the leader keeps in memory, outside the state. */
   facts: Partial<LeaderStats> = {};
   outlook: MovesOutlook = noMoves;
   readonly figures: Map<string, NodeFigures> = new Map<string, NodeFigures>();
-  /** Bytes of copies on their way, by node and shard: `n1 logs/0`. */
+  /** Recovered bytes by node and shard, such as `n1 logs/0`. */
   readonly recovered: Map<string, number> = new Map<string, number>();
-  /** What nodes that answer show, by key of the shard. */
+  /** Reports of the responding nodes, by shard key. */
   readonly shown: Map<string, Readonly<Record<string, readonly NodeReportedCopy[]>>> = new Map();
-  /** Looks at the view so far. */
+  /** Number of reads of the view. */
   looksCount = 0;
-  /** How many of the next looks find no session of this leadership yet. */
+  /** Number of upcoming reads that find no leader session yet. */
   absentCount = 0;
   readonly #controlPlane: FakeControlPlane;
 

@@ -1,6 +1,6 @@
 /**
- * Members without a cluster: what an operation does is written down in a few lines, and a test
- * decides who catches up and when, and how the next call fails.
+ * A fake of member administration without a cluster. A test decides when a learner catches up, and
+ * how the next call fails.
  */
 import { MasterError } from "../../../src/base/errors.js";
 import type {
@@ -12,7 +12,7 @@ import type {
 } from "../../../src/cluster/member.js";
 import type { CallOptions } from "../../../src/cluster/control-plane.js";
 
-/** A member as the leader sees one that keeps up. */
+/** Returns the leader's view of a member that is up to date. */
 function memberView(memberId: number, nodeId: string, rest: Partial<MemberView> = {}): MemberView {
   return {
     memberId,
@@ -33,7 +33,6 @@ function memberView(memberId: number, nodeId: string, rest: Partial<MemberView> 
   };
 }
 
-/** See the file comment. */
 export class FakeMemberAdmin implements MemberAdmin {
   view: MembersView = {
     clusterUuid: "cluster-uuid",
@@ -50,11 +49,11 @@ export class FakeMemberAdmin implements MemberAdmin {
   readonly failures: MasterError[] = [];
   readonly operations: MemberOperation[] = [];
   readonly options: CallOptions[] = [];
-  /** Whether this member knows of any others. */
+  /** True if this member knows other members. */
   isInCluster = true;
-  /** How often the members were listed. */
+  /** Number of calls that listed the members. */
   listedCount = 0;
-  /** Called before each listing, so that a test lets time pass there. */
+  /** Called before each listing, so that a test can advance the time. */
   onList: () => void = () => undefined;
   #nextId = 201;
 
@@ -79,7 +78,7 @@ export class FakeMemberAdmin implements MemberAdmin {
     return Promise.resolve({ memberId: this.#apply(operation), after: this.view });
   }
 
-  /** Changes one member as it is seen. */
+  /** Changes the view of one member. */
   edit(memberId: number, change: Partial<MemberView>): void {
     this.#require(memberId);
     const members = this.view.members.map((one) =>
@@ -88,14 +87,13 @@ export class FakeMemberAdmin implements MemberAdmin {
     this.view = { ...this.view, members };
   }
 
-  /** What the leader does when a learner has caught up. */
+  /** Promotes a learner, as the leader does when it has caught up. */
   promoteCaughtUp(memberId: number): void {
     const { replaces } = this.#require(memberId);
     this.edit(memberId, { suffrage: "voter", promotes: false, replaces: 0, lagEntriesCount: 0 });
     if (replaces !== 0) this.drop(replaces);
   }
 
-  /** Takes a member out. */
   drop(memberId: number): void {
     this.#require(memberId);
     const members = this.view.members.filter((one) => one.memberId !== memberId);

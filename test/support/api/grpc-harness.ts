@@ -38,20 +38,19 @@ import { FakeLeaderQueries } from "./fake-desk.js";
 import { inlineWhatIf } from "./inline-what-if.js";
 import { VirtualClock } from "../virtual-clock.js";
 
-/** What a call came to. */
 export interface Outcome<T> {
   readonly response: T | undefined;
   readonly error: ServiceError | undefined;
   readonly trailer: Metadata;
 }
 
-/** Records what the server tells the controller. */
+/** Records the server's calls to the controller. */
 export class FakeNodeReports {
   readonly heartbeats: { readonly nodeId: string; readonly stats: ReportedStats }[] = [];
   readonly asked: { readonly nodeId: string; readonly address: NodeAddress }[] = [];
   readonly lastSeen: Map<string, number> = new Map<string, number>();
   allow: boolean = true;
-  /** Nodes that answer when they are asked. */
+  /** Nodes that respond to a probe. */
   readonly alive: Set<string> = new Set<string>();
   figures: readonly ShardFigures[] = [
     { indexName: "logs", shard: 0, docsCount: 5, sizeBytes: 700 },
@@ -80,7 +79,6 @@ export class FakeNodeReports {
   }
 }
 
-/** Keeps the lines it is given. */
 export class FakeLog implements Logger {
   readonly lines: { readonly level: string; readonly fields: LogFields }[] = [];
 
@@ -110,7 +108,7 @@ export class FakeLog implements Logger {
   }
 }
 
-/** The parts of a server that a test looks at, without the server. */
+/** Creates the dependencies of a server for a test to inspect, without the server. */
 export function testDeps(
   controlPlane: FakeControlPlane,
   clock: Clock,
@@ -206,7 +204,6 @@ type Definition = typeof wire.MasterService.service;
 type RequestOf<M extends MethodName> = Parameters<Definition[M]["requestSerialize"]>[0];
 type ResponseOf<M extends MethodName> = ReturnType<Definition[M]["responseDeserialize"]>;
 
-/** See the file comment. */
 export class GrpcHarness {
   readonly controlPlane: FakeControlPlane;
   readonly clock: VirtualClock = new VirtualClock();
@@ -228,7 +225,7 @@ export class GrpcHarness {
       localSocket?: string;
       admission?: Admission;
       audit?: Audit | undefined;
-      /** What this member finds out about itself; absent = a state that differs. */
+      /** Self-check results of this member. The default reports a state that differs. */
       care?: SelfCheckFigures;
       logLevels?: LogLevels;
       ownFindings?: () => readonly Finding[];
@@ -331,7 +328,7 @@ export class GrpcHarness {
     return response;
   }
 
-  /** Calls a unary method that must fail, and gives its status and text. */
+  /** Calls a unary method that must fail, and returns its status and message. */
   async refused<M extends MethodName>(
     method: M,
     request: RequestOf<M>,
@@ -390,7 +387,7 @@ export class TestWatch {
     }
   }
 
-  /** Resolves when the version has arrived whole. */
+  /** Resolves when all events of the version have arrived. */
   async untilVersion(version: number): Promise<void> {
     await this.until(({ events }) =>
       events.some((event) => event.version >= version && event.last),

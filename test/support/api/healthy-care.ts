@@ -1,4 +1,4 @@
-/** Figures that a master reports about itself while it is healthy. */
+/** The self-check results of a healthy master. */
 import type { SelfCheckFigures } from "../../../src/cluster/member.js";
 
 export function healthyCare(rest: Partial<SelfCheckFigures> = {}): SelfCheckFigures {

@@ -10,14 +10,12 @@ import { FakeControlPlane } from "../fake-control-plane.js";
 import { testDeps } from "./grpc-harness.js";
 import { VirtualClock } from "../virtual-clock.js";
 
-/** What came back. */
 export interface Answered {
   readonly status: number;
   readonly json: unknown;
   readonly headers: Headers;
 }
 
-/** See the file comment. */
 export class HttpWrites {
   readonly clock: VirtualClock = new VirtualClock();
   readonly controlPlane: FakeControlPlane = new FakeControlPlane(this.clock);
@@ -25,7 +23,7 @@ export class HttpWrites {
   readonly #server: HttpServer;
   port = 0;
 
-  /** `admission` absent = everybody is an administrator. */
+  /** Without `admission`, every caller is an administrator. */
   constructor(
     openness: HttpAccessOptions = defaultHttpAccess,
     admission?: Admission,
@@ -36,7 +34,7 @@ export class HttpWrites {
     this.#server = createHttpServer({ host: "127.0.0.1", port: 0, openness }, deps);
   }
 
-  /** `featureVersion` 0 = an old cluster. */
+  /** A `featureVersion` of 0 imitates an old cluster. */
   async start(featureVersion: number = featureVersionMax): Promise<void> {
     this.port = await this.#server.bind();
     this.controlPlane.accept({ kind: "cluster.upgrade", featureVersion });
@@ -58,7 +56,7 @@ export class HttpWrites {
     return this.#server.stop(0);
   }
 
-  /** `PUT /logs`, with the body as JSON. */
+  /** Sends a request such as `PUT /logs`, with the body as JSON. */
   async ask(request: string, body?: unknown, headers?: Record<string, string>): Promise<Answered> {
     const sent = body === undefined ? undefined : JSON.stringify(body);
     const { text, ...answer } = await this.send(request, sent, headers);

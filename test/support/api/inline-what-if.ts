@@ -1,11 +1,10 @@
-/** Answers long questions about placement at once and here, for tests of what is around them. */
+/** Runs slow placement queries synchronously in this thread, for tests of their callers. */
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { Planner } from "../../../src/placement/balancer/planner.js";
 import { checkLosses } from "../../../src/placement/explain/loss-check.js";
 import { planRebalance, planWhatIf } from "../../../src/placement/explain/what-if.js";
 import type { WhatIfRunner } from "../../../src/api/deps.js";
 
-/** See the file comment. */
 export const inlineWhatIf: WhatIfRunner = {
   plan: ({ state, leaderStats, hypothetical }) => {
     const view = new ClusterView(state, 0);

@@ -1,4 +1,4 @@
-/** States of any size, built from records at once instead of by commands. */
+/** Builds states of any size directly from records, without commands. */
 import { PersistentMap } from "../../../src/base/persistent-map.js";
 import { carryTotals } from "../../../src/state/health.js";
 import {
@@ -9,24 +9,21 @@ import {
 } from "../../../src/state/model.js";
 import { indexSettings } from "../state/commands.js";
 
-/** How large. Every shard has one started copy; node ids are of the length that hosts have. */
+/** Every shard has one started copy. Node IDs are as long as typical host names. */
 export interface StateSize {
   readonly indices: number;
   readonly shardsPerIndex: number;
   readonly nodes: number;
 }
 
-/** The id of a node. */
 function nodeIdOf(number: number): string {
   return `data-node-${String(number).padStart(4, "0")}`;
 }
 
-/** The name of an index. */
 export function indexNameOf(number: number): string {
   return `logs-${String(number).padStart(6, "0")}`;
 }
 
-/** See the file comment. */
 export function largeState(size: StateSize): ClusterState {
   const records = Array.from({ length: size.indices }, (_, number): [string, IndexRecord] => {
     const record = indexRecord(number, size);
@@ -41,7 +38,7 @@ export function largeState(size: StateSize): ClusterState {
   };
 }
 
-/** The state after one shard of one index changed its node. */
+/** Returns the state after one shard has moved to another node. */
 export function withMovedShard(state: ClusterState, indexNumber: number): ClusterState {
   const name = indexNameOf(indexNumber);
   const record = state.indices.get(name);

@@ -1,10 +1,10 @@
-/** The admin program without a process of its own: for what a test asks again and again. */
+/** Runs quidditch-admin in this process, for commands that a test repeats often. */
 import { FatalError } from "../../../src/base/errors.js";
 import { runCommandLine } from "../../../src/cli/run.js";
 import type { AdminRun } from "../admin-program.js";
 import { RecordedTerminal } from "./recorded-terminal.js";
 
-/** Runs a command to its end; gives what a process would have said. */
+/** Runs a command, and returns the output that a process would have printed. */
 export async function askAdmin(...args: readonly string[]): Promise<AdminRun> {
   const terminal = new RecordedTerminal();
   const code = await runCommandLine(args, terminal).catch((thrown: unknown) => {

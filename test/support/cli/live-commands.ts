@@ -1,20 +1,18 @@
 /**
- * Commands of quidditch-admin in the order in which they run against a live cluster of the masters
- * m1 to m3 and the data nodes n1 to n3, with what each says. Words in braces stand for values of
- * the run.
+ * Commands of quidditch-admin with their expected output. They run in this order against a live
+ * cluster with the masters m1 to m3 and the data nodes n1 to n3. Words in braces are placeholders.
  */
 import { exitCode, type ExitCode, refusedExit as refused } from "../../../src/base/errors.js";
 
-/** A command that changes something is run once for people and once for programs. */
+/** A command that changes something runs twice: with text output and with JSON output. */
 export interface LiveCommand {
   readonly line: string;
   readonly says: RegExp;
   readonly exit?: ExitCode;
-  /** The line whose JSON is read; the same unless said otherwise. */
+  /** Command line for the JSON output. Default: the same line. */
   readonly json?: string;
 }
 
-/** See the file comment. */
 export const liveCommands: readonly LiveCommand[] = [
   { line: "status", says: /^(ok|attention)\nhealth +green$/m },
   { line: "member list", says: /3 voters, leader: m\d/ },
@@ -123,7 +121,7 @@ export const liveCommands: readonly LiveCommand[] = [
   { line: "api get /_cluster/health", says: /"status":"green"/ },
 ];
 
-/** Names that there are none of, and what helps. */
+/** Commands with unknown names, and the expected hints. */
 export const unknownNames: readonly (readonly [line: string, says: RegExp])[] = [
   ...["show nope", "settings nope", "open nope", "close nope", "delete nope --yes"].map(
     (call) => [`index ${call}`, /^refused: index not found: nope; .*index list' shows/] as const,

@@ -1,7 +1,6 @@
-/** A terminal that keeps what it is told. */
+/** A terminal that records its output. */
 import type { Terminal } from "../../../src/cli/terminal.js";
 
-/** See the file comment. */
 export class RecordedTerminal implements Terminal {
   readonly stdout: string[] = [];
   readonly stderr: string[] = [];

@@ -1,4 +1,4 @@
-/** What tests of clusters ask of one member, and have it do, again and again. */
+/** Common operations on one member of a `SimCluster`. */
 import { expect } from "vitest";
 
 import { indexCreate } from "../state/commands.js";

@@ -1,6 +1,6 @@
 /**
- * Control planes for tests: their calls are given a time from now, as one writes tests, and not a
- * deadline. Everything else goes through unchanged.
+ * Wraps control planes so that calls take a timeout instead of a deadline. All other arguments are
+ * passed unchanged.
  */
 import type { Clock } from "../../../src/base/clock.js";
 import type {
@@ -20,12 +20,11 @@ import type {
 } from "../../../src/cluster/control-plane.js";
 import type { Command } from "../../../src/state/commands.js";
 
-/** Options with a time from now in the place of the deadline. */
+/** Options with a timeout instead of the deadline. */
 export type Budgeted<T extends CallOptions> = Omit<T, "deadlineMs"> & {
   readonly budgetMs: number | undefined;
 };
 
-/** See the file comment. */
 export interface BudgetedPlane extends Omit<
   ControlPlane,
   "propose" | "read" | "confirmLeadership"
@@ -35,7 +34,6 @@ export interface BudgetedPlane extends Omit<
   confirmLeadership(epoch: number, options: Budgeted<CallOptions>): Promise<boolean>;
 }
 
-/** See the file comment. */
 export interface BudgetedAdmin extends Pick<MemberAdmin, "known"> {
   members(options: Budgeted<CallOptions>): Promise<MembersView>;
   administer(
@@ -44,7 +42,7 @@ export interface BudgetedAdmin extends Pick<MemberAdmin, "known"> {
   ): Promise<MemberOutcome>;
 }
 
-/** The options that the product takes. */
+/** Converts the timeout to a deadline. */
 function fromNow<T extends { readonly budgetMs: number | undefined }>(
   { budgetMs, ...rest }: T,
   clock: Pick<Clock, "monotonicMs">,
@@ -53,7 +51,6 @@ function fromNow<T extends { readonly budgetMs: number | undefined }>(
   return { ...rest, deadlineMs };
 }
 
-/** See the file comment. */
 export function budgetedPlane(
   plane: ControlPlane,
   clock: Pick<Clock, "monotonicMs">,
@@ -72,7 +69,6 @@ export function budgetedPlane(
   };
 }
 
-/** See the file comment. */
 export function budgetedAdmin(
   admin: MemberAdmin,
   clock: Pick<Clock, "monotonicMs">,

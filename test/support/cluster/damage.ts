@@ -1,4 +1,4 @@
-/** Damage to the data directory of a member that does not run, as disks and people do it. */
+/** Damages the data directory of a stopped member, as disk faults and operators can. */
 import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { assert, assertDefined } from "../../../src/base/assert.js";
@@ -26,7 +26,7 @@ import { loadItems } from "../storage/load-items.js";
 import { encodeAppend } from "../../../src/storage/wal/record.js";
 import { openHeld } from "../storage/wal-fixtures.js";
 
-/** Puts bytes that no power cut leaves where the log's next batch would begin. */
+/** Writes bytes after the last batch of the log that a power loss cannot explain. */
 export function damageTail(paths: DataPaths): void {
   const { file, end } = logEnd(paths);
   const bytes = readFileSync(file);
@@ -42,8 +42,8 @@ export function damageLastBatch(paths: DataPaths): void {
 }
 
 /**
- * Leaves behind the log's end what a power cut leaves of a batch that was never synced, and so
- * never acknowledged: all but one of its sectors.
+ * Appends a batch with one missing sector, as after a power loss. Such a batch was never synced,
+ * and therefore never acknowledged.
  */
 export function tearTail(paths: DataPaths): void {
   const disk = createDisk();
@@ -71,7 +71,7 @@ export function tearTail(paths: DataPaths): void {
   writeFileSync(file, bytes);
 }
 
-/** The newest segment of a log, and the end of what is written in it: its last byte but zeros. */
+/** Returns the newest segment of a log, and the end of its last non-zero byte. */
 export function logEnd(paths: DataPaths): { readonly file: string; readonly end: number } {
   const name = readdirSync(paths.wal)
     .filter((one) => one.endsWith(".wal"))
@@ -91,7 +91,7 @@ export function flip(path: string, at: number): void {
   writeFileSync(path, bytes);
 }
 
-/** Makes the state store look as if its process had ended with the machine. */
+/** Makes the state store look as if the machine had crashed and rebooted. */
 export function endedInAnotherBoot(paths: DataPaths): void {
   const disk = createDisk();
   const kind = { name: "state session", version: 1, remedy: "none" };
@@ -101,7 +101,7 @@ export function endedInAnotherBoot(paths: DataPaths): void {
   writeSmallFile(disk, path, kind, { ...session, bootId: "another", clean: false });
 }
 
-/** Copies a directory; returns how to put the copy in its place again. */
+/** Copies a directory, and returns a function that restores the copy. */
 export function copyDirectory(directory: string): () => void {
   const copy = `${directory}-copy`;
   rmSync(copy, { recursive: true, force: true });
@@ -112,7 +112,7 @@ export function copyDirectory(directory: string): () => void {
   };
 }
 
-/** Applies to the stored state alone what no entry said; everything in the store fits. */
+/** Applies a command to the stored state without a log entry. The store stays consistent. */
 export async function alterStoredState(paths: DataPaths, command: Command): Promise<void> {
   const disk = createDisk();
   const bootId = readBootId(disk);

@@ -1,10 +1,6 @@
-/**
- * The turns of one member: everything that would call into it goes through here, so that a test
- * can let the member stand still, as a paused process does, or end without a word.
- */
+/** Runs all callbacks of one member, so that a test can pause the member or kill it. */
 import type { Clock } from "../../../src/base/clock.js";
 
-/** See the file comment. */
 export class Lane {
   readonly clock: Clock;
   #state: "running" | "paused" | "ended" = "running";
@@ -29,13 +25,13 @@ export class Lane {
     return this.#state === "ended";
   }
 
-  /** Calls back now, when the member is resumed, or never. */
+  /** Runs the callback now, or after a pause. Drops it if the member was killed. */
   run(callback: () => void): void {
     if (this.#state === "running") callback();
     else if (this.#state === "paused") this.#held.push(callback);
   }
 
-  /** Calls back in the next turn of the event loop. */
+  /** Runs the callback in the next iteration of the event loop. */
   readonly soon = (callback: () => void): void => {
     setImmediate(() => {
       this.run(callback);
@@ -46,7 +42,7 @@ export class Lane {
     this.#state = "paused";
   }
 
-  /** Timers that fell due and what arrived meanwhile come in the order in which they did. */
+  /** Runs the timers and messages that the pause has delayed, in their original order. */
   resume(): void {
     this.#state = "running";
     const held = this.#held;

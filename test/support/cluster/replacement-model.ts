@@ -45,7 +45,7 @@ const newIdOffset = 10;
 
 export class ReplacementModel {
   directory: Directory;
-  /** Automatic changes with the second in which they were made. */
+  /** Automatic changes, each with its time in seconds. */
   readonly changes: { readonly atSecond: number; readonly rule: number }[] = [];
   readonly release: Map<number, string> = new Map<number, string>();
   readonly diskLow: Set<number> = new Set<number>();

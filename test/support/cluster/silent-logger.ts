@@ -1,8 +1,7 @@
-/** A logger that says nothing, and checks what it is told. */
+/** A logger that validates its arguments and prints nothing. */
 import type { Logger } from "../../../src/base/log.js";
 import { mustMakeLine } from "../log-lines.js";
 
-/** See the file comment. */
 export const silentLogger: Logger = {
   error: mustMakeLine,
   warn: mustMakeLine,

@@ -1,7 +1,7 @@
 /**
- * Members of one cluster in this process: the real control plane, log, snapshots and state store
- * over a wire in memory. Time moves only while a test waits, a millisecond with each turn of the
- * event loop, so that seconds of waiting take no time and nothing depends on the machine's speed.
+ * A cluster in this process: the real control plane, log, snapshots and state store, with a network
+ * in memory. Virtual time advances only while a test waits, by 1 ms per iteration of the event
+ * loop. Long waits are therefore fast, and do not depend on the machine's speed.
  */
 import { cpSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -32,49 +32,47 @@ import { FakeTransport } from "./fake-transport.js";
 import { Lane } from "./lane.js";
 import { MemoryNetwork } from "./network.js";
 
-/** What a test may choose. */
 export interface ClusterOptions {
   readonly size: number;
   readonly seed?: number;
   readonly snapshot?: SnapshotPolicy;
   readonly walSegmentBytes?: number;
-  /** The list of peers has names; the members know their own addresses as numbers. */
+  /** If true, the list of peers has host names, while each member knows its own IP address. */
   readonly named?: boolean;
-  /** A folder of data directories that the members find; see {@link SimCluster.keep}. */
+  /** A folder with initial data directories. See {@link SimCluster.keep}. */
   readonly from?: string;
 }
 
 interface Running {
   readonly member: RaftMember;
   readonly lane: Lane;
-  /** Another one once the member has become another one. */
+  /** Replaced when the member gets a new identity. */
   transport: FakeTransport;
-  /** How joining ended. */
+  /** Result of joining the cluster. */
   readonly joined: Promise<void>;
 }
 
 const rareSnapshots: SnapshotPolicy = { entriesCount: 1_000_000, logBytes: 2 ** 40 };
-/** However long this thread stood still, no more virtual time than this comes due at once. */
+/** Maximum virtual time that passes at once, even after this thread was blocked for long. */
 const creditMsMax = 50;
 /** Virtual time after which a wait counts as failed. */
 const patienceMs = 60_000;
 
-/** See the file comment. */
 export class SimCluster {
   readonly clock: VirtualClock = new VirtualClock();
   readonly network: MemoryNetwork = new MemoryNetwork();
-  /** What the disk of a place says is free; absent = plenty. */
+  /** Free disk space by place. The default is plenty. */
   readonly freeBytes: Map<number, number> = new Map<number, number>();
   /** Errors that would have ended a member's process. */
   readonly fatal: unknown[] = [];
-  /** Fields of all log lines, and at which place they were written; newest last. */
+  /** Fields of all log lines, with the place of the member that wrote them, oldest first. */
   readonly events: LogFields[] = [];
   readonly #directory: string;
   readonly #options: ClusterOptions;
   readonly #random: Random;
   readonly #running: (Running | undefined)[] = [];
   #joiningCount = 0;
-  /** Members that start anew because founders called them. */
+  /** Restarts of members that the founders have contacted. */
   #calling: Promise<void> = Promise.resolve();
   #lastTurnMs = performance.now();
   /** Virtual time that may pass now. */
@@ -88,12 +86,12 @@ export class SimCluster {
     if (options.from !== undefined) cpSync(options.from, this.#directory, { recursive: true });
   }
 
-  /** Nothing runs yet. */
+  /** Creates the cluster without starting a member. */
   static prepared(options: ClusterOptions): SimCluster {
     return new SimCluster(options);
   }
 
-  /** Copies the data directories, while no member runs, to a folder that is to be. */
+  /** Copies the data directories to a new folder. All members must be stopped. */
   keep(folder: string): void {
     cpSync(this.#directory, folder, { recursive: true });
   }
@@ -150,17 +148,17 @@ export class SimCluster {
     return [...this.#running.keys()].filter((at) => this.#running[at] !== undefined);
   }
 
-  /** Where the peer service of a place is. */
+  /** Returns the peer address of a place. */
   addressOf(at: number): string {
     return `10.0.0.${String(at + 1)}:9300`;
   }
 
-  /** Another way to write {@link addressOf}. */
+  /** Like {@link addressOf}, but with a host name. */
   nameOf(at: number): string {
     return `master-${String(at + 1)}:9300`;
   }
 
-  /** What a member says of itself; undefined while it does not run. */
+  /** Returns the member's response to a probe, or undefined if it is not running. */
   knows(at: number): ProbeAnswer | undefined {
     return this.#running[at]?.transport.handlers.describe();
   }
@@ -183,7 +181,7 @@ export class SimCluster {
     rmSync(this.#dataDir(at), { recursive: true, force: true });
   }
 
-  /** The errors that would have ended processes so far, which were expected. */
+  /** Returns and clears the fatal errors, for a test that expects them. */
   takeFatal(): unknown[] {
     return this.fatal.splice(0);
   }
@@ -196,7 +194,6 @@ export class SimCluster {
     return find();
   }
 
-  /** All members but `at`. */
   others(at: number): number[] {
     return this.members.filter((other) => other !== at);
   }
@@ -233,13 +230,12 @@ export class SimCluster {
     }
   }
 
-  /** Lets `ms` pass. */
   async pass(ms: number): Promise<void> {
     const until = this.clock.monotonicMs() + ms;
     await this.until("time passes", () => this.clock.monotonicMs() >= until);
   }
 
-  /** Waits until all of `those` have applied the same and have the same hash. */
+  /** Waits until all of `those` have applied the same entries and have the same hash. */
   async agreement(those: readonly number[] = this.members): Promise<void> {
     await this.until("all have applied the same", () => {
       const all = those.map((at) => this.member(at).status());
@@ -250,7 +246,7 @@ export class SimCluster {
     if (hashes.size !== 1) throw new Error(`hashes differ: ${[...hashes].join(" ")}`);
   }
 
-  /** Stops a member in good order. */
+  /** Stops a member gracefully. */
   async stop(at: number): Promise<void> {
     const { member } = this.#at(at);
     const joined = this.#at(at).joined.catch(() => undefined);
@@ -259,7 +255,7 @@ export class SimCluster {
     this.#running[at] = undefined;
   }
 
-  /** The process ends without a word; nothing that it still does reaches anybody. */
+  /** Kills a member. Its remaining work has no effect on the others. */
   abandon(at: number): void {
     const { lane, transport } = this.#at(at);
     this.network.isolate(transport);
@@ -322,7 +318,7 @@ export class SimCluster {
     const noLonger = (): void => {
       this.#joiningCount -= 1;
     };
-    // A test that cares awaits it; others stop members that never joined.
+    // Some tests await this. Others stop members that never joined.
     joined.then(noLonger, noLonger);
     this.#running[at] = {
       member,
@@ -348,8 +344,8 @@ export class SimCluster {
   }
 
   /**
-   * The disk is real and takes real time: budgets must not end only because it was busy. So time
-   * runs a number of times as fast as the real one, and slower while members open their files.
+   * The disk is real, and a busy disk must not cause timeouts. Virtual time is therefore limited to
+   * a multiple of real time, and runs slower while members open their files.
    */
   async #turn(): Promise<void> {
     const factor = this.#joiningCount > 0 ? 10 : 100;
@@ -416,7 +412,7 @@ export class SimCluster {
   }
 }
 
-/** A directory whose syncs cost nothing, where the system has one. */
+/** Returns a directory with fast syncs, if the system has one. */
 function fastDirectory(): string {
   const isThere = statSync("/dev/shm", { throwIfNoEntry: false })?.isDirectory() === true;
   return isThere ? "/dev/shm" : tmpdir();

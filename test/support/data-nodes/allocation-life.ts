@@ -1,7 +1,6 @@
 /**
- * A cluster and the allocation that looks after it: one view that follows every command, one set
- * of desired moves, and a clock. Tests let things happen and say when recoveries end; what is
- * planned is applied as the leader would, and every step of it is kept.
+ * Runs shard allocation on a cluster with one view, one set of desired moves, and a clock. Tests
+ * cause events and end recoveries. Plans are applied as by a leader, and each step is recorded.
  */
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { noLeaderStats, type LeaderStats } from "../../../src/placement/view/leader-stats.js";
@@ -19,17 +18,16 @@ import type { Command } from "../../../src/state/commands.js";
 import { primaryOf } from "../../../src/state/model.js";
 import type { StateFixture } from "../state/state-fixture.js";
 
-/** A decision that was proposed, with what the state said of its copy before. */
+/** A proposed decision, with the previous state of its copy. */
 export interface Step {
   readonly assignment: Assignment;
   readonly plan: string;
   readonly reason: string;
-  /** Node of the copy in the slot before, empty when it was on none. */
+  /** Previous node of the copy. Empty if it was unassigned. */
   readonly from: string;
   readonly topologyNo: number;
 }
 
-/** See the file comment. */
 export class AllocationLife {
   readonly cluster: StateFixture;
   readonly view: ClusterView;
@@ -49,7 +47,7 @@ export class AllocationLife {
     return { ...noLeaderStats, ...this.#known, nowMs: this.nowMs };
   }
 
-  /** The leader learns something. */
+  /** Updates the data in the leader's memory. */
   know(more: Partial<LeaderStats>): void {
     this.#known = { ...this.#known, ...more };
   }
@@ -63,7 +61,7 @@ export class AllocationLife {
     return applied;
   }
 
-  /** Desired moves come from somewhere, for the cluster as it is. */
+  /** Sets the desired moves for the current cluster, without the planner. */
   desire(moves: readonly DesiredMove[], isFinal = true): void {
     this.#planNo += 1;
     const { topologyNo, indicesNo, state } = this.view;
@@ -79,7 +77,7 @@ export class AllocationLife {
     this.moves.adopt(result, `p1-${String(this.#planNo)}`, { topologyNo, indicesNo });
   }
 
-  /** The planner says what is desired, as a leader's planner would that knows all this does. */
+  /** Runs the planner with all current data, as a leader would. */
   replan(): PlanResult {
     const planner = new Planner();
     const { leaderStats, view } = this;
@@ -106,12 +104,12 @@ export class AllocationLife {
     });
   }
 
-  /** Plans once and applies what came of it; what was decided. */
+  /** Plans once, applies the plan, and returns its decisions. */
   act(): readonly Step[] {
     return this.applyPlan(this.plan());
   }
 
-  /** Applies a plan; what was decided. */
+  /** Applies a plan, and returns its decisions. */
   applyPlan({ batches }: Plan): readonly Step[] {
     const taken: Step[] = [];
     const { topologyNo } = this.view;
@@ -129,7 +127,7 @@ export class AllocationLife {
     return taken;
   }
 
-  /** Plans and applies until nothing more is decided without anything happening. */
+  /** Plans and applies until further decisions need a new event. */
   actAll(): readonly Step[] {
     const all: Step[] = [];
     for (let round = 0; round < 1_000; round += 1) {
@@ -140,7 +138,7 @@ export class AllocationLife {
     throw new Error("planning does not come to rest");
   }
 
-  /** Copies under way that can get there: those whose primary is there to copy from. */
+  /** Returns the initializing copies that can finish, because their primary is available. */
   underWay(): { readonly name: string; readonly shard: number; readonly slot: number }[] {
     const found: { name: string; shard: number; slot: number }[] = [];
     for (const index of this.view.state.indices.sortedValues()) {
@@ -156,7 +154,7 @@ export class AllocationLife {
     return found;
   }
 
-  /** The copy under way is reported as started. */
+  /** Reports an initializing copy as started. */
   start(copy: { readonly name: string; readonly shard: number; readonly slot: number }): void {
     const { allocationId } = this.cluster.copy(copy.name, copy.slot, copy.shard);
     const { primaryTerm } = this.cluster.shard(copy.name, copy.shard);
@@ -165,8 +163,8 @@ export class AllocationLife {
   }
 
   /**
-   * Plans, decisions and recoveries take turns until no plan has anything to move. Time passes, for
-   * moves are held back while a lost node may return.
+   * Repeats plans, decisions and recoveries until no plan has a move. Advances the time, because
+   * moves are delayed while a lost node may return.
    */
   converge(): void {
     for (let round = 0; round < 200; round += 1) {
@@ -180,7 +178,7 @@ export class AllocationLife {
     throw new Error("plans do not converge");
   }
 
-  /** Decisions and recoveries take turns until all is placed that can be. */
+  /** Repeats decisions and recoveries until no further copy can be placed. */
   settle(): void {
     for (let round = 0; round < 1_000; round += 1) {
       this.actAll();

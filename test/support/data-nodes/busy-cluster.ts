@@ -1,6 +1,6 @@
 /**
- * A leader with default settings and data nodes that report noisy workloads, in virtual time. The
- * true workloads are known here, so that tests do not judge the leader by its own figures.
+ * A leader with default settings and data nodes that report noisy workloads, in virtual time. Tests
+ * can read the true workloads, so they do not depend on the leader's statistics.
  */
 import { createRandom, type Random } from "../../../src/base/random.js";
 import type { ReportedShard } from "../../../src/data-nodes/data-node.js";
@@ -17,9 +17,9 @@ export class BusyCluster {
   readonly random: Random;
   /** True milliseconds per second of one copy, by shard key. */
   readonly workloads: Map<string, number> = new Map<string, number>();
-  /** Part of that which a replica has. */
+  /** Workload of a replica, relative to that value. */
   replicaRatio = 1;
-  /** Each report is wrong by up to this part. */
+  /** Maximum relative error of a report. */
   noiseRatio = 0.4;
   /** Time to copy a shard of the mean size. */
   recoveryMs = 50;

@@ -1,7 +1,6 @@
 /**
- * A data node without sockets, in two kinds: one that behaves like the existing Go node, and one
- * that can do everything. Its disk outlives its process; it can be killed, silenced, restarted and
- * wiped.
+ * A fake data node without sockets. It imitates either the Go node or a node with all capabilities.
+ * Its disk outlives its process. A test can kill, silence, restart and wipe it.
  */
 import type { DiskFigures, NodeHeat } from "../../../src/placement/view/leader-stats.js";
 import { grpcStatus } from "../../../src/base/errors.js";
@@ -20,49 +19,48 @@ import type {
   DataNodeClient,
 } from "../../../src/data-nodes/data-node-calls.js";
 
-/** What happens when somebody calls the node. */
+/** Determines the node's reaction to a call. */
 export type NodeCondition = "up" | "dead" | "silent" | "hung";
 
-/** See the file comment. */
 export class FakeDataNode {
   readonly nodeId: string;
   readonly port: number;
   readonly capable: boolean;
   condition: NodeCondition = "up";
-  /** How long an answer takes to arrive. */
+  /** Delay of each response. */
   answerMs = 0;
-  /** Who answers at this address instead, if anybody. */
+  /** ID of another node that responds at this address instead, if any. */
   answersAs: string;
-  /** The process that answers, and the one that registered. */
+  /** UUID of the process that responds. `processUuid` is that of the registered process. */
   answersFrom = "";
   processUuid = "";
   engineKind: string | undefined;
   coordinationCallAgeMs: number | undefined;
   disk: DiskFigures | undefined;
   heat: NodeHeat | undefined;
-  /** Bytes that a shard is reported with. */
+  /** Returns the reported size of a shard, in bytes. */
   bytesOf: (shard: ReportedShard) => number = () => 0;
   /** Milliseconds per second that a started copy spends on searches. Undefined: not measured. */
   workloadOf: ((shard: ReportedShard) => number) | undefined;
   maxShards = 0;
-  /** Errors that the next orders get, first come first. */
+  /** Errors for the next shard requests, in order. */
   readonly failures: string[] = [];
-  /** Number of the next orders that never arrive. Their sender waits for its deadline. */
+  /** Number of upcoming shard requests that are lost. Their sender waits for its deadline. */
   lostOrdersCount = 0;
-  /** Orders received, as `create logs/0`. */
+  /** Received shard requests, such as `create logs/0`. */
   readonly orders: string[] = [];
   readonly received: (Order & OrderAuthority)[] = [];
   clusterUuid = "";
   epoch = 0;
   /** Calls of GetNodeStats so far. */
   probesCount = 0;
-  /** For clients with an open connection: what they do when the process ends. */
+  /** Callbacks of connected clients, called when the process ends. */
   readonly #onDisconnect = new Set<() => void>();
   readonly #disk = new Map<string, ReportedShard>();
   readonly #loaded = new Map<string, ReportedShard>();
-  /** Ends after so long, by the clock of the test; a hung node keeps its callers that long. */
+  /** Waits on the test's clock. A hung node uses it to block its callers. */
   wait: (ms: number) => Promise<void> = () => Promise.resolve();
-  /** Agrees to every recovery, and keeps nothing of it. */
+  /** If true, the node accepts every recovery and then discards it. */
   forgetsRecoveries = false;
   /** Called when a copy begins to recover; the test decides when it ends. */
   onRecovery: (shard: ReportedShard) => void = () => undefined;
@@ -79,19 +77,19 @@ export class FakeDataNode {
     return [...this.#loaded.keys()].sort();
   }
 
-  /** What it reports of each of them. */
+  /** Reports of the loaded shards. */
   get reportedShards(): readonly ReportedShard[] {
     return [...this.#loaded.values()];
   }
 
-  /** Puts a shard there that no master ordered. */
+  /** Adds a shard that no master requested. */
   plant(indexName: string, shard: number): void {
     const planted = entryOf({ indexName, shard });
     this.#disk.set(keyOf(planted), planted);
     this.#loaded.set(keyOf(planted), planted);
   }
 
-  /** The process ends without a word. */
+  /** Kills the process. */
   kill(): void {
     this.condition = "dead";
     this.#loaded.clear();
@@ -99,7 +97,7 @@ export class FakeDataNode {
     this.#onDisconnect.clear();
   }
 
-  /** A new process opens what is on the disk. */
+  /** Starts a new process, which opens the shards on the disk. */
   restart(): void {
     this.condition = "up";
     this.#loaded.clear();
@@ -112,7 +110,7 @@ export class FakeDataNode {
     this.epoch = 0;
   }
 
-  /** The recovery of a copy ended well. */
+  /** Completes the recovery of a copy. */
   complete(key: string): void {
     const shard = this.#loaded.get(key);
     if (shard !== undefined) this.#store({ ...shard, phase: "started" });
@@ -307,7 +305,7 @@ function failure(
   return { ok: false, failure: { kind, code, message } };
 }
 
-/** What a node without allocation ids says about a shard. */
+/** Returns the report of a shard from a node without allocation IDs. */
 function entryOf({ indexName, shard }: Pick<ReportedShard, "indexName" | "shard">): ReportedShard {
   return { ...emptyReport, indexName, shard };
 }

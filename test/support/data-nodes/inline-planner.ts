@@ -1,7 +1,7 @@
 /**
- * The planner in the thread of its user, in slices of a few milliseconds between other work. It
- * counts work and not time, so that a simulation repeats itself. Tests and the simulator use it;
- * the daemon has a thread for it: src/placement/threads/worker-planner.ts.
+ * Runs the planner in the caller's thread, in slices of a few milliseconds. Slices are measured in
+ * work, not time, so that simulations are repeatable. The daemon uses a worker thread instead:
+ * src/placement/threads/worker-planner.ts.
  */
 import { assert } from "../../../src/base/assert.js";
 import type {
@@ -15,7 +15,6 @@ import { limits } from "../../../src/placement/limits.js";
 import { Packer } from "../../../src/placement/balancer/cells.js";
 import { PlanRunner, type NumberedResult } from "../../../src/placement/balancer/planner.js";
 
-/** See the file comment. */
 export class InlinePlanner implements PlannerPort {
   /** Runs the callback soon, after the present work. */
   readonly #defer: (callback: () => void) => void;

@@ -1,6 +1,6 @@
 /**
- * A whole leader in memory: the real controller over a fake control plane, a fake clock and fake
- * data nodes. Tests say what happens to nodes and let time pass; they read the state.
+ * A leader in memory: the real controller with a fake control plane, a virtual clock and fake data
+ * nodes. Tests cause node events, advance the time, and read the state.
  */
 import { createRandom } from "../../../src/base/random.js";
 import { createController, type Controller } from "../../../src/data-nodes/controller.js";
@@ -26,7 +26,6 @@ import { VirtualClock } from "../virtual-clock.js";
 import { FakeControlPlane } from "../fake-control-plane.js";
 import { FakeDataNode } from "./fake-data-node.js";
 
-/** See the file comment. */
 export class LeaderFixture {
   readonly clock: VirtualClock = VirtualClock.repeatable(1_000_000);
   readonly plane: FakeControlPlane = FakeControlPlane.checked();
@@ -34,11 +33,11 @@ export class LeaderFixture {
   readonly #nodes = new Map<string, FakeDataNode>();
   /** Empty replicas that were cancelled because they were late. */
   lateReplicasCount = 0;
-  /** How long a recovery takes. */
+  /** Duration of a recovery. */
   recoveryMs = 50;
-  /** Whether what can wait should. */
+  /** If true, work that is not urgent is postponed. */
   isBadMoment = false;
-  /** What the controller told operators of, oldest first. */
+  /** Log events of the controller, oldest first. */
   readonly logged: LogFields[] = [];
   #ids = 0;
 
@@ -80,7 +79,7 @@ export class LeaderFixture {
     );
   }
 
-  /** A harness that leads, with nodes n1, n2, … registered and probed. */
+  /** Starts a leader with the registered and probed nodes n1, n2, … */
   static async start(options: {
     readonly capable?: number;
     readonly go?: number;
@@ -128,7 +127,7 @@ export class LeaderFixture {
     return node;
   }
 
-  /** The node's process registers, as it does when it starts. */
+  /** Registers the node, as its process does at startup. */
   async join(node: FakeDataNode): Promise<void> {
     await this.propose(
       nodeRegister(node.nodeId, {
@@ -156,7 +155,7 @@ export class LeaderFixture {
     return this.plane.cluster.index(name).shards.flatMap((shard) => shard.copies);
   }
 
-  /** How many copies of the index are in each state, as `STARTED 20`. */
+  /** Counts the copies of the index by state, such as `STARTED 20`. */
   states(name: string): string {
     const counts = new Map<string, number>();
     for (const copy of this.copies(name)) {
@@ -179,7 +178,7 @@ export class LeaderFixture {
     return this.#count(shards.map(primaryOf).filter((copy) => copy !== undefined));
   }
 
-  /** Orders that all nodes received, as `n1 create logs/0`. */
+  /** Returns the shard requests that all nodes received, such as `n1 create logs/0`. */
   orders(): string[] {
     return [...this.#nodes.values()].flatMap((node) =>
       node.orders.map((order) => `${node.nodeId} ${order}`),

@@ -1,6 +1,6 @@
 /**
- * The part of a leader that follows the state and looks at shards, without its clockwork: a test
- * says when nodes are asked for reports, when these arrive, and when marked shards are looked at.
+ * The part of a leader that follows the state and checks shards, without timers. A test decides
+ * when reports are requested, when they arrive, and when marked shards are checked.
  */
 import { nextDecisions } from "../../../src/placement/placing/plan.js";
 import type { ClusterView } from "../../../src/placement/view/cluster-view.js";
@@ -22,7 +22,6 @@ import { silentLogger } from "../cluster/silent-logger.js";
 import type { VirtualClock } from "../virtual-clock.js";
 import type { FakeControlPlane } from "../fake-control-plane.js";
 
-/** What the leader works with. */
 export interface LookingLeaderDeps {
   readonly clock: VirtualClock;
   readonly plane: FakeControlPlane;
@@ -30,7 +29,7 @@ export interface LookingLeaderDeps {
   readonly dialDataNode: (address: string) => DataNodeClient;
 }
 
-/** See the file comment. It leads until it is closed. */
+/** It is the leader until it is closed. */
 export class LookingLeader {
   readonly #deps: LookingLeaderDeps;
   readonly #abort = new AbortController();
@@ -121,7 +120,7 @@ export class LookingLeader {
     this.#driver.close();
   }
 
-  /** Asks a node for everything; the answer counts once what this returns is called. */
+  /** Requests a full report from a node. Calling the returned function delivers the response. */
   async ask(nodeId: string): Promise<() => void> {
     const { trackers, epoch, view } = this.#session;
     const tracker = assertDefined(trackers.get(nodeId), "a node of the state");
@@ -140,7 +139,7 @@ export class LookingLeader {
     };
   }
 
-  /** Looks at what is marked, and lets what follows happen, until nothing more does. */
+  /** Checks the marked shards and applies the results, until nothing changes. */
   async settle(): Promise<void> {
     const { agenda, fence } = this.#session;
     const { clock } = this.#deps;
@@ -155,7 +154,7 @@ export class LookingLeader {
     throw new Error("looks at shards do not come to rest");
   }
 
-  /** Places copies that wait. */
+  /** Places unassigned copies. */
   async place(): Promise<void> {
     const { view, leaderStats, newId, proposer, epoch } = this.#session;
     const stats = leaderStats(this.#deps.clock.nowMs);
@@ -164,12 +163,12 @@ export class LookingLeader {
     }
   }
 
-  /** Has every node reviewed with its next report. */
+  /** Requests a review of every node at its next report. */
   requestReviews(): void {
     for (const tracker of this.trackers) tracker.requestReview(this.#deps.clock.nowMs);
   }
 
-  /** Shards that nobody looks at though something is to be done about them, as `node shard`. */
+  /** Returns the shards that need action but are not marked for a check, as `node shard`. */
   overlooked(): string[] {
     return this.trackers.flatMap((tracker) =>
       this.#driver.overlookedOn(tracker).map((key) => `${tracker.nodeId} ${key}`),

@@ -1,6 +1,6 @@
 /**
- * The leader's connection to a data node over a simulated network: the controller's own messages
- * and the controller's own reading of the answers, without gRPC.
+ * The leader's client of a data node on a simulated network. It uses the controller's real requests
+ * and its decoding of responses, without gRPC.
  */
 import type { Clock } from "../../../src/base/clock.js";
 import type { CallLimits, DataNodeClient } from "../../../src/data-nodes/data-node-calls.js";
@@ -12,7 +12,7 @@ import type { DataNodeStats__Output } from "../../../src/net/protocol/gen/quiddi
 import type { NodeNetwork } from "../devnode/node-network.js";
 import { limitedCall } from "../limited-call.js";
 
-/** Makes a client for a node's `host:port`; what `dialDataNode` of the controller's deps gives. */
+/** Creates a client for a node's `host:port`, like the controller's `dialDataNode`. */
 export function createNetworkDataNodeClient(
   address: string,
   deps: { readonly network: Pick<NodeNetwork, "callNode">; readonly clock: Clock },

@@ -1,4 +1,4 @@
-/** Builders for tests of the pure parts: states by commands, and what a node reports. */
+/** Builds states and node reports for tests of the controller's pure functions. */
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { noLeaderStats, type LeaderStats } from "../../../src/placement/view/leader-stats.js";
 import { nextDecisions, type Plan } from "../../../src/placement/placing/plan.js";
@@ -34,7 +34,7 @@ export function startedOn(cluster: StateFixture, name: string, nodeId: string): 
   cluster.start(name, 0);
 }
 
-/** Plans on a fresh view of the cluster as it was seen at time 0. */
+/** Plans on a new view of the cluster at time 0. */
 export function planOnce(cluster: StateFixture, leaderStats: Partial<LeaderStats> = {}): Plan {
   return nextDecisions(new ClusterView(cluster.state, 0), {
     leaderStats: { ...noLeaderStats, ...leaderStats },
@@ -42,7 +42,7 @@ export function planOnce(cluster: StateFixture, leaderStats: Partial<LeaderStats
   });
 }
 
-/** Plans, applies and starts what was planned, again and again until nothing is planned. */
+/** Repeatedly plans, applies the plan and starts its copies, until a plan is empty. */
 export function runPlans(cluster: StateFixture, leaderStats: Partial<LeaderStats> = {}): number {
   let rounds = 0;
   for (;;) {
@@ -75,7 +75,7 @@ function startAll(cluster: StateFixture): void {
   }
 }
 
-/** Active copies of an index, and of them the primaries, by node id. */
+/** Counts the started copies and primaries of an index by node ID. */
 export function spread(
   cluster: StateFixture,
   name: string,
@@ -93,7 +93,7 @@ export function spread(
   return counts;
 }
 
-/** One shard as reported; by default as a node without allocation ids would. */
+/** Builds the report of one shard. The default imitates a node without allocation IDs. */
 export function reported(
   indexName: string,
   shard: number,
@@ -102,7 +102,7 @@ export function reported(
   return { ...emptyReport, indexName, shard, ...more };
 }
 
-/** What the copy in a slot reports when all is well with it. */
+/** Builds the report of a healthy copy in a slot. */
 export function reportedCopy(
   cluster: StateFixture,
   name: string,
@@ -122,14 +122,14 @@ export function reportedCopy(
   });
 }
 
-/** What a node holds by its only report. */
+/** Returns the shards of a node according to a single report. */
 function heldOf(shards: readonly ReportedShard[], requestedAtVersion: number): HeldShards {
   const held = new HeldShards();
   held.applyReport({ shards, requestedAtVersion, isBinding: false });
   return held;
 }
 
-/** A node with a report that was asked for now, or `behind` versions ago. */
+/** Builds a node whose report was requested now, or `behind` versions ago. */
 export function pictureOf(
   cluster: StateFixture,
   nodeId: string,

@@ -1,4 +1,4 @@
-/** An answer to GetNodeStats as the generated decoder gives it, in the controller's words. */
+/** Converts a decoded response of GetNodeStats to the controller's types. */
 import type { NodeAnswer, ReportedShard } from "../../../src/data-nodes/data-node.js";
 import { answerWith } from "../../../src/data-nodes/data-node-wire.js";
 import type { DataNodeStats__Output } from "../../../src/net/protocol/gen/quidditch/data/DataNodeStats.js";
@@ -10,7 +10,6 @@ const phases = new Map<string | undefined, ReportedShard["phase"]>([
   ["SHARD_STATE_RELOCATING", "started"],
 ]);
 
-/** See the file comment. */
 export function answerOf(stats: DataNodeStats__Output): NodeAnswer {
   return answerWith(stats, stats.shards.map(reportedOf));
 }

@@ -3,15 +3,14 @@ import type { NodeFiles, OpenFile } from "../../../src/node-library/files.js";
 import { createDeferred } from "../../../src/node-library/async.js";
 import type { CrashKind, MemoryFiles } from "./memory-files.js";
 
-/** The outcome of {@link crashAtCall}. */
 export interface CrashPoint {
   /** False if the work ended before the chosen call. */
   readonly hasCrashed: boolean;
 }
 
 /**
- * Runs `work` on the files until call number `at`, counted from 1. The crash comes before or after
- * the effect of that call, as `isAfter` says. A process that crashed continues nothing.
+ * Runs `work` on the files until call number `at`, counted from 1. The crash comes after the effect
+ * of that call if `isAfter` is true, and otherwise before it. The work does not continue.
  */
 export async function crashAtCall(
   disk: MemoryFiles,

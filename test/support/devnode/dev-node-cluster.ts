@@ -1,8 +1,8 @@
 /**
- * Data nodes and their leader in virtual time: real reference nodes, the real controller, the real
- * MasterService, and a network that delays, loses and cuts as the test says. Only consensus is left
- * out: one state in memory, whose leadership can change. A client writes documents and remembers
- * which of them were acknowledged.
+ * Data nodes and their leader in virtual time: real reference nodes, the real controller and the
+ * real MasterService. A test controls the delays, losses and partitions of the network. Consensus
+ * is replaced by one state in memory, whose leader can change. A client writes documents and
+ * records which of them were acknowledged.
  */
 import { status } from "@grpc/grpc-js";
 
@@ -47,7 +47,6 @@ import { VirtualClock } from "../virtual-clock.js";
 export const masterAddress = "10.0.0.1:9301";
 const writeDeadlineMs = 15_000;
 
-/** A write that was acknowledged. */
 export interface Acknowledged {
   readonly indexUuid: string;
   readonly shard: number;
@@ -55,20 +54,19 @@ export interface Acknowledged {
   readonly body: string;
 }
 
-/** How the network treats every message. */
+/** Network faults that apply to every message. */
 export interface Weather {
   readonly delayMsMax: number;
-  /** Of 1000 messages, how many vanish. */
+  /** Lost messages per 1000. */
   readonly lostOf1000: number;
 }
 
-/** The numbers from which a cluster counts that begins again. */
+/** Initial counters of a restored cluster. */
 export interface Beginning {
   readonly epoch: number;
   readonly version: number;
 }
 
-/** See the file comment. */
 export class DevNodeCluster {
   readonly clock: VirtualClock = VirtualClock.repeatable();
   readonly random: Random;
@@ -80,9 +78,9 @@ export class DevNodeCluster {
   readonly files: Map<string, MemoryFiles> = new Map<string, MemoryFiles>();
   /** Newest acknowledged version of each document, by a key of shard and id. */
   readonly acknowledged: Map<string, Acknowledged> = new Map<string, Acknowledged>();
-  /** Bodies written after the acknowledged one, whose outcome nobody knows. */
+  /** Bodies written after the acknowledged one, with an unknown outcome. */
   readonly unknown: Map<string, Set<string>> = new Map<string, Set<string>>();
-  /** Names between which nothing passes, as "from to"; the leader's is "master". */
+  /** Blocked directions, as "from to". The leader's name is "master". */
   readonly cuts: Set<string> = new Set<string>();
   /** Reasons for which restores have waited, as `status` shows them. */
   readonly restoreWaits: string[] = [];
@@ -92,7 +90,7 @@ export class DevNodeCluster {
   readonly #service: DirectCall;
   readonly #ids: { count: number } = { count: 0 };
 
-  /** The logger hears the leader and the nodes, for whoever looks into a run. */
+  /** The logger receives the events of the leader and the nodes, for debugging. */
   constructor(seed: number, logger: Logger = silentLogger) {
     this.#logger = logger;
     this.random = createRandom(seed);
@@ -155,7 +153,7 @@ export class DevNodeCluster {
     return cluster;
   }
 
-  /** A node that is not started yet; `machine` is what is special about it. */
+  /** Adds a node without starting it. */
   addNode(nodeId: string, machine: SimulatedMachine = {}): SimulatedNode {
     const number = this.nodes.size + 1;
     const random = createRandom(number * 1_000 + this.random.below(1_000));
@@ -198,7 +196,7 @@ export class DevNodeCluster {
     );
   }
 
-  /** One decision about the present version of a shard, as an operator makes it. */
+  /** Applies an operator's decision to the current version of a shard. */
   async decide(indexName: string, decision: Decision, shard = 0): Promise<void> {
     const { cluster } = this.plane;
     const command = cluster.decide(indexName, decision, shard);
@@ -211,7 +209,7 @@ export class DevNodeCluster {
     if (item?.ok === false) throw new Error(item.message);
   }
 
-  /** Sets settings of an index that are kept by name. */
+  /** Sets custom settings of an index. */
   async setCustom(name: string, custom: Readonly<Record<string, string>>): Promise<void> {
     await this.#propose({ kind: "index.settings", name, patch: { custom } });
   }
@@ -221,13 +219,13 @@ export class DevNodeCluster {
   }
 
   /**
-   * All masters are lost, and one begins again from a state that was backed up earlier, as `from`:
-   * far beyond everything that was, unless it cannot know of all.
+   * Loses all masters, and restores one from a backup. Its counters start at `from`. By default,
+   * they are far above all earlier values.
    */
   async restore(backup: ClusterState, from?: Beginning): Promise<Beginning> {
     const { plane, clock } = this;
     plane.lose();
-    // Before a cluster begins again nobody of the old one was heard of for this long.
+    // A restore requires that the old cluster has been silent for this long.
     await new Promise<void>((resolve) => clock.after(revivalPatienceMs, resolve));
     const { epoch, state } = plane.cluster;
     const begins = from ?? { epoch: epoch + 1_000, version: state.version + 1_000_000 };
@@ -254,7 +252,7 @@ export class DevNodeCluster {
     this.clock.pause(lastsMs);
   }
 
-  /** All nodes that run try to register with the master that comes back. */
+  /** All running nodes try to register with the restored master. */
   #arrived(): ArrivedNode[] {
     const capabilities = ["fencing", "peer_recovery"] as const;
     return [...this.nodes.values()].map((node) => {
@@ -265,7 +263,7 @@ export class DevNodeCluster {
     });
   }
 
-  /** Whether every copy of the index is started. */
+  /** Returns true if every copy of the index is started. */
   isComplete(name: string): boolean {
     const index = this.plane.cluster.state.indices.get(name);
     return (
@@ -284,15 +282,15 @@ export class DevNodeCluster {
     }, atMostMs);
   }
 
-  /** Nothing passes between the two, in either direction. */
+  /** Blocks all messages between the two, in both directions. */
   cut(one: string, other: string): void {
     this.cuts.add(`${one} ${other}`);
     this.cuts.add(`${other} ${one}`);
   }
 
   /**
-   * Writes a document as a client does that knows the state: through the shard's primary. True =
-   * acknowledged; a document that is not may be there or not.
+   * Writes a document through the shard's primary. Returns true if the write was acknowledged.
+   * Otherwise, the document may or may not be stored.
    */
   async write(
     indexName: string,
@@ -339,7 +337,7 @@ export class DevNodeCluster {
     return true;
   }
 
-  /** What every started copy lacks or has wrong of what was acknowledged. */
+  /** Lists the acknowledged writes that are missing or wrong on a started copy. */
   losses(indexName: string): string[] {
     const index = assertDefined(this.plane.cluster.state.indices.get(indexName), "the index is");
     const lost: string[] = [];
@@ -360,7 +358,7 @@ export class DevNodeCluster {
     return lost;
   }
 
-  /** What was acknowledged and is on no node any more. */
+  /** Lists the acknowledged writes that no node has. */
   missing(indexName: string): string[] {
     const { uuid } = assertDefined(this.plane.cluster.state.indices.get(indexName), "the index is");
     const gone: string[] = [];
@@ -379,7 +377,7 @@ export class DevNodeCluster {
     return gone;
   }
 
-  /** Shards with two copies that act as primary in one term; never any. */
+  /** Lists shards with two acting primaries in one term. The list must be empty. */
   rivals(): string[] {
     const acting = new Map<string, string>();
     const found: string[] = [];
@@ -395,7 +393,7 @@ export class DevNodeCluster {
     return found;
   }
 
-  /** Whether the shard's primary acts as one, in the present term. */
+  /** Returns true if the shard's primary accepts writes in the current term. */
   takesWrites(shard: ShardRecord): boolean {
     const primary = primaryOf(shard);
     const held = this.nodes.get(primary?.nodeId ?? "")?.heldShards() ?? [];
@@ -428,7 +426,9 @@ export class DevNodeCluster {
     return node?.nodeId ?? "nobody";
   }
 
-  /** There and back, each way with its own delay, loss and cuts. */
+  /**
+   * Delivers a request and its response. Delays, losses and partitions apply to each separately.
+   */
   async #carry<T>(
     way: { readonly from: string; readonly to: string },
     deliver: () => Promise<T>,

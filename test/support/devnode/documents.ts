@@ -1,7 +1,7 @@
-/** Documents in the only shard of an index of a simulated cluster: written, and looked up. */
+/** Writes and lists documents in an index with one shard, in a simulated cluster. */
 import type { DevNodeCluster } from "./dev-node-cluster.js";
 
-/** Writes one, and lets the time pass that it takes; whether it was acknowledged. */
+/** Advances the time until the write ends. Returns true if it was acknowledged. */
 export async function writeDocument(
   cluster: DevNodeCluster,
   indexName: string,
@@ -13,7 +13,7 @@ export async function writeDocument(
   return written;
 }
 
-/** The ids of those that a node holds, sorted. */
+/** Returns the sorted IDs of the documents on a node. */
 export function documentIdsOn(
   cluster: DevNodeCluster,
   indexName: string,

@@ -1,6 +1,6 @@
 /**
- * A master that only remembers what data nodes tell it and answers as a test says. It keeps no
- * state of a cluster.
+ * A fake master that records the calls of data nodes and sends the responses that a test sets. It
+ * has no cluster state.
  */
 import { EventEmitter, once } from "node:events";
 
@@ -20,23 +20,22 @@ import type { ReportShardStartedRequest__Output } from "../../../src/net/protoco
 import type { UnregisterNodeRequest__Output } from "../../../src/net/protocol/gen/quidditch/master/UnregisterNodeRequest.js";
 import { wire } from "../../../src/net/protocol/load.js";
 
-/** How a method answers: OK, "not acknowledged", or a gRPC status. */
+/** Response of a method: OK, "not acknowledged", or a gRPC status. */
 export type Verdict = "ok" | "not-acknowledged" | status;
 
 interface Call<Req> {
   readonly request: Req;
 }
 
-/** See the file comment. */
 export class FakeMaster {
   readonly registrations: RegisterNodeRequest__Output[] = [];
   readonly heartbeats: string[] = [];
-  /** What each heartbeat carried. */
+  /** Statistics of each heartbeat. */
   readonly heartbeatStats: (NodeStats__Output | null)[] = [];
   readonly goodbyes: UnregisterNodeRequest__Output[] = [];
   readonly started: ReportShardStartedRequest__Output[] = [];
   readonly failed: ReportShardFailedRequest__Output[] = [];
-  /** What each method answers now. */
+  /** Current response of each method. */
   verdicts = {
     register: "ok" as Verdict,
     heartbeat: "ok" as Verdict,
@@ -82,7 +81,7 @@ export class FakeMaster {
     return this.registrations.findLast((one) => one.node_id === nodeId)?.process_uuid;
   }
 
-  /** Ends when `condition` holds; it is looked at after each call. */
+  /** Resolves when `condition` holds. Checks it after each call. */
   async until(condition: () => boolean): Promise<void> {
     while (!condition()) await once(this.#events, "call");
   }

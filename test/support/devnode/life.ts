@@ -1,14 +1,12 @@
 /**
- * One life of a simulated process: what it may do to the world outside ends with it. After its end
- * no timer of it fires and no promise of it settles, so that code which a crash cut off never goes
- * on.
+ * The lifetime of a simulated process. After it ends, its timers never fire and its promises never
+ * settle, so code that a crash interrupted cannot continue.
  */
 import { status } from "@grpc/grpc-js";
 
 import type { Clock, TimerHandle } from "../../../src/base/clock.js";
 import { CallError } from "../../../src/node-library/call-error.js";
 
-/** See the file comment. */
 export class Life {
   readonly clock: Clock;
   readonly #timers = new Set<TimerHandle>();
@@ -27,7 +25,7 @@ export class Life {
     return this.#over;
   }
 
-  /** What the process waits for: never comes once the process is gone. */
+  /** Wraps a promise that the process awaits. It never settles after the process has ended. */
   awaits<T>(promise: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       promise.then(
@@ -41,7 +39,7 @@ export class Life {
     });
   }
 
-  /** What somebody outside waits for: fails when the process goes, as a connection does. */
+  /** Wraps work that a remote caller awaits. Like a connection, it fails when the process ends. */
   serves<T>(work: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       this.#callers.add(reject);

@@ -1,4 +1,4 @@
-/** Data nodes in this process, and the orders and documents that tests send them. */
+/** Runs data nodes in this process, and sends them shard requests and documents. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -33,7 +33,7 @@ import { wire } from "../../../src/net/protocol/load.js";
 import { unary } from "../master-client.js";
 import { FakeMaster } from "./fake-master.js";
 
-/** Index and cluster of all orders that do not say otherwise. */
+/** Default index and cluster of shard requests. */
 export const indexUuid = "AAAAAAAAAAAAAAAAAAAAAA";
 const clusterUuid = "cluster-one";
 
@@ -74,7 +74,7 @@ export class NodeClient {
     return call((options, reply) => this.#data.GetShardInfo(request, options, reply));
   }
 
-  /** As asked by a leadership, or by nobody in particular. */
+  /** Requests the statistics, optionally as a specific leader. */
   stats(
     leader: Pick<GetNodeStatsRequest, "cluster_uuid" | "epoch" | "include_load"> = {},
   ): Promise<DataNodeStats__Output> {
@@ -138,12 +138,11 @@ function call<Res>(
   }, deadlineMs);
 }
 
-/** What is different about a node. */
 type NodeChanges = Partial<Omit<DevNodeOptions, "equipment">> & {
   readonly equipment?: Partial<SimulatedHardware>;
 };
 
-/** A master, nodes and a folder, all gone after {@link LocalDevNodes.close}. */
+/** A master, nodes and a folder. {@link LocalDevNodes.close} removes them all. */
 export class LocalDevNodes {
   readonly master: FakeMaster = new FakeMaster();
   readonly directory: string = mkdtempSync(join(tmpdir(), "devnode-"));
@@ -206,7 +205,7 @@ export class LocalDevNodes {
   }
 }
 
-/** An order for the one index of these tests. */
+/** Builds a shard request for the test index. */
 export function order(allocationId: string, changes: Partial<ShardOrder> = {}): ShardOrder {
   return {
     cluster_uuid: clusterUuid,
@@ -218,7 +217,7 @@ export function order(allocationId: string, changes: Partial<ShardOrder> = {}): 
   };
 }
 
-/** Makes an empty primary. */
+/** Creates an empty primary. */
 export function createEmpty(
   allocationId: string,
   changes: Partial<ShardOrder> = {},
@@ -232,7 +231,7 @@ export function createEmpty(
   };
 }
 
-/** Makes a primary of the files that are there. */
+/** Creates a primary from existing files. */
 export function createStale(
   allocationId: string,
   changes: Partial<ShardOrder> = {},
@@ -240,7 +239,7 @@ export function createStale(
   return { ...createEmpty(allocationId, changes), source: "RECOVERY_SOURCE_STALE" };
 }
 
-/** Makes a replica that recovers from `primary`. */
+/** Creates a replica that recovers from `primary`. */
 export function createReplica(
   allocationId: string,
   primary: DevNodeHandle,
@@ -256,7 +255,7 @@ export function createReplica(
   };
 }
 
-/** Names the other copies to a primary. */
+/** Sends the list of the other copies to a primary. */
 export function update(
   allocationId: string,
   shardVersion: number,
@@ -273,7 +272,7 @@ export function update(
   };
 }
 
-/** A copy on `node`, as a primary is told of it. */
+/** Describes a copy on `node` for {@link update}. */
 export function peer(allocationId: string, node: DevNodeHandle, inSync: boolean): PeerCopy {
   return {
     node_id: node.nodeId,

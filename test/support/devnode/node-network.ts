@@ -1,7 +1,7 @@
 /**
- * The network between simulated data nodes and masters, as a port that a test or a simulator
- * fills: it loses, delays and refuses as it likes. Requests are what a client would send, answers
- * what it would get; a failure is an error with a gRPC status in `code`.
+ * The interface of the network between simulated data nodes and masters. A test or a simulator
+ * implements it, and can lose, delay or reject calls. Messages have the form that a gRPC client
+ * uses. A failure is an error with a gRPC status in `code`.
  */
 import type { CancelSignal } from "../../../src/base/cancel-signal.js";
 import type { Clock } from "../../../src/base/clock.js";
@@ -17,30 +17,28 @@ import type { ReplicateDocumentRequest } from "../../../src/net/protocol/gen/qui
 import type { ReplicateDocumentResponse__Output } from "../../../src/net/protocol/gen/quidditch/devnode/ReplicateDocumentResponse.js";
 import { limitedCall } from "../limited-call.js";
 
-/** One call of a simulated node. */
 export interface NetworkCall {
-  /** `host:port` of whom it is for. */
+  /** `host:port` of the receiver. */
   readonly to: string;
   readonly method: string;
   readonly request: object;
-  /** Time until the caller gives up; Infinity = it does not. */
+  /** Timeout of the call, or Infinity. */
   readonly deadlineMs: number;
-  /** Aborted when nobody waits for the answer any more. */
+  /** Aborted when the caller stops waiting for the response. */
   readonly signal: CancelSignal;
 }
 
-/** See the file comment. */
 export interface NodeNetwork {
   /** Calls a method of MasterService. */
   callMaster(call: NetworkCall): Promise<object>;
-  /** Calls a method that {@link SimulatedNode.handle} answers. */
+  /** Calls a method that {@link SimulatedNode.handle} serves. */
   callNode(call: NetworkCall): Promise<object>;
 }
 
-/** One part of a recovery stream: the stream's number, and documents until it is done. */
+/** One part of a recovery stream, with the stream's number and documents. */
 export interface StreamPart {
   readonly stream: number;
-  /** From 0: a network that repeats a request must not make the stream skip a part. */
+  /** Counted from 0, so that a repeated request does not skip a part. */
   readonly part: number;
   /** The last part carries none. */
   readonly chunk: RecoverChunk__Output | undefined;
@@ -49,7 +47,6 @@ export interface StreamPart {
 /** The next part of a stream that `Recover` began. */
 export const nextPartMethod = "RecoverNext";
 
-/** A master over the network. */
 export class NetworkMasterLink implements MasterLink {
   readonly #address: string;
   readonly #network: NodeNetwork;
@@ -79,11 +76,11 @@ export class NetworkMasterLink implements MasterLink {
   }
 
   close(): void {
-    // Nothing is kept open.
+    // There is no connection to close.
   }
 }
 
-/** Other nodes over the network; a stream is a call for each of its parts. */
+/** Connects to other nodes over the network. Each part of a stream is a separate call. */
 export class NetworkPeerLinks implements PeerLinks {
   readonly #network: NodeNetwork;
   readonly #clock: Clock;
@@ -121,7 +118,7 @@ export class NetworkPeerLinks implements PeerLinks {
   }
 
   close(): void {
-    // Nothing is kept open.
+    // There is no connection to close.
   }
 
   #call(

@@ -1,9 +1,8 @@
 /**
- * Everything that can go wrong between data nodes and their leader, at random under a seed: nodes
- * that crash, at the worst step too, lose power, stop and come back; recoveries that are slow or
- * fail; messages late, lost or cut off, in one direction too;
- * leaders that change; replicas added and taken away. Meanwhile a client writes. Afterwards all is
- * healed, and the shards must become complete with every acknowledged document on every copy.
+ * Injects seeded random faults into data nodes and their leader while a client writes: crashes
+ * (also at critical steps), power losses, restarts, slow or failed recoveries, late or lost
+ * messages, partitions (also one-way), leader changes, and changes of the replica count. After the
+ * faults end, all shards must recover, with every acknowledged document on every copy.
  */
 import { indexAllocationSettings } from "../../../src/state/allocation-settings.js";
 import type { Logger } from "../../../src/base/log.js";
@@ -13,26 +12,24 @@ import { createRandom } from "../../../src/base/random.js";
 import { DevNodeCluster } from "./dev-node-cluster.js";
 import type { SimulatedNode } from "./simulated-node.js";
 
-/** How a run is made. */
 export interface ChaosOptions {
   readonly seed: number;
   readonly nodesCount: number;
   readonly shardsCount: number;
   readonly stormMs: number;
-  /** When a backup is taken; after the storm all masters are lost and come back from it. */
+  /** Time of a backup. After the faults, all masters are lost and restored from it. */
   readonly backupAtMs?: number;
-  /** Hears what is done and what comes of it. */
+  /** Receives the actions and their results. */
   readonly logger?: Logger;
 }
 
-/** What a run came to. */
 export interface ChaosReport {
   readonly acknowledgedCount: number;
-  /** How often each thing was done. */
+  /** Number of times that each action ran. */
   readonly deeds: Readonly<Record<string, number>>;
-  /** What must not be, in words. */
+  /** Descriptions of the violated invariants. */
   readonly violations: readonly string[];
-  /** What the shards were at the end. */
+  /** Final state of the shards. */
   readonly copies: readonly string[];
   /** Shards that wait for an operator. */
   readonly undecidedCount: number;
@@ -49,7 +46,6 @@ const steps = [
   "delete-ordered",
 ] as const;
 
-/** See the file comment. */
 export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
   const cluster = await DevNodeCluster.withNodes(options.seed, options.nodesCount, options.logger);
   await cluster.createIndex(indexName, options.shardsCount, 1);
@@ -71,7 +67,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
     await cluster.clock.advanceUntil(() => isRestored, healMsMax);
     await restoring;
   }
-  // What only an operator can decide stays open after a restore.
+  // After a restore, shards that need an operator's decision may stay unassigned.
   const mayBeOpen = backupAtMs === undefined ? (): boolean => false : isUndecided;
   const complete = await cluster.clock.advanceUntil(() => isSettled(cluster, mayBeOpen), healMsMax);
   await cluster.clock.advanceUntil(() => cluster.writesUnderWay === 0, 30_000);
@@ -90,9 +86,12 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
   };
 }
 
-/** All nodes are up, every shard takes writes, and every copy that was not given up after many failures is started. */
+/**
+ * Returns true if all nodes are up, every shard accepts writes, and every copy is started, except
+ * those that exceeded the retry limit.
+ */
 function isSettled(cluster: DevNodeCluster, mayBeOpen: (shard: ShardRecord) => boolean): boolean {
-  // One that was told to stop in the last moment of the storm is still to come back.
+  // A node that began to stop just before the faults ended has yet to restart.
   if (![...cluster.nodes.values()].every((node) => node.isUp)) return false;
   const index = cluster.plane.cluster.index(indexName);
   const { maxRetries } = indexAllocationSettings(index.settings);
@@ -108,7 +107,7 @@ function isSettled(cluster: DevNodeCluster, mayBeOpen: (shard: ShardRecord) => b
   );
 }
 
-/** Whether the shard waits for an operator, who chooses a copy. */
+/** Returns true if the shard waits for an operator to choose a copy. */
 function isUndecided(shard: ShardRecord): boolean {
   const primary = primaryOf(shard);
   return primary?.state === "UNASSIGNED" && primary.reason === "copy_missing";
@@ -136,7 +135,7 @@ class Storm {
     this.#goOn();
   }
 
-  /** Heals everything; nodes that are down come back. */
+  /** Ends all faults, and restarts the nodes that are down. */
   end(): void {
     this.#blowing = false;
     const { cuts, nodes, plane } = this.#cluster;
@@ -251,7 +250,7 @@ class Storm {
     });
   }
 
-  /** The next node that gets to the step is gone there. */
+  /** Crashes the next node that reaches the step. */
   #crashAtStep(): void {
     const node = this.#someNode();
     const crashAt = steps[this.#random.below(steps.length)];
@@ -278,7 +277,7 @@ class Storm {
     const node = this.#someNode();
     if (!node.isUp) return;
     const awayMs = this.#random.below(5_000);
-    // A good-bye over a bad network takes its time: it comes back when it has gone.
+    // Unregistering is slow on a bad network, so the node restarts only after it has stopped.
     const stopped = node.stop().then(() => {
       this.#cluster.clock.after(awayMs, () => {
         this.#start(node);

@@ -1,7 +1,7 @@
 /**
- * The reference data node in virtual time: the real one of src/devnode over an injected clock,
- * files in memory and a simulated network. It crashes, loses power, comes back with what its disk
- * kept, and lets checkers look at what it holds. It registers and heartbeats like a process.
+ * Runs the real reference data node (src/devnode) with a virtual clock, files in memory and a
+ * simulated network. It registers and sends heartbeats like a process. Tests can crash it, cut its
+ * power, restart it from its disk, and inspect its data.
  */
 import { status } from "@grpc/grpc-js";
 
@@ -57,7 +57,6 @@ export const idleMachine: HostLoad = {
   diskUsedBytes: 0,
 };
 
-/** What is special about a node. */
 export interface SimulatedMachine {
   /** True for the imitation of the Go data node, for which `heldShards` lists nothing. */
   readonly isGo?: boolean;
@@ -68,11 +67,10 @@ export interface SimulatedMachine {
   readonly version?: string;
   /** 0 = no limit. */
   readonly maxShards?: number;
-  /** Its pretended disk and the time its recoveries take; what is not named is the machine's. */
+  /** Simulated disk and recovery time. Omitted values come from the machine. */
   readonly equipment?: Partial<SimulatedHardware>;
 }
 
-/** What a node is made of. */
 export interface SimulatedNodeDeps extends SimulatedMachine {
   readonly nodeId: string;
   /** `host:port` where others reach it. */
@@ -100,55 +98,53 @@ export interface HeldShard {
   readonly allocationId: string;
   readonly role: ShardRecord["role"];
   readonly state: ShardRecord["state"];
-  /** The highest that the copy has seen. */
+  /** Highest term that the copy has seen. */
   readonly primaryTerm: number;
-  /** The term in which it takes writes as primary now; undefined = it takes none. */
+  /** Term in which the copy accepts writes as primary. Undefined if it accepts none. */
   readonly actingTerm: number | undefined;
-  /** Why it cannot be used; empty while it can. */
+  /** Reason why the copy is unusable, or empty. */
   readonly failure: string;
 }
 
-/** See the file comment. */
 export interface SimulatedNode {
   readonly nodeId: string;
   readonly address: string;
   readonly engineKind?: string;
-  /** Whether the process serves. */
+  /** True while the process serves requests. */
   readonly isUp: boolean;
-  /** Whether the process runs but does not serve yet. */
+  /** True while the process runs but does not serve requests yet. */
   readonly isStarting: boolean;
-  /** Starts the process on what its disk holds; serves once the promise ends. */
+  /** Starts the process from its disk. Resolves when it serves requests. */
   start(): Promise<void>;
-  /** The process is gone, in the middle of whatever it does; its callers see a reset connection. */
+  /** Kills the process immediately. Its callers see a connection reset. */
   crash(kind?: CrashKind): void;
   /** {@link crash}, then {@link start}. */
   restart(kind?: CrashKind): Promise<void>;
-  /** Ends like a node that is stopped: with a good-bye to a master. */
+  /** Stops gracefully, and unregisters from a master. */
   stop(): Promise<void>;
   /**
-   * Answers a call of DataService or DocumentService, or the next part of a recovery stream:
-   * takes what a client would send, gives what it would get, throws with a gRPC status in `code`.
+   * Serves a call of DataService or DocumentService, or the next part of a recovery stream. Takes a
+   * request and returns the response. Throws an error with a gRPC status in `code`.
    */
   handle(method: string, request: object): Promise<object>;
-  /** What the process holds, for checkers; nothing while it is down. */
+  /** Returns the shards of the process, for checkers. Empty while it is down. */
   heldShards(): readonly HeldShard[];
   /** Documents of a held copy, for checkers. */
   documents(indexUuid: string, shard: number): readonly StoredDocument[];
   /** IDs of the documents in all shards of the running process. */
   documentIds(): readonly string[];
-  /** Replaces the present faults; what is not named is off. They end with the process. */
+  /** Replaces the current faults. Omitted faults are off. All faults end with the process. */
   setFaults(faults: Partial<Faults>): void;
 }
 
-/** The folder of every node's files, on a disk of its own. */
+/** Data directory of every node. Each node has a separate disk. */
 export const dataDirectory = "/data";
 
-/** Makes a node that is not started yet. */
+/** Creates a node without starting it. */
 export function createSimulatedNode(deps: SimulatedNodeDeps): SimulatedNode {
   return new Node(deps);
 }
 
-/** A running process. */
 interface Process {
   readonly life: Life;
   readonly node: DevNodeBehaviour;
@@ -216,7 +212,7 @@ class Node implements SimulatedNode {
     process.ending.abort();
     await process.membership;
     if (process.registered) {
-      // A good-bye that nobody takes delays nothing.
+      // Unregistering must not delay the stop if no master responds.
       const registered = this.#registration(process.node);
       await unregister(process.masters, registered, goodbyeMs).catch(() => undefined);
     }
@@ -343,7 +339,7 @@ class Node implements SimulatedNode {
     return this.#nextPart(process, { stream: this.#streams, part: 0 });
   }
 
-  /** The part asked for: the next one, or the last one again for a request that was repeated. */
+  /** Returns the next part, or the previous one again for a repeated request. */
   #nextPart(process: Process, request: Pick<StreamPart, "stream" | "part">): StreamPart {
     const { stream, part } = request;
     const open = process.streams.get(stream);
@@ -362,7 +358,7 @@ class Node implements SimulatedNode {
     return last;
   }
 
-  /** Small parts, so that much can happen between the first and the last. */
+  /** Parts are small, so that many events can occur during one stream. */
   *#parts(chunks: Iterable<RecoverChunk>): Generator<RecoverChunk, undefined> {
     for (const { documents = [], total_bytes: totalBytes = 0 } of chunks) {
       for (let from = 0; from < documents.length;) {
@@ -389,7 +385,7 @@ export function heldShardOf(copy: OrderedCopy): HeldShard {
   };
 }
 
-/** The imitation of the Go node answers both calls without waiting. */
+/** The imitation of the Go node responds to both calls synchronously. */
 function goDocumentIds({ data, documents }: Process): string[] {
   const stats = data.GetNodeStats({ include_shards: true }) as DataNodeStats;
   return (stats.shards ?? []).flatMap(
@@ -400,7 +396,7 @@ function goDocumentIds({ data, documents }: Process): string[] {
 
 export type ReachableNode = Pick<SimulatedNode, "nodeId" | "address" | "handle">;
 
-/** Whom a call of a simulated node reaches, by address. */
+/** Routes a call of a simulated node to its receiver, by address. */
 export function routeTo(
   nodes: Iterable<ReachableNode>,
   call: Pick<NetworkCall, "to" | "method" | "request">,

@@ -1,6 +1,6 @@
 /**
- * A coordination node that asks our masters: the real program, or one that finds documents in the
- * same way, by the routing table and a search in each shard.
+ * Starts a coordination node that uses our masters. It is the real program, or an imitation that
+ * also finds documents by reading the routing table and searching each shard.
  */
 import { createServer, type Server } from "node:http";
 
@@ -9,14 +9,13 @@ import { freePorts, eventually } from "../processes.js";
 import { DataNodeClient } from "./data-node-client.js";
 import { goProgram } from "./old-cluster.js";
 
-/** See the file comment. */
 export interface Coordination {
-  /** Of its REST API. */
+  /** Port of the REST API. */
   readonly port: number;
   close(): Promise<void>;
 }
 
-/** Starts one; the real program when its folder is given. */
+/** Starts the real program if its folder is given, and otherwise the imitation. */
 export async function startCoordination(
   folder: string,
   goNodes: string | undefined,

@@ -1,4 +1,4 @@
-/** A data node in Go mode as a test fills it. */
+/** A client that writes test data to a data node in Go mode. */
 import { credentials } from "@grpc/grpc-js";
 
 import type { CreateShardResponse__Output } from "../../../src/net/protocol/gen/quidditch/data/CreateShardResponse.js";
@@ -7,7 +7,6 @@ import { wire } from "../../../src/net/protocol/load.js";
 import { DocumentClient } from "../document-client.js";
 import { unary } from "../master-client.js";
 
-/** See the file comment. */
 export class DataNodeClient {
   readonly #shards: InstanceType<typeof wire.DataService>;
   readonly #documents: DocumentClient;

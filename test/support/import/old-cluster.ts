@@ -1,13 +1,13 @@
 /**
- * A cluster with a Go master that is to be replaced, as a test starts it: the real programs from a
- * folder, or the reference node's Go mode beside a master that answers as the real one did when it
- * was recorded. Both have the same indices:
+ * Starts a cluster with a Go master, for tests of the import. It uses either the real programs from
+ * a folder, or reference nodes in Go mode and a master that replays recorded responses. Both have
+ * the same indices:
  *
  * - `books` and `films`, with documents;
- * - `again`, which was deleted and made once more, and of which old files may be left;
- * - `copies`, whose replicas the Go master takes for its primaries;
- * - `Old`, whose name our masters refuse;
- * - `late`, once {@link OldCluster.addLate} was called.
+ * - `again`, which was deleted and recreated, so old files may remain;
+ * - `copies`, whose replicas the Go master mistakes for primaries;
+ * - `Old`, whose name our masters reject;
+ * - `late`, after {@link OldCluster.addLate}.
  */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -29,7 +29,6 @@ const patienceMs = 60_000;
 /** Documents of each index. */
 export const documentCounts: Readonly<Record<string, number>> = { books: 30, films: 20 };
 
-/** See the file comment. */
 export interface OldCluster {
   /** host:port of the master's API. */
   readonly master: string;
@@ -59,7 +58,7 @@ export function goProgram(
   return new ManagedProcess(name, command, join(folder, `${name}.log`));
 }
 
-/** Starts it below `folder`; with the real programs when their folder is given. */
+/** Starts the cluster in `folder`. Uses the real programs if their folder is given. */
 export async function startOldCluster(
   folder: string,
   goNodes: string | undefined,
@@ -69,7 +68,7 @@ export async function startOldCluster(
 
 type Nodes = ReadonlyMap<string, ManagedProcess>;
 
-/** What both kinds have in common. */
+/** Implements the part that both kinds of cluster share. */
 function overNodes(
   folder: string,
   processes: Nodes,
@@ -133,7 +132,7 @@ async function startReal(folder: string, goNodes: string): Promise<OldCluster> {
     if (!(await call("PUT", `/${name}`, { settings: { index } }))) throw new Error(name);
   };
   const put = (name: string, id: number): Promise<void> =>
-    // The Go master makes shards after it has answered.
+    // The Go master creates shards after it has responded.
     eventually(
       `a document in ${name}`,
       async () => (await call("PUT", `/${name}/_doc/d${String(id)}`, { id })) || undefined,
@@ -263,7 +262,7 @@ async function fillCopies(
   }
 }
 
-/** The state after somebody made an index. */
+/** Returns the state after the index `late` was created. */
 function withLate(state: ClusterStateResponse__Output): ClusterStateResponse__Output {
   const [index] = state.indices.filter(({ settings }) => settings?.number_of_shards === 1);
   const table = state.routing_table;

@@ -48,7 +48,7 @@ use_programs() {
   fi
 }
 
-# A port on which nobody listens, below those that the kernel hands out for connections.
+# Finds an unused port below the kernel's ephemeral ports.
 free_port() {
   local port
   for _ in $(seq 100); do
@@ -71,7 +71,7 @@ launch() { # launch NAME COMMAND...: in the background, its id in DIR/NAME.pid
   local name=$1
   shift
   (
-    # What the caller has open, a lock above all, must not stay open as long as this runs.
+    # The background process must not inherit the caller's open files, especially locks.
     for fd in "/proc/$BASHPID/fd"/*; do
       fd=${fd##*/}
       if [ "$fd" -gt 2 ]; then eval "exec $fd>&-"; fi
@@ -91,7 +91,7 @@ end() { # end NAME SIGNAL
   if is_running "$1"; then
     local pid
     pid=$(cat "$dir/$1.pid")
-    # One that stands still hears nothing but KILL.
+    # A paused process reacts only to KILL.
     kill -CONT "$pid" 2> /dev/null || true
     kill "-$2" "$pid" 2> /dev/null || true
     for _ in $(seq 100); do
@@ -131,7 +131,7 @@ start_etcd() {
 start_api() {
   local port
   port=$(keep_port port)
-  # With --cert-dir the server makes a certificate for 127.0.0.1; clients trust that very file.
+  # With --cert-dir the server creates a certificate for 127.0.0.1. Clients trust that file.
   # shellcheck disable=SC2086
   launch api "$program" --etcd-servers="http://127.0.0.1:$(cat "$dir/etcd.port")" \
     --bind-address=127.0.0.1 --advertise-address=127.0.0.1 --secure-port="$port" \

@@ -261,7 +261,7 @@ inside() { # process 1 of the cluster
   mount --bind "$dir/log/node" /var/log
   mount --bind "$state/resolv.conf" /etc/resolv.conf
   for setting in vm kernel fs; do mount --bind -o ro "/proc/sys/$setting" "/proc/sys/$setting"; done
-  # A kubelet would set these for the whole machine. It sees files with the values that it wants.
+  # A kubelet would set these for the whole machine. It sees files with the expected values.
   for setting in vm/overcommit_memory=1 vm/panic_on_oom=0 kernel/panic=10 kernel/panic_on_oops=1 \
     kernel/keys/root_maxkeys=1000000 kernel/keys/root_maxbytes=25000000; do
     echo "${setting#*=}" > "/run/${setting//\//.}"
@@ -355,7 +355,7 @@ start() {
   run kubectl wait --for=condition=Ready node/node1 --timeout=120s > /dev/null
   wait_for "the default account" run kubectl get serviceaccount default
   say "the node is ready"
-  # A pod has to reach a Service by its name.
+  # A pod must reach a Service by its name.
   run kubectl run check --restart=Never --image-pull-policy=Never \
     --image="quidditch-master:$(jq -r .version "$PRODUCT/package.json")" --command -- dist/node -e '
     const attempt = () => require("net").connect(443, "kubernetes.default")
@@ -369,7 +369,7 @@ start() {
 
 stop() {
   local pid group
-  # With process 1, the kernel ends all processes of its namespace, and with them go the mounts.
+  # When process 1 ends, the kernel ends all processes of its namespace and removes their mounts.
   if pid=$(first_process); then
     kill -KILL "$pid"
     wait_for "the end of the cluster" test ! -d "/proc/$pid"

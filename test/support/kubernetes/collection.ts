@@ -1,7 +1,6 @@
-/** One collection of the model of the API server: its objects, their history, and lists by pages. */
+/** One collection in the model of the API server: its objects, their history, and paged lists. */
 import type { KubeBody, KubeMetadata } from "../../../src/kubernetes/client/types.js";
 
-/** An object as it is stored. */
 export interface StoredObject extends KubeBody {
   readonly metadata: KubeMetadata & {
     readonly name: string;
@@ -10,7 +9,7 @@ export interface StoredObject extends KubeBody {
   };
 }
 
-/** An answer that refuses: its status, and how long to stay away. */
+/** An error response, with its status and retry delay. */
 export class Refusal extends Error {
   readonly status: number;
   readonly retryAfterMs: number;
@@ -22,11 +21,10 @@ export class Refusal extends Error {
   }
 }
 
-/** One change. */
 export interface ObjectEvent {
   readonly type: "ADDED" | "MODIFIED" | "DELETED";
   readonly version: number;
-  /** Of the collection. */
+  /** Path of the collection. */
   readonly path: string;
   readonly object: StoredObject;
 }
@@ -38,12 +36,11 @@ interface Rest {
   readonly items: readonly StoredObject[];
 }
 
-/** See the file comment. */
 export class Collection {
   readonly path: string;
   readonly namespace: string;
   readonly objects: Map<string, StoredObject> = new Map<string, StoredObject>();
-  /** What each object was before its last change. */
+  /** Each object before its last change. */
   readonly #former = new Map<string, StoredObject>();
   readonly #rests = new Map<string, Rest>();
   #events: ObjectEvent[] = [];
@@ -63,7 +60,7 @@ export class Collection {
     this.#events.push(event);
   }
 
-  /** What a cache that is one change behind holds. */
+  /** Returns the object as in a cache that is one change behind. */
   former(name: string): StoredObject | undefined {
     return this.#former.get(name);
   }
@@ -76,7 +73,7 @@ export class Collection {
     this.#events = [];
   }
 
-  /** Puts other contents in the place of all, without telling anybody. */
+  /** Replaces all objects without notifying watchers. */
   replace(objects: ReadonlyMap<string, StoredObject>): void {
     this.objects.clear();
     for (const [name, object] of objects) this.objects.set(name, object);
@@ -85,7 +82,7 @@ export class Collection {
     this.#events = [];
   }
 
-  /** The first page, which says of which version all of them are. */
+  /** Returns the first page, which has the version of the whole list. */
   list(query: URLSearchParams, version: number): KubeBody {
     const items = [...this.objects.values()]
       .filter((object) => isSelected(object, query))
@@ -93,7 +90,7 @@ export class Collection {
     return this.#page({ version, limit: Number(query.get("limit") ?? 0), items });
   }
 
-  /** The page that a token names; 410 when the version of its list is forgotten. */
+  /** Returns the page for a token, or status 410 if the version of its list was compacted. */
   nextPage(token: string, compactedVersion: number): KubeBody {
     const rest = this.#rests.get(token);
     if (rest === undefined) throw new Refusal(400, "invalid continue token");

@@ -1,6 +1,6 @@
 /**
- * A leader with data nodes that also tends custom resources, on the model of the API server, and
- * somebody who uses kubectl there. Nothing happens but what a test does, and time passes only then.
+ * A leader with data nodes that reconciles custom resources on the model of the API server, and
+ * methods that imitate kubectl. Events occur and time passes only when a test calls a method.
  */
 import type { Capacity } from "../../../src/api/deps.js";
 import { MemoryGuard } from "../../../src/api/memory-guard.js";
@@ -18,10 +18,9 @@ import { ModelServer } from "./model-server.js";
 const namespace = "search";
 const group = `/apis/quidditch.io/v1/namespaces/${namespace}`;
 
-/** The collections that people see. */
+/** The collections that are meant for users. */
 export type Plural = "quidditchindices" | "quidditchnodes" | "quidditchclusters";
 
-/** See the file comment. */
 export class KubectlHarness {
   capacityBytes: number = Infinity;
   readonly leader: LeaderFixture;
@@ -29,7 +28,7 @@ export class KubectlHarness {
   readonly client: ModelClient;
   /** Every write of the masters, as `PATCH quidditchindices/logs/status`, with its time. */
   readonly writes: { readonly what: string; readonly atMs: number }[] = [];
-  /** Answers that a test gives in the place of the server's. */
+  /** Lets a test replace responses of the server. */
   answerFor: (method: KubeMethod, path: string) => KubeResponse | undefined = () => undefined;
   #resources: { readonly close: () => void };
 
@@ -44,14 +43,14 @@ export class KubectlHarness {
     this.#resources = this.#start();
   }
 
-  /** With so many data nodes. */
+  /** Starts a leader with this number of data nodes. */
   static async leading(nodes = 2): Promise<KubectlHarness> {
     const harness = new KubectlHarness(await LeaderFixture.start({ capable: nodes }));
     await harness.pass(2_000);
     return harness;
   }
 
-  /** Another process takes over: it knows nothing but the state and the objects. */
+  /** Starts a new leader, which has only the state and the objects. */
   async changeLeader(): Promise<void> {
     this.leader.plane.lead(false);
     this.#resources.close();

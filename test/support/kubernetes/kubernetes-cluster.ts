@@ -1,6 +1,6 @@
 /**
- * Masters of one cluster in Kubernetes mode, as real members in this process, and what tests do to
- * them. Where they run, and how time passes there, is the world's to say.
+ * A cluster of real masters in Kubernetes mode in this process, with fault injection. A
+ * `KubernetesWorld` provides the API server and the clock.
  */
 import { randomBytes } from "node:crypto";
 import { assertDefined } from "../../../src/base/assert.js";
@@ -18,10 +18,9 @@ import { Lane } from "../cluster/lane.js";
 import { mustMakeLine } from "../log-lines.js";
 import { settle, type KubernetesWorld, type Way } from "./worlds.js";
 
-/** What a test may choose. */
 export interface KubernetesClusterOptions {
   readonly size: number;
-  /** Places in the log; few of them make snapshots common. */
+  /** Number of slots in the log. A small number causes frequent snapshots. */
   readonly ringSize?: number;
   readonly seed?: number;
 }
@@ -30,21 +29,20 @@ interface Running {
   readonly member: KubernetesMember;
   readonly lane: Lane;
   readonly way: Way;
-  /** Called when the process ends without a word. */
+  /** Called when the process is killed. */
   readonly onKilled: Set<() => void>;
 }
 
-/** How long a proposal may take. */
+/** Timeout of a proposal. */
 const budgetMs = 8000;
 
-/** See the file comment. */
 export class KubernetesCluster<W extends KubernetesWorld = KubernetesWorld> {
   readonly world: W;
   /** Errors that would have ended a master's process. */
   readonly fatal: unknown[] = [];
-  /** Fields of all log lines, and at which place they were written; newest last. */
+  /** Fields of all log lines, with the place of the master that wrote them, oldest first. */
   readonly events: LogFields[] = [];
-  /** What the wall clock of a place is wrong by. */
+  /** Error of the wall clock, by place. */
   readonly wallOffsetMs: Map<number, number> = new Map<number, number>();
   readonly #options: KubernetesClusterOptions;
   readonly #random: Random;
@@ -73,7 +71,7 @@ export class KubernetesCluster<W extends KubernetesWorld = KubernetesWorld> {
     return Array.from({ length: this.#options.size }, (_, at) => at);
   }
 
-  /** What the names of its objects begin with. */
+  /** Prefix of the names of the cluster's objects. */
   get name(): string {
     return this.#name;
   }
@@ -119,7 +117,7 @@ export class KubernetesCluster<W extends KubernetesWorld = KubernetesWorld> {
     for (const running of this.#running) running?.way.heal();
   }
 
-  /** The whole process stands still. */
+  /** Pauses the whole process. */
   pause(at: number): void {
     this.#at(at).lane.pause();
   }
@@ -128,7 +126,7 @@ export class KubernetesCluster<W extends KubernetesWorld = KubernetesWorld> {
     this.#at(at).lane.resume();
   }
 
-  /** The process ends without a word; what it had sent may still arrive. */
+  /** Kills the process. Requests that it has sent may still arrive. */
   kill(at: number): void {
     const { lane, way, onKilled } = this.#at(at);
     lane.end();
@@ -137,7 +135,7 @@ export class KubernetesCluster<W extends KubernetesWorld = KubernetesWorld> {
     for (const tell of onKilled) tell();
   }
 
-  /** A call that a master serves; undefined when the master is killed before it answers. */
+  /** Runs a call on a master. Returns undefined if the master is killed before it responds. */
   async served<T>(at: number, call: (plane: BudgetedPlane) => Promise<T>): Promise<T | undefined> {
     const { onKilled } = this.#at(at);
     let tell = (): void => undefined;
@@ -155,8 +153,8 @@ export class KubernetesCluster<W extends KubernetesWorld = KubernetesWorld> {
   }
 
   /**
-   * Proposes at a master, or at the leader when that one leaves it to the leader, as the API does.
-   * Undefined when the master was killed before it answered.
+   * Proposes on a master, and forwards to the leader if necessary, as the API does. Returns
+   * undefined if the master is killed before it responds.
    */
   async propose(at: number, command: Command): Promise<Proposed | undefined> {
     const deadlineMs = this.world.clock.monotonicMs() + budgetMs;
@@ -175,14 +173,14 @@ export class KubernetesCluster<W extends KubernetesWorld = KubernetesWorld> {
     }
   }
 
-  /** Stops a master in good order. */
+  /** Stops a master gracefully. */
   async stop(at: number): Promise<void> {
     const { member } = this.#at(at);
     await this.settle(member.close());
     this.#running[at] = undefined;
   }
 
-  /** Starts a master's process; it has nothing but what the API server holds. */
+  /** Starts a master's process, with only the data on the API server. */
   async restart(at: number): Promise<void> {
     const { clock } = this.world;
     const offsetMs = (): number => this.wallOffsetMs.get(at) ?? 0;
@@ -241,7 +239,6 @@ export class KubernetesCluster<W extends KubernetesWorld = KubernetesWorld> {
     if (hashes.size !== 1) throw new Error(`hashes differ: ${[...hashes].join(" ")}`);
   }
 
-  /** Stops everything. */
   async close(): Promise<void> {
     this.heal();
     for (const at of this.places) {

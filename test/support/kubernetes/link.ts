@@ -1,10 +1,9 @@
 /**
- * A way to a port of this machine that can stop to carry anything, without a sign: connections stay
- * open, and what was sent meanwhile arrives when the way is healed.
+ * A TCP proxy to a local port that can silently stop forwarding. Connections stay open, and the
+ * delayed data arrives when the link is healed.
  */
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
-/** See the file comment. */
 export class Link {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
@@ -46,7 +45,7 @@ export class Link {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  /** What one end sends the other one gets, and so its end. */
+  /** Forwards the data and the end of one socket to the other. */
   #join(from: Socket, to: Socket): void {
     this.#sockets.add(from);
     from.on("data", (bytes) => to.write(bytes));

@@ -1,13 +1,12 @@
-/** `metadata.managedFields` in the model of the API server: who wrote in an object's spec. */
+/** Models `metadata.managedFields`, which lists the clients that wrote an object's spec. */
 
-/** An entry of the metadata. */
 export interface FieldManager {
   readonly manager: string;
   readonly operation: "Update";
   readonly fieldsV1: Readonly<Record<string, object>>;
 }
 
-/** The managers after somebody changed the spec, who names himself in the request's query. */
+/** Returns the managers after a change of the spec. The request's query names the new manager. */
 export function withManager(before: unknown, query: URLSearchParams): readonly FieldManager[] {
   const manager = query.get("fieldManager") ?? "somebody";
   const others = ((before ?? []) as readonly FieldManager[]).filter(

@@ -1,7 +1,7 @@
 /**
- * A connection to the model of the API server: {@link KubeApi} on a test clock. Requests and
- * answers take their time and may be lost, late or repeated, under a seed. What a cut connection
- * holds back arrives when it is healed, also when the caller has long given up.
+ * Implements {@link KubeApi} for the model of the API server, on a virtual clock. A seed decides
+ * which requests and responses are delayed, lost or repeated. Data on a cut connection arrives when
+ * it is healed, even after the caller's timeout.
  */
 import { MasterError } from "../../../src/base/errors.js";
 import type { Clock } from "../../../src/base/clock.js";
@@ -16,18 +16,18 @@ import type {
 import type { ObjectEvent } from "./collection.js";
 import type { ModelServer } from "./model-server.js";
 
-/** How a connection behaves; tests change it while it is used. */
+/** Tests can change these values while the connection is in use. */
 export interface ConnectionFaults {
   latencyMinMs: number;
   latencyMeanMs: number;
   /** Requests that never arrive. */
   requestLossRate: number;
-  /** Answers that never arrive. */
+  /** Responses that never arrive. */
   answerLossRate: number;
   /** Requests that arrive up to `lateMaxMs` later. */
   lateRate: number;
   lateMaxMs: number;
-  /** Requests that arrive twice, as a proxy repeats them; either answer may be the one that comes. */
+  /** Requests that arrive twice, as if a proxy repeated them. The client gets either response. */
   repeatRate: number;
 }
 
@@ -48,21 +48,20 @@ export const calm: ConnectionFaults = {
   repeatRate: 0,
 };
 
-/** What a connection is made of. */
 export interface ModelClientDeps {
   readonly server: ModelServer;
-  /** The client's own clock; its callbacks come through here. */
+  /** Clock of the client's process, which runs its callbacks. */
   readonly clock: Clock;
   readonly random: Random;
-  /** Runs something of the client that did not begin with its clock. */
+  /** Runs a callback of the client that does not come from its clock. */
   readonly run?: (callback: () => void) => void;
-  /** Time on the wire, which the client's own troubles do not touch. */
+  /** Clock of the network. Faults of the client do not affect it. */
   readonly wire?: Pick<Clock, "after" | "monotonicMs">;
-  /** Hears of each thing that went wrong. */
+  /** Called for each injected fault. */
   readonly onFault?: (what: string) => void;
 }
 
-/** A watch that ends by itself after so long without an event; the real client does the same. */
+/** A watch ends after this time without an event, as in the real client. */
 const watchIdleMs = 90_000;
 
 interface OpenWatch {
@@ -70,9 +69,8 @@ interface OpenWatch {
   isSilent: boolean;
 }
 
-/** See the file comment. */
 export class ModelClient implements KubeApi {
-  /** Itself: a client is its own way to the server. */
+  /** The client is also its connection to the server. */
   readonly api: KubeApi = this;
   readonly faults: ConnectionFaults = { ...calm };
   readonly #server: ModelServer;
@@ -84,7 +82,7 @@ export class ModelClient implements KubeApi {
   readonly #calls = new Set<(why: string) => void>();
   readonly #watches = new Set<OpenWatch>();
   readonly #forget: () => void;
-  /** What a cut connection holds back; undefined = it carries. */
+  /** Deliveries that a cut has delayed. Undefined while the connection works. */
   #held: (() => void)[] | undefined;
   #lastEventMs = 0;
   #nextFault: RequestFault = {};
@@ -106,7 +104,7 @@ export class ModelClient implements KubeApi {
   }
 
   call(method: KubeMethod, path: string, options: KubeCallOptions): Promise<KubeResponse> {
-    // As on the wire: nobody keeps a part of the other one's objects.
+    // Serializes the body, so that client and server share no objects.
     const text = options.body === undefined ? undefined : JSON.stringify(options.body);
     const { lateMs = 0, losesAnswer = false } = this.#nextFault;
     this.#nextFault = {};
@@ -209,7 +207,7 @@ export class ModelClient implements KubeApi {
     this.#nextFault = fault;
   }
 
-  /** Carries nothing any more, without a sign; healed, what was held back arrives. */
+  /** Silently stops all traffic. The delayed data arrives when the connection is healed. */
   cut(): void {
     this.#held ??= [];
   }
@@ -220,13 +218,13 @@ export class ModelClient implements KubeApi {
     for (const arrive of held) arrive();
   }
 
-  /** All calls and watches end; what is on its way to the server may still arrive. */
+  /** Ends all calls and watches. Requests in flight may still arrive. */
   reset(why: string): void {
     for (const fail of [...this.#calls]) fail(why);
     for (const { end } of [...this.#watches]) end(why);
   }
 
-  /** Watches that are open now tell nothing more, without a sign. */
+  /** Silently stops the events of all open watches. */
   silenceWatches(): void {
     for (const watch of this.#watches) watch.isSilent = true;
   }
@@ -275,7 +273,7 @@ export class ModelClient implements KubeApi {
   }
 }
 
-/** The same with nothing but metadata. */
+/** Reduces a response to its metadata. */
 function briefly({ body, ...answer }: KubeResponse): KubeResponse {
   if (answer.status !== 200) return { ...answer, body };
   const { metadata = {}, items } = body;

@@ -1,8 +1,7 @@
 /**
- * A model of the Kubernetes API server and of the etcd behind it: what it answers to a request, and
- * what watches are told. It is as strict as the real one where the masters depend on it;
- * test/kubernetes/api-server.suite.ts holds both to the same expectations. It has no time of its
- * own and loses nothing: that is the work of the connections to it (model-client.ts).
+ * A model of the Kubernetes API server and its etcd, with requests and watches. It is as strict as
+ * the real server wherever the masters depend on that. test/kubernetes/api-server.suite.ts runs the
+ * same tests against both. Delays and losses are modelled in model-client.ts.
  */
 import type {
   KubeResponse,
@@ -17,16 +16,15 @@ import { problemOf, prune } from "./schema.js";
 
 /** Larger requests are refused before they are read. */
 const requestBytesMax = 3 * 1024 * 1024;
-/** What etcd takes in one request. */
+/** Maximum size of a request to etcd. */
 const etcdBytesMax = 1.5 * 1024 * 1024;
 
-/** Watches that a server refuses that was just started and has not read everything yet. */
+/** Number of watches that a server rejects after its start, while it fills its cache. */
 const coldWatchesCount = 3;
 
-/** Where a client asks what it may do. Here it may do everything. */
+/** Path for permission checks. The model permits everything. */
 const reviewsPath = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
 
-/** What a path names. */
 interface Target {
   readonly resource: Resource;
   readonly collection: Collection;
@@ -35,7 +33,7 @@ interface Target {
   readonly query: URLSearchParams;
 }
 
-/** An object as somebody sends it. */
+/** An object in a request. */
 type Sent = Record<string, unknown> & { readonly metadata?: KubeMetadata };
 
 /** Follows a collection. */
@@ -50,7 +48,6 @@ export interface Backup {
   readonly objects: ReadonlyMap<string, ReadonlyMap<string, StoredObject>>;
 }
 
-/** See the file comment. */
 export class ModelServer {
   readonly #wallMs: () => number;
   readonly #collections = new Map<string, Collection>();
@@ -60,26 +57,26 @@ export class ModelServer {
   readonly terminatingNamespaces: Set<string> = new Set();
   readonly #removedNamespaces = new Set<string>();
   readonly #resets = new Set<() => void>();
-  /** Requests that wait for etcd; undefined = it answers. */
+  /** Requests that wait for etcd. Undefined while etcd responds. */
   #stalled: (() => void)[] | undefined;
   #isDown = false;
   #holdsCount = 0;
-  /** So many watches are refused with 429. */
+  /** Number of upcoming watches that get status 429. */
   #coldCount = 0;
   #version = 100;
   #compactedVersion = 0;
   #uids = 0;
-  /** So many requests are refused with 429. */
+  /** Number of upcoming requests that get status 429. */
   throttledCount = 0;
   /** Requests to create a log object are lost if they were sent before this time of the wire. */
   losesCreatesBeforeMs: number = Number.NEGATIVE_INFINITY;
-  /** How long those are told to stay away. */
+  /** Retry delay in responses with status 429. */
   retryAfterMs = 1000;
   /** etcd has reached its quota: nothing can be written. */
   isFull = false;
-  /** Sees every object that was written or deleted, at that moment. */
-  /** Time at which a client sent the request that is being answered. */
+  /** Time at which a client sent the current request. */
   sentMs: number = Number.POSITIVE_INFINITY;
+  /** Called whenever an object is written or deleted. */
   onStored: (event: ObjectEvent) => void = () => undefined;
 
   constructor(wallMs: () => number) {
@@ -91,12 +88,12 @@ export class ModelServer {
     return this.#version;
   }
 
-  /** No process answers: connections are refused. */
+  /** True while the server refuses connections. */
   get isDown(): boolean {
     return this.#isDown;
   }
 
-  /** Hears of connections that break; returns how to stop. */
+  /** Calls `listener` when connections break. Returns a function that unsubscribes. */
   onReset(listener: () => void): () => void {
     this.#resets.add(listener);
     return () => {
@@ -104,7 +101,7 @@ export class ModelServer {
     };
   }
 
-  /** The process of the API server ends; what waited for etcd is lost. etcd keeps everything. */
+  /** Stops the API server. Requests that wait for etcd are lost. etcd keeps its data. */
   stop(): void {
     this.#isDown = true;
     if (this.#stalled !== undefined) this.#stalled = [];
@@ -112,7 +109,7 @@ export class ModelServer {
     for (const reset of [...this.#resets]) reset();
   }
 
-  /** It answers again, but its first watches are told to come later, as measured. */
+  /** Restarts the server. Like a real one, it rejects the first watches with status 429. */
   start(): void {
     if (this.#holdsCount > 0) return;
     this.#isDown = false;
@@ -129,25 +126,25 @@ export class ModelServer {
     };
   }
 
-  /** etcd stands still: requests wait. */
+  /** Pauses etcd, so that requests wait. */
   stall(): void {
     this.#stalled ??= [];
   }
 
-  /** etcd goes on, and so do those that waited. */
+  /** Resumes etcd and the waiting requests. */
   resume(): void {
     const waiting = this.#stalled ?? [];
     this.#stalled = undefined;
     for (const request of waiting) request();
   }
 
-  /** Runs a request that has arrived, once etcd answers. */
+  /** Runs a request as soon as etcd responds. */
   serve(request: () => void): void {
     if (this.#stalled === undefined) request();
     else this.#stalled.push(request);
   }
 
-  /** Answers a request; `text` is its body. */
+  /** Returns the response to a request with the body `text`. */
   answer(method: KubeMethod, path: string, text?: string): KubeResponse {
     // The header has whole seconds.
     const dateMs = Math.floor(this.#wallMs() / 1000) * 1000;
@@ -164,7 +161,7 @@ export class ModelServer {
     }
   }
 
-  /** Tells a watcher of all that changed after `from`, then and later; returns how to stop. */
+  /** Sends all past and future changes after `from`. Returns a function that ends the watch. */
   watch(path: string, from: string, watcher: ServerWatcher): () => void {
     const { collection } = this.#target(path);
     const version = Number(from);
@@ -182,7 +179,7 @@ export class ModelServer {
     };
   }
 
-  /** Forgets the past: watches and lists that began there cannot go on. */
+  /** Discards the history. Watches and lists that began in it cannot continue. */
   compact(): void {
     this.#compactedVersion = this.#version;
     for (const collection of this.#collections.values()) collection.forgetEvents();
@@ -223,7 +220,7 @@ export class ModelServer {
     return { version: this.#version, objects };
   }
 
-  /** etcd goes on from a backup; with `bumpBy`, as `etcdutl --bump-revision` does it. */
+  /** Restores etcd from a backup. `bumpBy` acts like `etcdutl --bump-revision`. */
   restore({ version, objects }: Backup, bumpBy = 0): void {
     this.#version = version + bumpBy;
     for (const [key, collection] of this.#collections) {
@@ -278,7 +275,7 @@ export class ModelServer {
 
   #get(target: Target): StoredObject {
     const { collection, name, query } = target;
-    // Version 0 is answered from a cache, which may be behind.
+    // Version 0 is served from a cache, which may be stale.
     if (query.get("resourceVersion") === "0") return collection.former(name) ?? found(target);
     return found(target);
   }
@@ -338,7 +335,7 @@ export class ModelServer {
       const text = `the name of the object (${named}) does not match the name on the URL (${name})`;
       throw new Refusal(400, text);
     }
-    // Measured: a Lease that is not there is created, whatever version it is to replace.
+    // Like a real server, this creates a missing Lease regardless of the requested version.
     if (resource.plural === "leases" && !collection.objects.has(name)) {
       const metadata = { ...sent.metadata, name, resourceVersion: "" };
       return { status: 201, body: this.#create(target, { ...sent, metadata }) };
@@ -381,7 +378,7 @@ export class ModelServer {
       this.#remove(collection, old);
       return changed;
     }
-    // What changes nothing is no new version.
+    // A write without a change creates no new version.
     if (isSame(changed, old)) return old;
     return this.#store(collection, "MODIFIED", changed);
   }
@@ -448,7 +445,7 @@ function found({ resource, collection, name }: Target): StoredObject {
   return object;
 }
 
-/** Whoever writes names the version that is replaced. */
+/** A write must name the version that it replaces. */
 function mustBeNewest({ plural }: Resource, { metadata }: StoredObject, sent: Sent): void {
   const { uid = metadata.uid, resourceVersion } = sent.metadata ?? {};
   if (resourceVersion === metadata.resourceVersion && uid === metadata.uid) return;
@@ -489,13 +486,13 @@ function invalid({ kind }: Resource, name: string, problem: string): Refusal {
   return new Refusal(422, `${kind} "${name}" is invalid: ${problem}`);
 }
 
-/** What a new generation counts. */
+/** Returns the fields whose change increments the generation. */
 function contentOf(object: object, { hasStatus }: Resource): object {
   const { spec, status } = object as KubeBody;
   return hasStatus ? { spec } : { spec, status };
 }
 
-/** A JSON merge patch: null removes, objects are merged, everything else takes the place. */
+/** Applies a JSON merge patch: null removes, objects are merged, and other values replace. */
 function mergePatch(target: unknown, patch: unknown): unknown {
   if (typeof patch !== "object" || patch === null || Array.isArray(patch)) return patch;
   const isMerged = typeof target === "object" && target !== null && !Array.isArray(target);
@@ -513,7 +510,7 @@ function defined<T extends object>(fields: T): Partial<T> {
   return Object.fromEntries(entries) as Partial<T>;
 }
 
-/** Whatever the order of their fields. */
+/** Ignores the order of fields. */
 function isSame(one: unknown, other: unknown): boolean {
   if (typeof one !== "object" || typeof other !== "object" || one === null || other === null) {
     return one === other;

@@ -1,7 +1,7 @@
 /**
- * A real Kubernetes API server for tests, started by apiserver.sh in a folder of its own, and what
- * tests do to it and to the etcd behind it. It runs where QUIDDITCH_API_SERVER names the program,
- * as .ci/run does; elsewhere the tests that need it say so.
+ * Runs a real Kubernetes API server and its etcd with apiserver.sh in a separate folder, and
+ * injects faults. QUIDDITCH_API_SERVER must name the program, as in .ci/run. Without it, the tests
+ * that need the server are skipped with a reason.
  */
 import { execFile } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -19,14 +19,14 @@ const script = fileURLToPath(new URL("apiserver.sh", import.meta.url));
 const run = promisify(execFile);
 const { QUIDDITCH_API_SERVER: program = "" } = globalThis.process.env;
 
-/** Why there is none, or undefined: it can be started. */
+/** Reason why the server cannot start, or undefined. */
 export const noApiServer: string | undefined =
   program === "" ? "skipped: no API server (QUIDDITCH_API_SERVER names none)" : undefined;
 
 /** One of the two processes. */
 export type ServerPart = "etcd" | "api";
 
-/** As much of etcd's answers as is looked at. */
+/** The fields of etcd's responses that are used here. */
 interface EtcdAnswer {
   readonly header: { readonly revision: string };
   readonly alarms?: readonly object[];
@@ -34,11 +34,10 @@ interface EtcdAnswer {
 
 const definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 
-/** See the file comment. */
 export class RealServer {
   readonly #folder = mkdtempSync(join(tmpdir(), "quidditch-apiserver-"));
 
-  /** Starts one that has the project's CustomResourceDefinitions. */
+  /** Starts a server with the project's CustomResourceDefinitions. */
   static async start(): Promise<RealServer> {
     const server = new RealServer();
     await server.#script("start");
@@ -46,7 +45,7 @@ export class RealServer {
     return server;
   }
 
-  /** Where it is, for an administrator. */
+  /** Address and credentials of an administrator. */
   get access(): KubeAccess {
     const file = (name: string): string => join(this.#folder, name);
     const port = readFileSync(file("port"), "utf8").trim();
@@ -62,7 +61,7 @@ export class RealServer {
     return join(this.#folder, "kubeconfig");
   }
 
-  /** Installs the CustomResourceDefinitions that are missing; resolves when they are served. */
+  /** Installs the missing CustomResourceDefinitions. Resolves when they are served. */
   async define(): Promise<void> {
     const api = new KubeClient(this.access, systemClock);
     try {
@@ -91,17 +90,17 @@ export class RealServer {
     throw new Error(`${name} is never served`);
   }
 
-  /** Ends a process without a word. */
+  /** Kills a process. */
   async kill(part: ServerPart): Promise<void> {
     await this.#script("kill", part);
   }
 
-  /** Starts a process that was ended, on its old port; resolves when it answers. */
+  /** Restarts a process on its old port. Resolves when it responds. */
   async restart(part: ServerPart, flags: readonly string[] = []): Promise<void> {
     await this.#script("start", part, flags);
   }
 
-  /** A process stands still. */
+  /** Pauses a process. */
   pause(part: ServerPart): void {
     process.kill(this.pid(part), "SIGSTOP");
   }
@@ -110,14 +109,16 @@ export class RealServer {
     process.kill(this.pid(part), "SIGCONT");
   }
 
-  /** etcd forgets all versions but the last one. */
+  /** Discards all versions in etcd except the last one. */
   async compact(): Promise<void> {
     const key = Buffer.from("none").toString("base64");
     const { header } = await this.#etcd("kv/range", { key });
     await this.#etcd("kv/compaction", { revision: header.revision, physical: true });
   }
 
-  /** Deletes a CustomResourceDefinition with all its objects; resolves when it is served no more. */
+  /**
+   * Deletes a CustomResourceDefinition with all its objects. Resolves when it is no longer served.
+   */
   async removeDefinition(name: string): Promise<void> {
     const api = new KubeClient(this.access, systemClock);
     try {
@@ -131,7 +132,7 @@ export class RealServer {
     }
   }
 
-  /** Lets etcd find its database larger than it may be: it takes no writes any more. */
+  /** Makes etcd exceed its quota, so that it rejects writes. */
   async fill(): Promise<void> {
     await this.kill("etcd");
     await this.restart("etcd", ["--quota-backend-bytes=1"]);
@@ -139,7 +140,7 @@ export class RealServer {
     await this.#etcd("kv/put", entry).catch(() => undefined);
   }
 
-  /** Takes {@link fill} back. */
+  /** Reverts {@link fill}. */
   async makeRoom(): Promise<void> {
     await this.kill("etcd");
     await this.restart("etcd");
@@ -149,12 +150,12 @@ export class RealServer {
     }
   }
 
-  /** Copies etcd's files; to be called while it does not run. */
+  /** Copies etcd's files. etcd must be stopped. */
   saveEtcd(): void {
     this.#copy("etcd", "etcd.backup");
   }
 
-  /** Puts the copy in the place of etcd's files; to be called while it does not run. */
+  /** Restores etcd's files from the copy. etcd must be stopped. */
   restoreEtcd(): void {
     this.#copy("etcd.backup", "etcd");
   }

@@ -1,6 +1,6 @@
-/** Waiting for something that real processes do in their own time. */
+/** Waits for a condition in real time. */
 
-/** Looks every few milliseconds until `probe` is true; fails after 30 s. */
+/** Polls every few milliseconds until `probe` is true. Fails after 30 s. */
 export async function realUntil(what: string, probe: () => boolean): Promise<void> {
   const endMs = performance.now() + 30_000;
   while (!probe()) {

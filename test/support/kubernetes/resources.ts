@@ -7,15 +7,14 @@ import { readdirSync, readFileSync } from "node:fs";
 import { parse } from "yaml";
 import type { Schema } from "./schema.js";
 
-/** One kind of object. */
 export interface Resource {
-  /** Of its path: `apis/quidditch.io/v1`. */
+  /** Path prefix, such as `apis/quidditch.io/v1`. */
   readonly group: string;
   readonly plural: string;
   readonly kind: string;
   /** Undefined for built-in kinds, which are stored as they come. */
   readonly schema: Schema | undefined;
-  /** Whether its status is written by a path of its own. */
+  /** True if the status is a subresource. */
   readonly hasStatus: boolean;
 }
 
@@ -54,7 +53,6 @@ function builtIn(group: string, plural: string, kind: string): Resource {
   return { group, plural, kind, schema: undefined, hasStatus: false };
 }
 
-/** See the file comment. */
 export const resources: readonly Resource[] = [
   ...crdTexts().flatMap(custom),
   builtIn("apis/coordination.k8s.io/v1", "leases", "Lease"),

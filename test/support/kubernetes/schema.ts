@@ -1,12 +1,12 @@
 /**
- * The part of a custom resource's schema that decides what the API server stores: fields that it
- * does not name are dropped, defaults are filled in, and what breaks it is refused. Words that are
- * unknown here are an error, so that a schema cannot ask for more than the model does.
+ * Applies the schema of a custom resource as the API server does: drops unknown fields, fills in
+ * defaults, and rejects invalid values. An unknown keyword is an error, so that a schema cannot use
+ * features that the model lacks.
  */
 
 import { isDeepStrictEqual } from "node:util";
 
-/** A schema as it stands in a CustomResourceDefinition. */
+/** A schema in a CustomResourceDefinition. */
 export interface Schema {
   readonly type?: string;
   readonly properties?: Readonly<Record<string, Schema>>;
@@ -21,7 +21,7 @@ export interface Schema {
 type Fields = Readonly<Record<string, unknown>>;
 type Check = (limit: unknown, value: unknown) => boolean;
 
-/** Whether a value keeps a limit. */
+/** Checks of a value against a limit, by keyword. */
 const limits: Readonly<Record<string, Check>> = {
   minimum: (limit, value) => (value as number) >= (limit as number),
   maximum: (limit, value) => (value as number) <= (limit as number),
@@ -34,7 +34,7 @@ const limits: Readonly<Record<string, Check>> = {
   pattern: (limit, value) => new RegExp(limit as string, "u").test(value as string),
 };
 
-/** Rules that compare an object with the one that it takes the place of. */
+/** Rules that compare an object with its previous version. */
 const transitions: Readonly<Record<string, (self: Fields, old: Fields) => boolean>> = {
   "self == oldSelf || self.position > oldSelf.position || (self.position == oldSelf.position && self.data == '')":
     (self, old) =>
@@ -50,7 +50,7 @@ const transitions: Readonly<Record<string, (self: Fields, old: Fields) => boolea
   ) => self["index"] === old["index"],
 };
 
-/** Words that say nothing about what is stored. */
+/** Keywords that do not affect the stored value. */
 const silent: ReadonlySet<string> = new Set([
   ...["type", "properties", "items", "additionalProperties", "required", "default", "description"],
   ...["format", "x-kubernetes-validations", "x-kubernetes-preserve-unknown-fields", "nullable"],
@@ -78,7 +78,7 @@ export function prune(schema: Schema, value: unknown): unknown {
   return kept;
 }
 
-/** What is wrong with a value, or undefined. `old` is what it takes the place of. */
+/** Returns the validation error of a value, or undefined. `old` is the previous value. */
 export function problemOf(
   schema: Schema,
   value: unknown,

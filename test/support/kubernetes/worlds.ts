@@ -1,6 +1,6 @@
 /**
- * Where masters in Kubernetes mode run for a test: with the model of the API server in virtual
- * time, or with a real one in real time. Both let a test cut a master's way to the server.
+ * Environments for masters in Kubernetes mode: the model of the API server in virtual time, or a
+ * real server in real time. In both, a test can cut a master's connection to the server.
  */
 import type { Clock } from "../../../src/base/clock.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
@@ -15,21 +15,20 @@ import { ModelServer } from "./model-server.js";
 import type { RealServer } from "./real-server.js";
 import { realUntil } from "./real-time.js";
 
-/** A process's way to the API server. */
+/** The connection of a process to the API server. */
 export interface Way {
   readonly api: KubeApi;
-  /** Nothing passes any more, without a sign. */
+  /** Silently stops all traffic. */
   cut(): void;
   heal(): void;
 }
 
-/** See the file comment. */
 export interface KubernetesWorld {
   readonly clock: Clock;
   connect(lane: Lane): Promise<Way>;
   /** Lets time pass until `probe` is true. */
   until(what: string, probe: () => boolean): Promise<void>;
-  /** Lets so much time pass. */
+  /** Waits for `ms`. */
   pass(ms: number): Promise<void>;
 }
 
@@ -47,7 +46,7 @@ export async function settle<T>(world: KubernetesWorld, call: Promise<T>): Promi
 /** Virtual time after which a wait counts as failed. */
 const patienceMs = 120_000;
 
-/** With the model. */
+/** Uses the model of the API server. */
 export class ModelWorld implements KubernetesWorld {
   readonly clock: VirtualClock = VirtualClock.repeatable();
   readonly server: ModelServer;
@@ -83,7 +82,7 @@ export class ModelWorld implements KubernetesWorld {
   }
 }
 
-/** With a real server, which the caller started and closes. */
+/** Uses a real server, which the caller starts and closes. */
 export class RealWorld implements KubernetesWorld {
   readonly clock: Clock = systemClock;
   readonly #server: RealServer;

@@ -1,29 +1,28 @@
 /**
- * Clients that create and delete indices at every master while a test does something bad, and then
- * the judgement: nothing that was acknowledged is missing, nothing that was refused is there, and
- * no deleted index came back, as it would if a creation were written twice.
+ * Clients that create and delete indices on every master while a test injects faults. A final check
+ * requires that acknowledged writes are present and rejected ones are absent. No deleted index may
+ * reappear, which would happen if a creation were written twice.
  */
 import { MasterError, type ErrorCode } from "../../../src/base/errors.js";
 import { indexCreate } from "../state/commands.js";
 import type { KubernetesCluster } from "./kubernetes-cluster.js";
 
-/** What clients know of an index. */
+/** State of an index, as far as the clients know. */
 type Known = "there" | "gone" | "unsure";
 
-/** Answers after which the outcome is unknown; all others promise that nothing was proposed. */
+/** Errors with an unknown outcome. All others guarantee that nothing was proposed. */
 const unsure: ReadonlySet<ErrorCode> = new Set<ErrorCode>(["leader_lost", "deadline"]);
 const budgetMs = 8000;
 const pauseMs = 250;
 const lanesCount = 2;
 
-/** See the file comment. */
 export class Writers {
   readonly #cluster: KubernetesCluster;
   readonly #known = new Map<string, Known>();
   readonly #lanes: Promise<void>[];
   #isOver = false;
   #lastMs: number;
-  /** Writes by how they ended: `done`, or the error's code. */
+  /** Number of writes by outcome: `done`, or the error code. */
   readonly counts: Map<string, number> = new Map<string, number>();
   /** The longest time in which no write was acknowledged. */
   longestGapMs = 0;
@@ -42,7 +41,7 @@ export class Writers {
     return new Writers(cluster);
   }
 
-  /** Ends the writes, waits until all masters agree, and judges. */
+  /** Stops the writes, waits until all masters agree, and checks the state. */
   async finish(): Promise<void> {
     await this.pause();
     const cluster = this.#cluster;
@@ -58,13 +57,13 @@ export class Writers {
     throw new Error(`${String(wrong.length)} writes went wrong: ${texts.join(", ")}`);
   }
 
-  /** Ends the writes and waits for their answers. */
+  /** Stops the writes, and waits for their responses. */
   async pause(): Promise<void> {
     this.#isOver = true;
     await this.#cluster.settle(Promise.all(this.#lanes));
   }
 
-  /** How many writes were acknowledged. */
+  /** Number of acknowledged writes. */
   get doneCount(): number {
     return this.counts.get("done") ?? 0;
   }
@@ -80,7 +79,7 @@ export class Writers {
     }
   }
 
-  /** Whether it was acknowledged. */
+  /** Returns true if the proposal was acknowledged. */
   async #propose(
     at: number,
     { name, wanted }: { readonly name: string; readonly wanted: "there" | "gone" },

@@ -50,7 +50,7 @@ export interface LibraryNodeOptions {
   readonly tuning: Tuning;
   readonly diskMsMax: number;
   readonly logger?: Logger;
-  /** Receives each call that the node has answered. */
+  /** Receives each call to which the node has responded. */
   readonly onAnswer?: (
     node: LibraryNode,
     method: string,

@@ -1,4 +1,4 @@
-/** The questions that a leader answers in steps, answered at once. */
+/** Synchronous versions of the placement queries that a leader runs in steps. */
 import { type Advice, adviseInSteps } from "../../../src/placement/explain/advice.js";
 import {
   type ShardExplanation,
@@ -18,7 +18,7 @@ import type { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import type { LeaderStats } from "../../../src/placement/view/leader-stats.js";
 import { sortedBy } from "../../../src/base/sorted.js";
 
-/** See {@link explainShardInSteps}; tells of all nodes, sorted by id. */
+/** See {@link explainShardInSteps}. Includes all nodes, sorted by ID. */
 export function explainShard(
   view: ClusterView,
   leaderStats: LeaderStats,

@@ -1,6 +1,6 @@
 /**
- * A planner of desired moves for tests: what may not stay goes to the node with the fewest copies
- * that may have it. It is small enough to be checked by hand, and balances nothing.
+ * A simple planner for tests. It moves each copy that must leave to the permitted node with the
+ * fewest copies. It does not balance, and is small enough to check by hand.
  */
 import { bestOf } from "../../../src/placement/placing/placement.js";
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
@@ -15,7 +15,7 @@ import type {
 import type { MovePlanner } from "../../../src/placement/explain/what-if-types.js";
 import { type ClusterState, initialState } from "../../../src/state/model.js";
 
-/** See the file comment; it knows what it was fed and nothing else. */
+/** The planner knows only the items that it was fed. */
 export function leavingPlanner(): MovePlanner {
   let state = initialState();
   let moves: DesiredMove[] = [];

@@ -1,6 +1,6 @@
 /**
- * A cluster whose view follows every command, with what a leader would know of its nodes: a test
- * sets things up by commands, lets the allocator place what it can, and follows advice for real.
+ * A cluster with a view that follows every command, and the leader's data about its nodes. A test
+ * applies commands, runs the allocator, and carries out its advice.
  */
 import { type Change, commandOf, freeNodeId } from "../../../src/placement/explain/changes.js";
 import {
@@ -16,22 +16,21 @@ import { engineKindField } from "../../../src/state/engine-kind.js";
 import { nodeRegister } from "../state/commands.js";
 import { StateFixture } from "../state/state-fixture.js";
 
-/** Long enough for every delay and back-off to be over. */
+/** Longer than every delay and back-off. */
 const patienceMs = 10_000_000;
 
-/** See the file comment. */
 export class PlacementCluster {
   readonly cluster: StateFixture = new StateFixture();
   readonly view: ClusterView = new ClusterView(this.cluster.state, 0);
   readonly disks: Map<string, DiskFigures> = new Map<string, DiskFigures>();
   readonly sizes: Map<string, number> = new Map<string, number>();
-  /** Nodes that refuse every shard until they register anew. */
+  /** Nodes that reject every shard until they register again. */
   readonly refusing: Set<string> = new Set<string>();
-  /** Nodes that have not said yet what they hold. */
+  /** Nodes that have not reported their shards yet. */
   readonly silent: Set<string> = new Set<string>();
   nowMs = 0;
 
-  /** What the leader knows now. Healthy nodes hold what was not reported missing. */
+  /** The leader's current data. Healthy nodes have all copies that were not reported missing. */
   get leaderStats(): LeaderStats {
     return {
       ...noLeaderStats,
@@ -52,7 +51,7 @@ export class PlacementCluster {
     };
   }
 
-  /** Applies a command, whatever comes of it; whether all of it was accepted. */
+  /** Applies a command. Returns true if all its items were accepted. */
   apply(command: Command): boolean {
     this.nowMs += 10;
     const before = this.cluster.state;
@@ -66,7 +65,7 @@ export class PlacementCluster {
     if (!this.apply(command)) throw new Error(`refused: ${JSON.stringify(command)}`);
   }
 
-  /** Every copy that initializes becomes usable. */
+  /** Starts every initializing copy. */
   startAll(): void {
     for (const index of this.cluster.state.indices.sortedValues()) {
       for (const { number } of index.shards) {
@@ -86,7 +85,7 @@ export class PlacementCluster {
     }
   }
 
-  /** Places what can be placed, however long it takes; nothing is moved. */
+  /** Places all copies that can be placed, waiting as long as necessary. Moves none. */
   settle(): void {
     for (let round = 0; round < 100; round += 1) {
       this.startAll();
@@ -95,7 +94,7 @@ export class PlacementCluster {
     throw new Error("planning does not come to rest");
   }
 
-  /** Carries out one plan, after a long wait; whether there was anything to do. */
+  /** Carries out one plan after a long wait. Returns false if the plan was empty. */
   placeOnce(): boolean {
     this.nowMs += patienceMs;
     const { leaderStats, view } = this;

@@ -1,6 +1,6 @@
 /**
- * A cluster made of records, for the planner: large ones cost no commands, and moves take effect at
- * once. It obeys whatever it is told; what is allowed is asked of the deciders by tests.
+ * A cluster for planner tests. It is built from records, so large ones need no commands. Moves take
+ * effect immediately and are not validated. Tests check them with the deciders.
  */
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Random } from "../../../src/base/random.js";
@@ -32,7 +32,6 @@ import {
   type UnassignedCopy,
 } from "../../../src/state/model.js";
 
-/** How a node differs from a plain one. */
 export interface NodeTraits {
   readonly tier?: string;
   readonly labels?: Readonly<Record<string, string>>;
@@ -44,7 +43,6 @@ export interface NodeTraits {
   readonly engineKind?: string | undefined;
 }
 
-/** How an index differs from a plain one. */
 export interface IndexTraits {
   readonly replicas?: number;
   readonly tier?: string;
@@ -53,7 +51,6 @@ export interface IndexTraits {
   readonly engineKind?: string | undefined;
 }
 
-/** See the file comment. */
 export class PlannedCluster {
   readonly nodes: Map<string, NodeRecord> = new Map<string, NodeRecord>();
   readonly indices: Map<string, IndexRecord> = new Map<string, IndexRecord>();
@@ -157,8 +154,8 @@ export class PlannedCluster {
   }
 
   /**
-   * Takes a node off: its copies are unassigned, another in-sync copy becomes the primary. The node
-   * stays registered, offline.
+   * Marks a node offline. Its copies become unassigned, and in-sync replicas replace its primaries.
+   * The node stays registered.
    */
   lose(nodeId: string): FeedItem[] {
     const items = this.setStatus(nodeId, "offline");
@@ -189,7 +186,7 @@ export class PlannedCluster {
     return items;
   }
 
-  /** Carries out a move; whether it still made sense. */
+  /** Carries out a move. Returns undefined if the move is obsolete. */
   execute(move: DesiredMove): FeedItem[] | undefined {
     const shard = this.shard(move.indexName, move.shard);
     const copy = shard.copies.find((one) => one.slot === move.slot);
@@ -207,10 +204,7 @@ export class PlannedCluster {
     return this.#putCopy(move, { slot, role, allocationId, nodeId: move.toNode, state: "STARTED" });
   }
 
-  /**
-   * Places every copy, evenly but for little: of some nodes drawn at random on the one that has the
-   * fewest.
-   */
+  /** Places all copies almost evenly: each on the emptiest of a few random nodes. */
   placeAll(random: Random, nodeIds: readonly string[] = [...this.nodes.keys()]): void {
     const counts = new Int32Array(nodeIds.length);
     const draw = (taken: readonly number[]): number => {
@@ -237,7 +231,7 @@ export class PlannedCluster {
     }
   }
 
-  /** Has every primary on its way to a node, by turns; replicas stay unassigned. */
+  /** Makes every primary initialize, on the nodes in rotation. Replicas stay unassigned. */
   beginAll(): void {
     const nodeIds = [...this.nodes.keys()];
     let turn = 0;
@@ -267,7 +261,7 @@ export class PlannedCluster {
     const index = assertDefined(this.indices.get(indexName), "the index exists");
     const version = this.#version + 1;
     const changed = { ...shard, version };
-    // The list of the record is the builder's own and never shared.
+    // The builder owns this list and never shares it.
     (index.shards as ShardRecord[])[shard.number] = changed;
     return [...this.#versioned(), { kind: "shard", indexName, shard: changed }];
   }
@@ -300,7 +294,7 @@ export class PlannedCluster {
     };
   }
 
-  /** Everything, as a new leader would tell it. */
+  /** Yields the whole cluster, as a new leader feeds it to the planner. */
   *feed(): Generator<FeedItem, undefined> {
     yield* feedOfState(this.state, this.nowMs);
     for (const nodeId of this.nodes.keys()) yield* this.knownOf(nodeId);
@@ -317,7 +311,7 @@ export class PlannedCluster {
     return bytesItem(key, bytes);
   }
 
-  /** What the leader's memory has of a node. */
+  /** Returns the leader's in-memory data about a node. */
   knownOf(nodeId: string): FeedItem[] {
     const [disk, heat] = [this.disks.get(nodeId), this.heat.get(nodeId)];
     return [

@@ -1,4 +1,6 @@
-/** Questions to the rules of placement about a cluster made by commands, and answers as one line. */
+/**
+ * Evaluates placement rules on a cluster built from commands, and formats each result as a line.
+ */
 import { expect } from "vitest";
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import type {
@@ -13,7 +15,7 @@ import type { NodeIntentKind } from "../../../src/state/model.js";
 import { nodeRegister } from "../state/commands.js";
 import type { StateFixture } from "../state/state-fixture.js";
 
-/** Which copy is asked about, and what the leader knows besides the state. */
+/** The copy to evaluate, and the leader's data outside the state. */
 export interface Asked {
   readonly name?: string;
   readonly shard?: number;
@@ -23,7 +25,7 @@ export interface Asked {
   readonly planned?: (loads: Loads) => void;
 }
 
-/** By default about the primary of shard 0 of index `logs`, on a view as it was seen at time 0. */
+/** Defaults to the primary of shard 0 of the index `logs`, on a view at time 0. */
 export function askCopy(cluster: StateFixture, asked: Asked = {}): CopyQuestion {
   const { name = "logs", slot = 0, shard = 0 } = asked;
   const view = new ClusterView(cluster.state, 0);
@@ -41,26 +43,25 @@ export function askCopy(cluster: StateFixture, asked: Asked = {}): CopyQuestion 
   };
 }
 
-/** As {@link askCopy}, about one node. */
+/** Like {@link askCopy}, but for one node. */
 export function askNode(cluster: StateFixture, nodeId: string, asked: Asked = {}): NodeQuestion {
   const node = cluster.state.nodes.get(nodeId);
   if (node === undefined) throw new Error(`no node ${nodeId}`);
   return { ...askCopy(cluster, asked), node };
 }
 
-/** All that people and programs see of an answer: `verdict code: text (setting) @atMs`. */
+/** Formats all visible fields of a decision: `verdict code: text (setting) @atMs`. */
 export function said({ verdict, code, text, setting, atMs }: Decision): string {
   if (verdict === "yes") {
     expect({ code, text, setting, atMs }).toEqual({ code: "ok", text: "" });
     return "yes";
   }
-  // What governs an answer is told with its value.
+  // The text must name the responsible setting with its value.
   if (setting !== undefined) expect(text).toContain(`${setting}=`);
   const governed = setting === undefined ? "" : ` (${setting})`;
   return `${verdict} ${code}: ${text}${governed}${atMs === undefined ? "" : ` @${String(atMs)}`}`;
 }
 
-/** What a data node is like, where it differs from the others. */
 export interface NodeTraits {
   readonly tier?: string;
   readonly labels?: Readonly<Record<string, string>>;
@@ -69,7 +70,7 @@ export interface NodeTraits {
   readonly maxShards?: number;
 }
 
-/** Registers a data node that can do everything, by default on a host of its own. */
+/** Registers a data node with all capabilities, by default on a separate host. */
 export function register(nodeId: string, traits: NodeTraits = {}): NodeRegister {
   const { tier = "hot", labels = {}, version = "1.0.0", host = nodeId, maxShards = 0 } = traits;
   return nodeRegister(nodeId, {
@@ -86,7 +87,7 @@ export function configure(
   cluster.ok({ kind: "cluster.settings", changes });
 }
 
-/** What an operator named `ops` wants of a node until it is taken back. */
+/** Sets a node's intent without an expiry, as the operator `ops`. */
 export function intend(
   cluster: StateFixture,
   nodeId: string,

@@ -1,6 +1,6 @@
 /**
- * Random clusters for the planner's properties, from a seed. Some are uniform, so that bounds on
- * moves hold to the copy; others mix every rule that placement knows.
+ * Seeded random clusters for property tests of the planner. Some are uniform, so that bounds on the
+ * number of moves are exact. Others mix all placement rules.
  */
 import type { Random } from "../../../src/base/random.js";
 import { assertDefined } from "../../../src/base/assert.js";
@@ -17,7 +17,7 @@ export function planned(planner: Planner, nowMs = 0): PlanResult {
   return planner.result();
 }
 
-/** Carries out what still makes sense of the moves, and tells the planner. */
+/** Carries out the moves that are still valid, and feeds the changes to the planner. */
 export function carryOut(
   cluster: PlannedCluster,
   planner: Planner,
@@ -29,7 +29,7 @@ export function carryOut(
   }
 }
 
-/** Plans and carries out until there is nothing to do; the relocations on the way. */
+/** Plans and carries out moves until none is left. Returns the relocations. */
 export function settle(cluster: PlannedCluster, planner: Planner): DesiredMove[] {
   const relocations: DesiredMove[] = [];
   for (let round = 0; round < roundsMax; round += 1) {
@@ -41,7 +41,7 @@ export function settle(cluster: PlannedCluster, planner: Planner): DesiredMove[]
   throw new Error(`no rest after ${String(roundsMax)} rounds`);
 }
 
-/** Equal nodes, equal shards, no rule but the plain ones. */
+/** Equal nodes and equal shards, with only the default rules. */
 export function uniformCluster(random: Random): PlannedCluster {
   const cluster = new PlannedCluster();
   const nodesCount = 2 + random.below(12);
@@ -148,7 +148,7 @@ function indexTraits(random: Random, { withTiers }: { withTiers: boolean }): Ind
   return { replicas: random.below(4), tier, custom, delayedTimeoutMs: 60_000 };
 }
 
-/** Puts most copies somewhere, whether they may be there or not, but never two on one node. */
+/** Assigns most copies to nodes regardless of the rules, but never two of a shard to one node. */
 function scatter(cluster: PlannedCluster, random: Random, mustBind: boolean): void {
   const healthy = [...cluster.nodes.values()].filter(({ status }) => status === "healthy");
   const isEmpty = random.below(4) === 0;
@@ -186,7 +186,7 @@ function scattered(shard: ShardRecord, nodeIds: readonly string[], random: Rando
   return { ...shard, copies, everStarted: inSync.length > 0, inSync };
 }
 
-/** One copy of the shard is on its way: to another node, or to its first. */
+/** Makes one copy of the shard relocate, or initialize on its first node. */
 function underWay(shard: ShardRecord, nodeIds: readonly string[], random: Random): ShardRecord {
   const at = random.below(shard.copies.length);
   const copy = shard.copies[at];

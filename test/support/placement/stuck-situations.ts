@@ -1,21 +1,20 @@
 /**
- * Random situations in which copies find no place, or seem to: nodes of many kinds, settings that
- * get in each other's way, orders of operators, lost nodes and files, full disks. Seeded; the same
- * seed makes the same world.
+ * Seeded random situations in which copies cannot be placed, or appear so: different kinds of
+ * nodes, conflicting settings, operator requests, lost nodes and files, and full disks.
  */
 import { createRandom, type Random } from "../../../src/base/random.js";
 import type { NodeIntentKind, NodeRecord } from "../../../src/state/model.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../state/commands.js";
 import { PlacementCluster } from "./placement-cluster.js";
 
-/** Name of the index that things happen to. */
+/** Name of the affected index. */
 export const stuckIndex = "logs";
 
 const gibibyte = 2 ** 30;
 const clusterPrefix = "cluster.routing.allocation";
 const indexPrefix = "index.routing.allocation";
 
-/** A world that has seen the troubles of one seed and was given time to heal. */
+/** Returns a cluster after the faults of one seed and time to recover. */
 export function stuckWorld(seed: number): PlacementCluster {
   const random = createRandom(seed);
   const world = new PlacementCluster();
@@ -66,7 +65,7 @@ function addNodes(world: PlacementCluster, random: Random): void {
   }
 }
 
-/** Other copies that take room. */
+/** Adds other copies that use capacity. */
 function addFill(world: PlacementCluster, random: Random): void {
   const tiering = { defaultTier: "", tierRules: {} };
   const numberOfShards = 1 + random.below(4);
@@ -201,7 +200,7 @@ function accident(world: PlacementCluster, random: Random): void {
   }
 }
 
-/** The node of a copy says that it does not have it. */
+/** Makes a node report its copy as missing. */
 function loseFiles(world: PlacementCluster, random: Random): void {
   const { copies } = world.cluster.shard(stuckIndex);
   const copy = pick(random, copies);
@@ -211,7 +210,7 @@ function loseFiles(world: PlacementCluster, random: Random): void {
   world.apply({ kind: "shard.failed", epoch: 1, items: [lost] });
 }
 
-/** A copy that would initialize fails until the allocator gives up. */
+/** Fails an initializing copy until the allocator reaches its retry limit. */
 function failOften(world: PlacementCluster): void {
   for (let tries = 0; tries < 6; tries += 1) {
     world.placeOnce();

@@ -1,7 +1,6 @@
 /**
- * Seeded disorder for a simulated cluster: every step draws one action, from delivering a message
- * out of order to a crash in the middle of a batch. Afterwards the world heals and the cluster
- * must do its work again.
+ * Injects seeded random faults into a simulated Raft cluster. Each step runs one action, from
+ * reordering a message to a crash within a batch. After the faults end, the cluster must recover.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import { createRandom } from "../../../src/base/random.js";
@@ -17,10 +16,10 @@ import type {
 import { RaftCoreCluster } from "./raft-core-cluster.js";
 import type { SimMember } from "./member.js";
 
-/** What happened in a run, to see that a suite of runs reaches everything. */
+/** Event counts of a run, to check that a suite covers all events. */
 export type ChaosCounts = Record<string, number>;
 
-/** Actions and how often each is drawn, relative to the others. */
+/** Actions with their relative frequencies. */
 const actions: readonly (readonly [weight: number, act: keyof ChaosActions])[] = [
   [500, "deliver"],
   [150, "tick"],
@@ -45,14 +44,13 @@ const actions: readonly (readonly [weight: number, act: keyof ChaosActions])[] =
   [4, "storm"],
 ];
 
-/** Each run draws its own mixture, because the rare meets the rare only when both are frequent. */
+/** Each run has different weights, because two rare events coincide only if both are frequent. */
 const weightFactors = [0, 1, 1, 1, 4] as const;
 const essentialFactors = [0.2, 1, 1, 1, 3] as const;
 
-/** Without these nothing moves at all; they may be slow, but never off. */
+/** Progress requires these actions, so their weight is never zero. */
 const essential: ReadonlySet<string> = new Set(["deliver", "tick", "persist", "apply", "restart"]);
 
-/** What can happen in one step. */
 interface ChaosActions {
   deliver(): void;
   tick(): void;
@@ -77,7 +75,7 @@ interface ChaosActions {
   storm(): void;
 }
 
-/** Draws the options of a run, so that small limits and switched-off features are met too. */
+/** Chooses random options, so that runs also cover small limits and disabled features. */
 function drawConfig(random: Random): Partial<RaftConfig> {
   const rare = (): boolean => random.below(4) === 0;
   const appendBytesMax = rare() ? 20 : 1_000_000;
@@ -93,7 +91,6 @@ function drawConfig(random: Random): Partial<RaftConfig> {
   };
 }
 
-/** See the file comment. */
 export class Chaos implements ChaosActions {
   readonly cluster: RaftCoreCluster;
   readonly counts: ChaosCounts = {};
@@ -123,12 +120,12 @@ export class Chaos implements ChaosActions {
     for (const { event } of this.cluster.events) this.#count(event.event);
   }
 
-  /** The wire carries everything again. */
+  /** Ends all network faults. */
   heal(): void {
     this.cluster.healAll();
   }
 
-  /** States that the cluster works: it elects, commits, reads, and leaves joint configurations. */
+  /** Asserts that the cluster elects, commits, reads, and leaves joint configurations. */
   recover(): void {
     this.heal();
     for (const member of this.cluster.members.values()) if (!member.up) member.restart(0);
@@ -148,7 +145,7 @@ export class Chaos implements ChaosActions {
     this.#expectHandOver();
   }
 
-  /** Delivers more at once the more is under way, so that the wire stays short. */
+  /** Delivers more messages when more are in flight, so that the queue stays short. */
   deliver(): void {
     const count = 1 + this.#random.below(1 + Math.ceil(this.cluster.wire.length / 4));
     for (let at = 0; at < count && this.cluster.wire.length > 0; at += 1) this.#deliverOne();
@@ -246,7 +243,7 @@ export class Chaos implements ChaosActions {
     });
   }
 
-  /** Sometimes two at once, which then compete for one term. */
+  /** Sometimes starts two campaigns, which compete for one term. */
   campaign(): void {
     const count = 1 + this.#random.below(2);
     for (let at = 0; at < count; at += 1) {
@@ -256,7 +253,7 @@ export class Chaos implements ChaosActions {
     }
   }
 
-  /** A power cut so short that nobody notices: only what was not durable is gone. */
+  /** A power loss so short that other members do not notice. Only unsynced data is lost. */
   bounce(): void {
     const member = this.#live();
     if (member === undefined) return;
@@ -272,7 +269,7 @@ export class Chaos implements ChaosActions {
     });
   }
 
-  /** Some time in which everybody does its work, so that disorder meets clusters that work. */
+  /** Runs without faults for a while, so that faults also hit healthy clusters. */
   calm(): void {
     const tickCount = this.#random.below(30);
     this.cluster.settle();
@@ -280,8 +277,8 @@ export class Chaos implements ChaosActions {
   }
 
   /**
-   * The rest elects another leader and works, while the old one goes on without hearing of it and
-   * writes a history of its own.
+   * Isolates the leader. The others elect a new one and continue, while the old leader appends a
+   * diverging log.
    */
   depose(): void {
     const { leader } = this.cluster;
@@ -308,7 +305,7 @@ export class Chaos implements ChaosActions {
     this.#count("deposed");
   }
 
-  /** Two campaigns at once, while power cuts take from a third member what is not durable. */
+  /** Starts two campaigns, while a third member loses unsynced data in power losses. */
   storm(): void {
     this.cluster.settle();
     const live = [...this.cluster.live];
@@ -430,7 +427,7 @@ export class Chaos implements ChaosActions {
       leader.compact(0);
       const { membership, commit, lastLogIndex, transferTarget } = leader.node.inspect();
       const voter = isVoter(membership, leader.id);
-      // A leader that was told to stay after its removal has to be asked to hand over.
+      // A leader that is configured to stay after its removal needs an explicit transfer.
       if (!voter) leader.node.transferLeadership(membership.voters[0] ?? 0);
       else if (isJoint(membership)) this.#leaveJoint(leader);
       else if (commit === lastLogIndex && transferTarget === 0 && tick > 100) {
@@ -453,7 +450,7 @@ export class Chaos implements ChaosActions {
     leader.node.proposeMembership({ transition: "auto", steps: [], context: new Uint8Array(0) });
   }
 
-  /** Any voter that is asked to lead does, also when a write comes meanwhile. */
+  /** Asserts that a leadership transfer to any voter succeeds, even during a write. */
   #expectHandOver(): void {
     const leader = assertDefined(this.cluster.leader, "there is a leader");
     const heir = leader.node.inspect().membership.voters.find((id) => id !== leader.id);

@@ -1,8 +1,7 @@
 /**
- * What must hold across the members of a cluster, checked after every step: at most one leader
- * in a term, matching logs, committed entries that never change, leaders that hold everything
- * committed, commits that a quorum has on disk, equal configurations at equal positions, and
- * reads that see everything committed before they were asked for.
+ * Checks Raft's invariants across a cluster after every step: at most one leader per term, matching
+ * logs, immutable committed entries, leaders with all committed entries, commits that a quorum has
+ * on disk, equal configurations at equal positions, and reads that see all earlier commits.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import { checkState, checkStep } from "../../../src/raft/invariants.js";
@@ -15,7 +14,7 @@ interface Known {
   readonly previousTerm: number | undefined;
 }
 
-/** See the file comment. One checker watches one cluster for its whole life. */
+/** Use one checker for the whole life of a cluster. */
 export class ClusterChecker implements MemberObserver {
   readonly #leaders = new Map<number, MemberId>();
   readonly #entries = new Map<string, Known>();
@@ -35,12 +34,12 @@ export class ClusterChecker implements MemberObserver {
     return this.#commitMax;
   }
 
-  /** Leaders seen so far, one a term. */
+  /** Number of leaders so far, at most one per term. */
   get leaderCount(): number {
     return this.#leaders.size;
   }
 
-  /** Looks at a member after a step of it. */
+  /** Checks a member after one of its steps. */
   observe(member: SimMember): void {
     const view = member.node.inspect();
     checkState(view);
@@ -51,12 +50,12 @@ export class ClusterChecker implements MemberObserver {
     this.#checkCommit(member, view, before);
   }
 
-  /** A restarted member is looked at afresh: what was not durable is rightly gone. */
+  /** Resets the data about a restarted member, which may have lost unsynced entries. */
   forget(member: MemberId): void {
     this.#views.delete(member);
   }
 
-  /** An entry on its way to a disk: position and term determine its content and predecessor. */
+  /** Checks that position and term determine the content and predecessor of a written entry. */
   persisted(member: SimMember, entry: Entry): void {
     const key = `${String(entry.logIndex)}/${String(entry.term)}`;
     const previousTerm = member.node.termAt(entry.logIndex - 1);
@@ -71,7 +70,7 @@ export class ClusterChecker implements MemberObserver {
     assert(known.previousTerm === previousTerm, `logs match before ${key}`);
   }
 
-  /** An entry that a member applies: all apply the same one at a position. */
+  /** Checks that all members apply the same entry at a position. */
   applied(entry: Entry): void {
     const text = `${String(entry.term)} ${entry.kind} ${entry.data.join()}`;
     const known = this.#applied.get(entry.logIndex);
@@ -79,7 +78,7 @@ export class ClusterChecker implements MemberObserver {
     this.#applied.set(entry.logIndex, text);
   }
 
-  /** The configuration in force at a position: the same for everybody. */
+  /** Checks that all members have the same configuration at a position. */
   configured(logIndex: number, membership: Membership): void {
     const text = JSON.stringify(membership);
     const known = this.#memberships.get(logIndex);

@@ -1,6 +1,6 @@
 /**
- * The durable half of a simulated member: what the write-ahead log and the snapshot store would
- * hold. Batches are atomic and become durable in order; a crash loses those that are not.
+ * The disk of a simulated member, with the content of its write-ahead log and snapshot store.
+ * Batches are atomic and become durable in order. A crash loses the others.
  */
 import { assert } from "../../../src/base/assert.js";
 import type {
@@ -12,19 +12,17 @@ import type {
   SnapshotMeta,
 } from "../../../src/raft/types.js";
 
-/** What a batch carries to the disk. */
 export type DiskBatch = Pick<
   Ready,
   "mark" | "hardState" | "entries" | "snapshot" | "mustSync" | "sendAfterPersist"
 >;
 
-/** See the file comment. */
 export class SimDisk {
   hardState: HardState = { term: 0, vote: 0, commit: 0 };
   snapshot: SnapshotMeta;
-  /** Entries behind the snapshot at the time they were written; older ones may remain. */
+  /** Entries that followed the snapshot when they were written. Older ones may remain. */
   entries: Entry[] = [];
-  /** The commit position as of the last batch that asked for a sync; a crash may go back to it. */
+  /** Commit position of the last synced batch. A crash may revert to it. */
   #syncedCommit = 0;
 
   constructor(membership: Membership) {
@@ -58,7 +56,7 @@ export class SimDisk {
     this.entries = this.entries.filter(({ logIndex }) => logIndex > snapshot.logIndex);
   }
 
-  /** Whether (`logIndex`, `term`) would survive a crash now. */
+  /** Returns true if the entry (`logIndex`, `term`) would survive a crash now. */
   holds(logIndex: number, term: number): boolean {
     if (logIndex <= this.snapshot.logIndex) return true;
     return this.entries.some((entry) => entry.logIndex === logIndex && entry.term === term);

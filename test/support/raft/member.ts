@@ -1,7 +1,6 @@
 /**
- * One simulated member: a core, its disk, and a shell that honours the contract of Ready with
- * delays of its own: batches become durable later, entries are applied later, in between the
- * core goes on.
+ * A simulated member: a Raft core, its disk, and a driver that follows the contract of Ready. The
+ * driver delays persisting batches and applying entries while the core continues.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import { RaftNode } from "../../../src/raft/node.js";
@@ -18,7 +17,7 @@ import type {
 } from "../../../src/raft/types.js";
 import { SimDisk } from "./disk.js";
 
-/** Who looks at every step of a member; see checker.ts. */
+/** Observes every step of a member. See checker.ts. */
 export interface MemberObserver {
   observe(member: SimMember): void;
   forget(member: MemberId): void;
@@ -28,7 +27,7 @@ export interface MemberObserver {
   membershipAt(logIndex: number): Membership;
 }
 
-/** What a member tells its cluster. */
+/** Callbacks from a member to its cluster. */
 export interface MemberPort {
   readonly checker: MemberObserver;
   send(message: Message): void;
@@ -36,17 +35,16 @@ export interface MemberPort {
   onEvent(member: SimMember, event: RaftEvent): void;
 }
 
-/** See the file comment. */
 export class SimMember {
   readonly id: MemberId;
   readonly disk: SimDisk;
   node: RaftNode;
   up = true;
-  /** Batches handed out and not durable yet, oldest first. */
+  /** Batches that the core has emitted and that are not durable yet, oldest first. */
   batches: Ready[] = [];
-  /** Entries handed out and not applied yet. */
+  /** Entries that the core has emitted and that are not applied yet. */
   toApply: Entry[] = [];
-  /** What the member's own state machine has applied; its state is durable up to here. */
+  /** Last position that the state machine has applied. Its state is durable up to here. */
   applied = 0;
   /** Payloads applied, by position; a snapshot leaves holes. */
   readonly state: Map<number, Entry> = new Map();
@@ -62,7 +60,7 @@ export class SimMember {
     if (membership.voters.length > 0) port.checker.configured(0, membership);
   }
 
-  /** Takes every Ready there is and starts its effects. */
+  /** Takes every available Ready, and starts its effects. */
   pump(): void {
     while (this.up && this.node.hasReady()) this.#start(this.node.ready());
   }
@@ -95,7 +93,7 @@ export class SimMember {
     if (entries.length > 0) this.#report();
   }
 
-  /** Everything that is under way happens. */
+  /** Completes all pending work. */
   settle(): void {
     for (;;) {
       this.pump();
@@ -117,7 +115,7 @@ export class SimMember {
     this.#port.checker.observe(this);
   }
 
-  /** Stops; the oldest `survivingCount` batches made it to the disk without being reported. */
+  /** Crashes. The oldest `survivingCount` batches reach the disk without being reported. */
   crash(survivingCount: number): void {
     for (const batch of this.batches.slice(0, survivingCount)) this.disk.write(batch);
     this.batches = [];
@@ -127,8 +125,8 @@ export class SimMember {
   }
 
   /**
-   * Starts again from the disk. The state machine may have kept anything between the snapshot
-   * and what it had applied.
+   * Restarts from the disk. The state machine may be at any position between the snapshot and its
+   * last applied entry.
    */
   restart(appliedLost: number): void {
     const { snapshot } = this.disk;

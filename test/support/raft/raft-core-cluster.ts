@@ -1,6 +1,6 @@
 /**
- * Several simulated members and the wire between them. The wire holds messages until somebody
- * delivers, drops or repeats them; nothing happens by itself.
+ * Simulated Raft members and their network. Messages stay in flight until a test delivers, drops or
+ * repeats them.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import { createRandom } from "../../../src/base/random.js";
@@ -17,14 +17,14 @@ import type {
 import { ClusterChecker } from "./checker.js";
 import { SimMember } from "./member.js";
 
-/** A read that was asked for, and what it must at least see. */
+/** A requested read, with the minimum position that it must see. */
 export interface PendingRead {
   readonly member: MemberId;
   readonly requestId: number;
   readonly commitAtLeast: number;
 }
 
-/** How to build a cluster; `joiners` start without any configuration. */
+/** `joiners` start without a configuration. */
 export interface ClusterOptions {
   readonly voters: readonly MemberId[];
   readonly learners?: readonly MemberId[];
@@ -35,20 +35,19 @@ export interface ClusterOptions {
   readonly logs?: Readonly<Record<MemberId, DiskLog>>;
 }
 
-/** What is on a member's disk at the start; no vote was given in `term`. */
+/** Initial content of a member's disk. The member has not voted in `term`. */
 export interface DiskLog {
   readonly terms: readonly number[];
   readonly term?: number;
   readonly commit?: number;
 }
 
-/** See the file comment. */
 export class RaftCoreCluster {
   readonly members: Map<MemberId, SimMember> = new Map();
   readonly checker: ClusterChecker = new ClusterChecker((id) => this.members.get(id));
   readonly answeredReads: (ReadState & { readonly member: MemberId })[] = [];
   readonly events: { readonly member: MemberId; readonly event: RaftEvent }[] = [];
-  /** Messages under way, oldest first. */
+  /** Messages in flight, oldest first. */
   wire: Message[] = [];
   /** Called with every message that a member sends. */
   onSend: (message: Message) => void = () => undefined;
@@ -113,7 +112,7 @@ export class RaftCoreCluster {
     return assertDefined(message, "there is a message at the position");
   }
 
-  /** Asks a member for a read position; the answer is checked when it comes. */
+  /** Requests a read position from a member. The result is checked when it arrives. */
   read(id: MemberId): number {
     this.#requestId += 1;
     const requestId = this.#requestId;
@@ -124,7 +123,7 @@ export class RaftCoreCluster {
     return requestId;
   }
 
-  /** Everything under way happens, in order, until nothing moves. */
+  /** Completes all pending work and delivers all messages in order, until none is left. */
   settle(): void {
     for (let round = 0; round < 10_000; round += 1) {
       for (const member of this.live) member.settle();
@@ -134,7 +133,7 @@ export class RaftCoreCluster {
     assert(this.wire.length === 0, "the cluster comes to rest");
   }
 
-  /** One unit of time for everybody, and all that follows from it. */
+  /** Ticks every member once, and settles. */
   tickAll(): void {
     for (const member of this.live) {
       member.node.tick();

@@ -1,6 +1,6 @@
 /**
- * One member whose peers are scripted: a core, a disk that is as fast as the test lets it be, and
- * a short way to write what the others say. Nothing is delivered that the test does not deliver.
+ * One Raft core whose peers are scripted by a test. The test also decides when batches become
+ * durable, and delivers every message.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import { createRandom } from "../../../src/base/random.js";
@@ -28,13 +28,13 @@ import type {
   SnapshotMeta,
 } from "../../../src/raft/types.js";
 
-/** How a lone member begins; what is left out is empty, and the voters are 1, 2 and 3. */
+/** Initial state of the member. By default it is empty, and the voters are 1, 2 and 3. */
 export interface SoloOptions {
   readonly id?: MemberId;
   readonly voters?: readonly MemberId[];
   readonly learners?: readonly MemberId[];
   readonly membership?: Membership;
-  /** Terms of the entries that it holds, from position 1 (or behind the snapshot). */
+  /** Terms of its entries, from position 1 or after the snapshot. */
   readonly terms?: readonly number[];
   readonly snapshot?: { readonly logIndex: number; readonly term: number };
   readonly term?: number;
@@ -42,24 +42,24 @@ export interface SoloOptions {
   readonly commit?: number;
   readonly applied?: number;
   readonly config?: Partial<RaftConfig>;
-  /** The election timeout that is drawn every time, in ticks beyond the shortest. */
+  /** Fixed result of the random election timeout, in ticks above the minimum. */
   readonly drawnTicks?: number;
   readonly random?: Random;
 }
 
-/** The messages that may be of a kind; some have two. */
+/** The message types that permit a kind. Some types have two kinds. */
 export type MessageOf<Kind, Any extends Message = Message> = Any extends { kind: infer Kinds }
   ? Kind extends Kinds
     ? Any
     : never
   : never;
 
-/** A message by its kind, without who it is from and to. */
+/** A message of one kind, without sender and receiver. */
 type Said<Kind extends Message["kind"]> = Omit<MessageOf<Kind>, "kind" | "from" | "to" | "term"> & {
   readonly term?: number;
 };
 
-/** Entries with the given terms behind `prevLogIndex`, each with one byte of payload. */
+/** Entries with the given terms after `prevLogIndex`, each with one byte of payload. */
 function entriesBehind(prevLogIndex: number, terms: readonly number[]): readonly Entry[] {
   return terms.map((term, at) => ({
     logIndex: prevLogIndex + 1 + at,
@@ -69,7 +69,7 @@ function entriesBehind(prevLogIndex: number, terms: readonly number[]): readonly
   }));
 }
 
-/** A change from words such as `v4 r1`; without words, the way out of a joint configuration. */
+/** Parses a change such as `v4 r1`. An empty text leaves the joint configuration. */
 export function changeOf(
   words: string,
   transition: MembershipChange["transition"] = "auto",
@@ -82,11 +82,10 @@ export function changeOf(
   return { transition, steps, context: new Uint8Array(0) };
 }
 
-/** See the file comment. */
 export class Solo {
   readonly id: MemberId;
   readonly node: RaftNode;
-  /** What the member has applied, told and been told since the start. */
+  /** Records of the member's activity since its start. */
   readonly applied: Entry[] = [];
   readonly readStates: ReadState[] = [];
   readonly events: RaftEvent[] = [];
@@ -116,7 +115,7 @@ export class Solo {
     );
   }
 
-  /** A member that the other voters elected; its first entry is sent, and nobody answered. */
+  /** Creates an elected leader. Its first entry is sent, but not acknowledged. */
   static leader(options: SoloOptions = {}): Solo {
     const solo = new Solo(options);
     solo.elect();
@@ -179,14 +178,14 @@ export class Solo {
     assert(this.role === "leader", "the member was elected");
   }
 
-  /** A member says something in this member's term, unless another one is given. */
+  /** Delivers a message from a peer, by default in this member's term. */
   say<Kind extends Message["kind"]>(from: MemberId, kind: Kind, said: Said<Kind>): void {
     const message = { term: this.term, ...said, kind, from, to: this.id };
     this.node.step(message as unknown as Message);
     checkState(this.view);
   }
 
-  /** {@link Solo.say}, and what this member sends as a consequence. */
+  /** Like {@link Solo.say}, and returns the messages that this member then sends. */
   hear<Kind extends Message["kind"]>(
     from: MemberId,
     kind: Kind,
@@ -206,13 +205,13 @@ export class Solo {
     return this.hear(from, "append", { prevLogIndex, prevLogTerm, entries, commit, term });
   }
 
-  /** A member has everything up to `logIndex`. */
+  /** Delivers a peer's acknowledgement of all entries up to `logIndex`. */
   acknowledge(from: MemberId, logIndex: number): readonly Message[] {
     const rest = { reject: false, hintLogIndex: 0, hintTerm: 0 };
     return this.hear(from, "appendResponse", { logIndex, ...rest });
   }
 
-  /** A member refuses the append behind `logIndex`. */
+  /** Delivers a peer's rejection of the append after `logIndex`. */
   refuse(from: MemberId, logIndex: number, hint: readonly [number, number]): readonly Message[] {
     const [hintLogIndex, hintTerm] = hint;
     return this.hear(from, "appendResponse", { logIndex, reject: true, hintLogIndex, hintTerm });
@@ -222,7 +221,7 @@ export class Solo {
     return this.hear(from, "heartbeat", { commit, readRound });
   }
 
-  /** Everybody acknowledges what the leader holds, so that it is committed and applied. */
+  /** Makes all peers acknowledge the leader's log, so that it is committed and applied. */
   acknowledgeAll(): void {
     const { progress, lastLogIndex } = this.view;
     for (const { member } of progress) {
@@ -268,7 +267,7 @@ export class Solo {
   }
 }
 
-/** What an append says; see {@link Solo.hearAppend}. */
+/** Content of an append. See {@link Solo.hearAppend}. */
 export interface AppendText {
   /** Position and term before the entries. */
   readonly prev?: readonly [number, number];
@@ -277,7 +276,7 @@ export interface AppendText {
   readonly term?: number;
 }
 
-/** Messages of one kind among others. */
+/** Returns the messages of one kind. */
 export function ofKind<Kind extends Message["kind"]>(
   messages: readonly Message[],
   kind: Kind,
@@ -297,7 +296,7 @@ function showAppend({ prevLogIndex, prevLogTerm, entries, commit }: AppendMessag
   return `${String(prevLogIndex)}/${String(prevLogTerm)} [${terms}] ${String(commit)}`;
 }
 
-/** A generator with a real sequence, for tests of what is drawn. */
+/** A seeded generator, for tests of random choices. */
 export function seeded(seed: number): Random {
   return createRandom(seed);
 }

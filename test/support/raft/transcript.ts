@@ -1,8 +1,8 @@
 /**
- * Runs a written scenario and writes down what happens. A transcript is its own input: lines that
- * begin with `>` are commands, everything up to the next blank line is what they caused. After each
- * command every member finishes its local work (unless its disk is slow); messages stay on the
- * wire until a command delivers or drops them.
+ * Runs a Raft scenario from a transcript, and records the results in the same format. Lines that
+ * begin with `>` are commands, and the lines up to the next blank line are their effects. After
+ * each command, every member finishes its local work, unless its disk is slow. Messages stay in
+ * flight until a command delivers or drops them.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import { isJoint } from "../../../src/raft/membership.js";
@@ -140,7 +140,7 @@ const verbs: ReadonlyMap<string, Verb> = new Map<string, Verb>([
   ],
 ]);
 
-/** Runs the commands of a transcript and returns it with what they cause now. */
+/** Runs the commands of a transcript, and returns it with their current effects. */
 export function runTranscript(text: string): string {
   const run = new Transcript();
   const blocks: string[] = [];
@@ -242,7 +242,7 @@ class Transcript {
     this.#print(requestId === 0 ? "refused" : `read ${String(requestId)}`);
   }
 
-  /** Delivers what is on the wire now, or only the messages on one path, such as `1->2`. */
+  /** Delivers all messages in flight, or only those on one path, such as `1->2`. */
   deliver(path: string | undefined): void {
     for (const message of this.#takeFromWire(path)) {
       if (!this.cluster.deliver(message)) this.#print(`lost ${showMessage(message)}`);

@@ -1,15 +1,13 @@
 /**
- * Commands about tokens, templates, aliases and mappings for random histories: three numbers become
- * a command that often fits, and often clashes with what is there.
+ * Generates commands for tokens, templates, aliases and mappings in random histories. Three numbers
+ * select a command, which is often valid and often conflicts with the state.
  */
 import type { AliasAction } from "../../../src/state/commands/aliases.js";
 import type { Command } from "../../../src/state/commands.js";
 import { indexAliases, tokenSet } from "./commands.js";
 
-/** The kinds of steps. */
 export const catalogueSteps = ["alias", "mapping", "token", "template"] as const;
 
-/** See the file comment. */
 export interface CatalogueStep {
   readonly kind: (typeof catalogueSteps)[number];
   readonly a: number;

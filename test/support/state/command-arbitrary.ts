@@ -1,4 +1,4 @@
-/** Commands of every kind with any content, for properties of how they are written. */
+/** Generates commands of every kind with any content, for property tests of their encoding. */
 import fc, { type Arbitrary } from "fast-check";
 
 import type { AliasAction } from "../../../src/state/commands/aliases.js";
@@ -20,7 +20,7 @@ function few<T>(value: Arbitrary<T>): Arbitrary<readonly T[]> {
   return fc.array(value, { maxLength: 3 });
 }
 
-/** All fields of `required`, and any of `optional`. */
+/** Generates all fields of `required`, and any of `optional`. */
 function fields<R extends object, O extends object>(
   required: { [K in keyof R]: Arbitrary<R[K]> },
   optional: { [K in keyof O]: Arbitrary<O[K]> },
@@ -101,7 +101,7 @@ const assignment: Arbitrary<Assignment> = fc.oneof(
 
 type CommandOf<K extends Command["kind"]> = Extract<Command, { readonly kind: K }>;
 
-/** One for each kind: a new kind does not compile without its own. */
+/** One generator for each kind of command. A missing kind does not compile. */
 export const commandArbitraries: {
   readonly [K in Command["kind"]]: Arbitrary<CommandOf<K>>;
 } = {

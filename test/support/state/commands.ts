@@ -1,4 +1,4 @@
-/** Commands with sensible defaults, so that a test names only what it is about. */
+/** Builds commands with defaults, so that a test sets only the relevant fields. */
 import type { TokenSet } from "../../../src/state/commands/tokens.js";
 import type { IndexAdopt } from "../../../src/state/commands/adoption.js";
 import type { AliasAction, IndexAliases } from "../../../src/state/commands/aliases.js";
@@ -27,7 +27,6 @@ export function indexSettings(overrides: Partial<IndexSettings> = {}): IndexSett
   };
 }
 
-/** Creates an index. */
 export function indexCreate(
   name: string,
   settings: Partial<IndexSettings> = {},
@@ -43,7 +42,7 @@ export function indexCreate(
   };
 }
 
-/** Takes over an index, whose shards are on these nodes in their order. */
+/** Adopts an index whose shards are on these nodes, in order. */
 export function indexAdopt(
   name: string,
   nodeIds: readonly string[],
@@ -66,7 +65,7 @@ export function indexAdopt(
   };
 }
 
-/** Registers a data node that can do everything. */
+/** Registers a data node with all capabilities. */
 export function nodeRegister(nodeId: string, overrides: Partial<NodeRegister> = {}): NodeRegister {
   return {
     kind: "node.register",
@@ -109,7 +108,7 @@ export function failedItem(
   return { ...ref, allocationId, reason: "allocation_failed", detail: "disk full", ...overrides };
 }
 
-/** What an operator wants of a node: a drain without end, unless said otherwise. */
+/** Sets a node's intent. The default is a drain without an expiry. */
 export function intentSet(nodeId: string, overrides: Partial<NodeIntentSet> = {}): NodeIntentSet {
   return {
     kind: "node.intent",
@@ -123,7 +122,7 @@ export function intentSet(nodeId: string, overrides: Partial<NodeIntentSet> = {}
   };
 }
 
-/** Makes a token for reading; `secret` stands for one character of its hash. */
+/** Creates a token with the role `reader`. Its hash is the character `secret`, repeated. */
 export function tokenSet(
   name: string,
   secret: string,
@@ -141,7 +140,6 @@ export function tokenSet(
   };
 }
 
-/** Changes aliases. */
 export function indexAliases(...actions: readonly AliasAction[]): IndexAliases {
   return { kind: "index.aliases", actions };
 }
@@ -155,7 +153,7 @@ export function aliasAdd(
   return { action: "add", indexName, alias, filter: "", options };
 }
 
-/** Takes an alias from an index. */
+/** Removes an alias from an index. */
 export function aliasRemove(
   indexName: string,
   alias: string,

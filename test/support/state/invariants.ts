@@ -1,6 +1,6 @@
 /**
- * What must hold of every state, and of every step from one to the next, written down apart from
- * the code that keeps it. Tests ask after every command; a list of sentences is the answer.
+ * Checks the invariants of every state and every transition, independently of the production code.
+ * Tests call it after every command, and get a list of violations.
  */
 import { incarnationGapCountMin } from "../../../src/base/unused-numbers.js";
 import { isEnabled } from "../../../src/state/versions.js";
@@ -100,7 +100,7 @@ function isNextVersion(before: ClusterState, after: ClusterState): boolean {
     : after.version === before.version + 1;
 }
 
-/** Everything that does not hold of a step; empty when all is well. */
+/** Returns the violated invariants of a transition. */
 export function checkDelta({ before, after, changes }: StateDelta): string[] {
   if (before === after) return unless(changes.length === 0, "no step", "has changes");
   const problems = [
@@ -224,7 +224,10 @@ function checkMove(where: string, shard: ShardRecord, copy: ShardCopy): string[]
   return [];
 }
 
-/** Replicas copy from their primary; a primary upon lost ones is an operator's, and remembers. */
+/**
+ * Replicas recover from their primary, unless the shard never started. A primary that replaces lost
+ * copies requires an operator, and records that.
+ */
 function checkSource(where: string, shard: ShardRecord, copy: ShardCopy): string[] {
   if (copy.state !== "INITIALIZING") return [];
   const { former, source, role } = copy;
@@ -301,7 +304,9 @@ function checkIntent(key: string, intent: NodeIntent): string[] {
   ];
 }
 
-/** The ring holds the newest records, and each shard's chain goes back in it as far as it can. */
+/**
+ * The ring holds the newest records, and each shard's chain reaches back as far as the ring does.
+ */
 function checkMoves(state: ClusterState, valid: ClusterState | undefined): string[] {
   const { moves, lastMoveSeq } = state;
   const size = Math.min(lastMoveSeq, limits.moveRecordsCountMax);
@@ -352,7 +357,7 @@ function checkChain(state: ClusterState, index: IndexRecord, shard: ShardRecord)
   return [...problems, ...unless(seq <= oldest || seq === 0, where, "have a gap")];
 }
 
-/** A copy comes to a node, leaves one or becomes primary only with a record of it. */
+/** Each arrival, removal and promotion of a copy must have a record. */
 function checkRecorded(where: string, before: ShardRecord, after: ShardRecord): string[] {
   const places = (shard: ShardRecord): string =>
     shard.copies
@@ -369,7 +374,7 @@ function checkRecorded(where: string, before: ShardRecord, after: ShardRecord): 
   ];
 }
 
-/** Terms never go back, and only an in-sync copy becomes primary of a shard that was started. */
+/** Terms never decrease, and only an in-sync copy becomes primary of a shard that was started. */
 function checkShardStep(where: string, before: ShardRecord, after: ShardRecord): string[] {
   const was = activePrimaryId(before);
   const is = activePrimaryId(after);
@@ -438,12 +443,7 @@ function isAscending(values: readonly (string | number)[]): boolean {
   });
 }
 
-/*
- * What must hold of tokens, templates and aliases, which are known by their names alone. Asked
- * together with invariants.ts.
- */
-
-/** Everything that does not hold; empty when all is well. */
+/** Returns the violated invariants of tokens, templates and aliases. */
 function checkCatalogue(state: ClusterState): string[] {
   const { tokens, templates, indices } = state;
   const problems = [...checkTokens(state), ...checkTemplates(state)];

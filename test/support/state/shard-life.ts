@@ -1,6 +1,6 @@
 /**
- * Situations in the life of one shard of two copies, and everything that can happen in them, each
- * outcome as one line of text: for tables that spell the whole life out.
+ * Lists the situations of a shard with two copies, and all events in them. Each outcome is one line
+ * of text, for tables of the whole life cycle.
  */
 import type { Assignment } from "../../../src/state/commands/shard-assign.js";
 import type { Command } from "../../../src/state/commands.js";
@@ -18,7 +18,7 @@ import { StateFixture } from "./state-fixture.js";
 
 const name = "logs";
 
-/** How each situation comes about, on the nodes n1 to n5. */
+/** Setup of each situation, on the nodes n1 to n5. */
 export const situations: Readonly<Record<string, (cluster: StateFixture) => void>> = {
   created: (cluster) => {
     cluster.ok(indexCreate(name, { numberOfReplicas: 1 }));
@@ -72,7 +72,7 @@ export const situations: Readonly<Record<string, (cluster: StateFixture) => void
   },
 };
 
-/** Everything that can happen; slots and nodes that are not there are a part of it. */
+/** All events, including those for slots and nodes that do not exist. */
 const happenings: Readonly<Record<string, (cluster: StateFixture) => Command>> = {
   "n1 is lost": () => nodeOffline("n1"),
   "n2 is lost": () => nodeOffline("n2"),
@@ -98,7 +98,7 @@ const happenings: Readonly<Record<string, (cluster: StateFixture) => Command>> =
   delete: () => ({ kind: "index.delete", name }),
 };
 
-/** All that can happen in a situation: what has an outcome, one a line, and the rest together. */
+/** Describes all events in a situation: one line for each with an effect, and the rest together. */
 export function lifeIn(situation: string): string {
   const lines: string[] = [];
   const rest = new Map<string, string[]>();
@@ -127,8 +127,8 @@ function inSituation(situation: string): StateFixture {
 }
 
 /**
- * What became of the shard: copies, nodes of the in-sync set, term, superseded copies and steps; or
- * "=" for nothing, or the code of the refusal.
+ * Describes the shard after a command: copies, nodes of the in-sync set, term, superseded copies
+ * and steps. Returns "=" if nothing changed, or the code of the rejection.
  */
 function outcome(cluster: StateFixture, command: Command): string {
   const before = cluster.state;

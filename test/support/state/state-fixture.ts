@@ -1,7 +1,7 @@
 /**
- * A state that commands are applied to, checking after each one what must always hold: the
- * invariants, that apply is deterministic, that the command survives its codec, and that the hash
- * kept up item by item is the hash of the whole.
+ * Applies commands to a state. After each one, it checks the invariants, that `apply` is
+ * deterministic, that the codec preserves the command, and that the incremental hash equals the
+ * hash of the whole state.
  */
 import { expect } from "vitest";
 import { assertDefined } from "../../../src/base/assert.js";
@@ -32,17 +32,16 @@ import { indexCreate, nodeRegister } from "./commands.js";
 import { textHash } from "./text-hash.js";
 
 type DistributiveOmit<T, K extends PropertyKey> = T extends unknown ? Omit<T, K> : never;
-/** A decision without what the state itself can fill in. */
+/** An assignment without the fields that can be read from the state. */
 export type Decision = DistributiveOmit<Assignment, keyof ShardRef | "expectedShardVersion">;
 
-/** See the file comment. */
 export class StateFixture {
   state: ClusterState = initialState();
   epoch = 1;
-  /** Where the leader leads that stamps the commands. */
+  /** Backend of the leader that stamps the commands. */
   home: Home = "raft";
   nowMs = 1_000;
-  /** Off: only the state itself is checked, several times as fast, for many long histories. */
+  /** If false, only the state is checked. That is several times faster, for long histories. */
   isThorough = true;
   #hash: StateHash = hashState(initialState(), textHash);
   #holdings = Holdings.of(initialState());
@@ -59,7 +58,7 @@ export class StateFixture {
     return cluster;
   }
 
-  /** A cluster that goes on from a state. */
+  /** A cluster that continues from a state. */
   static from(state: ClusterState, previous?: StateFixture): StateFixture {
     const cluster = new StateFixture();
     // A cluster that follows another one does not issue the same UUIDs again.
@@ -70,13 +69,13 @@ export class StateFixture {
     return cluster;
   }
 
-  /** Turns on all behaviour, as when every member runs this version. */
+  /** Enables all features, as when every member runs this version. */
   upgrade(): void {
     this.state = { ...this.state, featureVersion: featureVersionMax };
     this.#hash = hashState(this.state, textHash);
   }
 
-  /** Applies a command, whatever comes of it, and checks what must always hold. */
+  /** Applies a command, which may be rejected, and checks the invariants. */
   apply(command: Command): Applied {
     this.nowMs += 10;
     const before = this.state;
@@ -124,9 +123,7 @@ export class StateFixture {
     return outcome;
   }
 
-  /**
-   * An index of `replicas` + 1 copies a shard, all started on the first nodes, slot s on n(s+1).
-   */
+  /** Creates an index with `replicas` + 1 started copies per shard. Slot s is on node n(s+1). */
   startedIndex(name: string, replicas: number, shards = 1): void {
     this.ok(indexCreate(name, { numberOfShards: shards, numberOfReplicas: replicas }));
     for (let shard = 0; shard < shards; shard += 1) {
@@ -190,7 +187,7 @@ export class StateFixture {
     );
   }
 
-  /** Copies as short words, sorted by slot: `0 primary STARTED n1`. */
+  /** Describes each copy, sorted by slot: `0 primary STARTED n1`. */
   copies(name: string, shard = 0): string[] {
     return this.shard(name, shard).copies.map((copy) => {
       const why = copy.state === "UNASSIGNED" ? ` ${copy.reason}` : "";
@@ -210,8 +207,8 @@ export class StateFixture {
   }
 
   /**
-   * The command survives its codec and has the same effect again, also without knowing who holds
-   * what; hash and holdings that follow the changes are those of the whole state.
+   * Checks that the decoded command has the same effect, even without the index of copies by node.
+   * The incremental hash and that index must equal those computed from the whole state.
    */
   #checkFollowers(
     command: Command,
@@ -229,7 +226,7 @@ export class StateFixture {
     expect(this.#hash).toBe(hashState(applied.state, textHash));
   }
 
-  /** No term of a shard ever sees two primaries. */
+  /** A shard never has two primaries in one term. */
   #checkPrimaries(valid: ClusterState | undefined): void {
     for (const index of this.state.indices.values()) {
       const validShards = shardsIn(valid, index);

@@ -1,8 +1,7 @@
-/** A quick 128-bit hash for tests: four FNV-1a lanes with different starts. Not for the product. */
+/** A fast 128-bit hash, only for tests: four FNV-1a hashes with different initial values. */
 
 const prime = 0x01000193;
 
-/** See the file comment. */
 export function textHash(text: string): bigint {
   let [a, b, c, d] = [0x811c9dc5, 0x01000193, 0x9e3779b9, 0x85ebca6b];
   for (let i = 0; i < text.length; i += 1) {

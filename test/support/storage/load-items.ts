@@ -1,7 +1,7 @@
-/** Loads a state store whose items are wanted as they are. */
+/** Loads the raw items of a state store. */
 import type { LoadedState, StateStore } from "../../../src/storage/state-store.js";
 
-/** What a store holds, with its items when they can be trusted. */
+/** Content of a store, with its items if they can be trusted. */
 export type LoadedItems =
   | (Extract<LoadedState, { kind: "loaded" }> & { readonly items: Map<string, string> })
   | Extract<LoadedState, { kind: "rebuild" }>;

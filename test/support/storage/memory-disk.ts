@@ -1,8 +1,8 @@
 /**
- * A disk in memory that forgets like a real one. Written bytes stay unsynced until the file is
- * synced; a crash keeps any subset of the unsynced 512-byte sectors. Creations, renames and
- * removals stay unsynced until the directory is; a crash keeps a prefix of them. Failures and
- * crashes can be ordered for the n-th call that changes something; its size can be bounded.
+ * A disk in memory that loses data like a real one. A crash keeps any subset of the 512-byte
+ * sectors written since the file's last sync. It keeps a prefix of the creations, renames and
+ * removals since the directory's last sync. A test can limit the capacity, and schedule a failure
+ * or a crash for the n-th mutating call.
  */
 import { dirname } from "node:path";
 import { assert, assertDefined } from "../../../src/base/assert.js";
@@ -16,7 +16,7 @@ import type {
 } from "../../../src/storage/disk.js";
 import { sectorBytes, Sectors } from "./sectors.js";
 
-/** Thrown by every call from the ordered crash on. */
+/** Thrown by every call from the scheduled crash on. */
 export class DiskCrash extends Error {
   override readonly name = "DiskCrash";
 }
@@ -25,25 +25,25 @@ export class DiskCrash extends Error {
 export type DiskCall =
   "create" | "write" | "sync" | "syncDirectory" | "rename" | "unlink" | "remove";
 
-/** An ordered failure: the n-th changing call fails once, and what it was to sync is lost. */
+/** A scheduled failure: the n-th mutating call fails once, and the data it would sync is lost. */
 export interface DiskFailure {
   readonly mutation: number;
   readonly code: "EIO" | "ENOSPC" | "EMFILE";
 }
 
 /**
- * What becomes of unsynced sectors: all `lost`, all `kept`, `torn` where the first ones made it,
- * `reordered` where the last ones did, or `any` of them. Renames and the like follow suit.
+ * Fate of unsynced sectors in a crash: all are `lost`, all are `kept`, the first ones survive
+ * (`torn`), the last ones survive (`reordered`), or `any` subset does. Directory changes are
+ * treated similarly.
  */
 export type CrashStyle = "lost" | "kept" | "torn" | "reordered" | "any";
 
-/** Every style. */
 export const crashStyles: readonly CrashStyle[] = ["lost", "kept", "torn", "reordered", "any"];
 
 interface Inode {
-  /** What reads see. */
+  /** Content that reads return. */
   readonly now: Sectors;
-  /** What certainly survives. */
+  /** Content that survives any crash. */
   readonly durable: Sectors;
   /** Offsets of sectors written since the last sync. */
   readonly dirty: Set<number>;
@@ -62,26 +62,24 @@ type DirectoryChange =
   | { readonly kind: "unlink"; readonly path: string }
   | { readonly kind: "rename"; readonly from: string; readonly to: string };
 
-/** Names and what they stand for. */
+/** Files and directories by path. */
 interface Tree {
   readonly files: Map<string, Inode>;
   readonly directories: Set<string>;
 }
 
-/** See the file comment. */
 export class MemoryDisk implements Disk {
   readonly background: BackgroundDisk;
   /** Calls so far that changed something or made it durable. */
   mutations = 0;
-  /** The call with this number, and all later ones, crash instead of doing anything. */
+  /** The call with this number, and all later ones, crash without an effect. */
   crashAt: number | undefined;
-  /** See {@link DiskFailure}. */
   failure: DiskFailure | undefined;
-  /** Files whose next sync fails and throws the written bytes away, as kernels do. */
+  /** If true, the next sync of a file fails and discards the written bytes, as kernels do. */
   failNextSync = false;
-  /** Bytes that all files together can have. */
+  /** Maximum total size of all files. */
   capacityBytes: number = 2 ** 40;
-  /** Told of every changing call before it happens. */
+  /** Called before each mutating call. */
   onMutation: ((call: DiskCall, path: string) => void) | undefined;
   /** Offsets (of whole sectors) that cannot be read. */
   readonly unreadable: Map<string, Set<number>> = new Map<string, Set<number>>();
@@ -148,7 +146,7 @@ export class MemoryDisk implements Disk {
     assert(this.#open.delete(file), "only open files are closed");
   }
 
-  /** Files that were opened and not closed. */
+  /** Number of open files. */
   get openCount(): number {
     return this.#open.size;
   }
@@ -206,7 +204,7 @@ export class MemoryDisk implements Disk {
     this.#changes = this.#changes.filter((change) => !here(change));
   }
 
-  /** Of a file, or of a directory with all that is in it. */
+  /** Renames a file, or a directory with its content. */
   rename(from: string, to: string): void {
     this.#mutate("rename", from);
     const isThere = this.#now.files.has(from) || this.#now.directories.has(from);
@@ -235,7 +233,7 @@ export class MemoryDisk implements Disk {
     this.#change({ kind: "directory", path });
   }
 
-  /** A file, or a directory with all that is in it. */
+  /** Removes a file, or a directory with its content. */
   remove(path: string): void {
     this.#mutate("remove", path);
     const { files, directories } = this.#now;
@@ -258,7 +256,7 @@ export class MemoryDisk implements Disk {
     return Math.max(0, this.capacityBytes - used);
   }
 
-  /** The machine loses power: what a new process on the same disk finds. */
+  /** Simulates a power loss. Returns the disk as a new process finds it. */
   crash(random: Random, style: CrashStyle = "any"): MemoryDisk {
     const tree = copyOf(this.#durable);
     for (const change of this.#changes.slice(0, changesKept(this.#changes.length, random, style))) {
@@ -272,7 +270,7 @@ export class MemoryDisk implements Disk {
     return after;
   }
 
-  /** The process ends, the machine stays up: all that was written is there, though not durable. */
+  /** Simulates a process crash. All written data remains, but is not yet durable. */
   restart(): MemoryDisk {
     const after = new MemoryDisk();
     after.capacityBytes = this.capacityBytes;
@@ -298,17 +296,17 @@ export class MemoryDisk implements Disk {
     return [...this.#now.files.keys()].sort();
   }
 
-  /** The bytes of a file, to look at. */
+  /** Returns the bytes of a file, for inspection. */
   bytesOf(path: string): Uint8Array {
     return assertDefined(this.#now.files.get(path), `${path} exists`).now.bytes();
   }
 
-  /** Replaces a file's bytes behind everybody's back, durably. */
+  /** Replaces a file's bytes durably, outside the `Disk` interface. */
   damage(path: string, change: (bytes: Uint8Array) => Uint8Array): void {
     this.plant(path, change(this.bytesOf(path)));
   }
 
-  /** Puts a file there behind everybody's back, durably. */
+  /** Creates a file durably, outside the `Disk` interface. */
   plant(path: string, bytes: Uint8Array): void {
     this.#plant(path, Sectors.of(bytes));
   }
@@ -320,7 +318,7 @@ export class MemoryDisk implements Disk {
     this.#durable.files.set(path, inode);
   }
 
-  /** Removes a file behind everybody's back, durably. */
+  /** Removes a file durably, outside the `Disk` interface. */
   vanish(path: string): void {
     this.#now.files.delete(path);
     this.#durable.files.delete(path);
@@ -400,13 +398,13 @@ function moveName({ files, directories }: Tree, from: string, to: string): void 
   }
 }
 
-/** How many of the changes to directories survive. */
+/** Returns the number of directory changes that survive. */
 function changesKept(count: number, random: Random, style: CrashStyle): number {
   if (style === "lost") return 0;
   return style === "kept" ? count : random.below(count + 1);
 }
 
-/** The length survives with any sector: what was not synced reads as what was there, or zeros. */
+/** The length survives if any sector does. Lost sectors read as their old content, or as zeros. */
 function survivor(inode: Inode, random: Random, style: CrashStyle): Sectors {
   const dirty = [...inode.dirty].sort((a, b) => a - b);
   const kept = keptSectors(dirty, random, style);

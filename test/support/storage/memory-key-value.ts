@@ -1,9 +1,9 @@
 /**
- * A store of keys and values on any disk, a simulated one above all: everything is in memory, and
- * each batch is appended to one file, synced only when asked to. What a crash of that disk leaves
- * of the file is what the store holds next: batches of which a sector is missing are skipped
- * without a word, later ones kept. Nothing is checksummed: a flipped bit in a value changes the
- * value, one anywhere else loses the batch. So it is no better than what it stands for.
+ * A key-value store for any disk, mainly a simulated one. All data is in memory. Each batch is
+ * appended to one file, which is synced only on request. After a crash, batches with a missing
+ * sector are silently skipped, and later ones are kept. There are no checksums: a flipped bit in a
+ * value changes the value, and one elsewhere loses the batch. It thus guarantees no more than the
+ * real store.
  */
 import { join } from "node:path";
 import { assert, assertDefined } from "../../../src/base/assert.js";
@@ -22,13 +22,13 @@ const tagBytes = 16;
 const contentBytes: number = sector - tagBytes;
 const mark = 0x4b56;
 const batchSectorsMax = 65_535;
-/** Of each change in a batch: its kind, and how long its key and all of it are. */
+/** Size of the header of a change: its kind, key length and total length. */
 const headBytes = 9;
-/** A file this long, and several times as long as its content, is written anew. */
+/** A file of this size is rewritten if it is several times larger than its live data. */
 const compactionBytes: number = 256 * 1024;
 const compactionFactor = 4;
 
-/** Stores on `disk`; each is held by one opener at a time, as long as this process lives. */
+/** Opens stores on `disk`. Within this process, each store can be open only once at a time. */
 export function memoryKeyValue(disk: Disk): OpenKeyValue {
   const held = new Set<string>();
   return (path, mode) =>
@@ -70,7 +70,7 @@ class MemoryKeyValue implements KeyValueStore {
     const bytes = new Uint8Array(this.#disk.stat(file)?.bytes ?? 0);
     this.#disk.pread(id, bytes, 0);
     this.#replay(bytes);
-    // Opening makes durable what it found.
+    // Opening makes the existing content durable.
     this.#disk.fdatasync(id);
   }
 
@@ -144,7 +144,7 @@ class MemoryKeyValue implements KeyValueStore {
     this.#end = bytes.byteLength - (bytes.byteLength % sector);
   }
 
-  /** Writes what is there into a new file that takes the old one's place. */
+  /** Replaces the file with a new one that has only the live data. */
   #compact(): void {
     const temporary = join(this.#path, "batches.tmp");
     if (this.#disk.stat(temporary) !== undefined) this.#disk.unlink(temporary);
@@ -161,7 +161,7 @@ class MemoryKeyValue implements KeyValueStore {
   }
 }
 
-/** Every sector says which part of which batch it is. */
+/** Each sector has its batch number and its position in the batch. */
 function encodeBatch({ puts, deletes }: KeyValueChanges, batchNo: number): Uint8Array {
   const content = encodeChanges(puts, deletes);
   const count = Math.max(1, Math.ceil(content.byteLength / contentBytes));
@@ -181,7 +181,7 @@ function encodeBatch({ puts, deletes }: KeyValueChanges, batchNo: number): Uint8
   return bytes;
 }
 
-/** One after the other: a kind, two lengths, a key and a value. */
+/** Encodes each change as a kind, two lengths, a key and a value. */
 function encodeChanges(puts: Iterable<KeyValuePair>, deletes: readonly string[]): Uint8Array {
   let room = 0;
   for (const [key, value] of puts) room += headBytes + 3 * (key.length + value.length);
@@ -207,7 +207,7 @@ interface DecodedBatch {
   readonly byteLength: number;
 }
 
-/** The batch that starts `bytes`, unless a part of it is missing or it is an old one. */
+/** Decodes the batch at the start of `bytes`, unless it is incomplete or obsolete. */
 function decodeBatch(bytes: Uint8Array, batchNoMin: number): DecodedBatch | undefined {
   const view = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (view.readUInt16LE(0) !== mark) return undefined;

@@ -1,23 +1,22 @@
 /**
- * The content of a file on a simulated disk, by sectors. None is ever changed: a write puts others
- * in their place. So a copy of a content costs a list, however often a disk is copied, and what is
- * read, what is durable and what survives a crash share whatever they have in common.
+ * The content of a file on a simulated disk, as immutable sectors. A write replaces sectors, so a
+ * copy of the content costs only a list. The current, durable and post-crash contents share their
+ * common sectors.
  */
 import { isZero } from "../../../src/storage/bytes.js";
 
-/** What a disk keeps or loses as a whole, in bytes. */
+/** Size of the unit that a disk keeps or loses atomically. */
 export const sectorBytes = 512;
 
 /**
- * Bytes as characters. Such texts are small objects like any other, while a buffer has memory of
- * its own outside of the heap: many simulated disks have enough of it to wake the collector.
+ * Bytes as characters. Strings are small heap objects, while buffers use external memory. With many
+ * simulated disks, that memory would trigger garbage collections.
  */
 type Sector = string;
 
-/** See the file comment. */
 export class Sectors {
   #byteLength: number;
-  /** Of 512 bytes each, zero behind the content's end. Missing ones are all zero. */
+  /** Each has 512 bytes, padded with zeros after the content. Missing sectors are all zero. */
   readonly #sectors: (Sector | undefined)[];
 
   private constructor(byteLength: number, sectors: (Sector | undefined)[]) {
@@ -43,14 +42,13 @@ export class Sectors {
     return new Sectors(this.#byteLength, this.#sectors.slice());
   }
 
-  /** All of it. */
   bytes(): Uint8Array {
     const bytes = new Uint8Array(this.#byteLength);
     this.read(bytes, 0);
     return bytes;
   }
 
-  /** Fills `target` from `position` on as far as there is something; returns how far. */
+  /** Fills `target` with the content from `position` on. Returns the number of bytes read. */
   read(target: Uint8Array, position: number): number {
     const end = Math.min(position + target.byteLength, this.#byteLength);
     const into = Buffer.from(target.buffer, target.byteOffset, target.byteLength);
@@ -76,18 +74,18 @@ export class Sectors {
     }
   }
 
-  /** Makes it at least so long, by zeros. */
+  /** Extends the content with zeros to at least this length. */
   grow(byteLength: number): void {
     this.#byteLength = Math.max(this.#byteLength, byteLength);
   }
 
-  /** Takes the sector at `offset` over from another content. */
+  /** Copies the sector at `offset` from another content. */
   take(offset: number, from: Sectors): void {
     this.#sectors[offset / sectorBytes] = from.#sectors[offset / sectorBytes];
   }
 }
 
-/** The sector with `part` at `start`. */
+/** Returns the sector with `part` written at `start`. */
 function changed(sector: Sector | undefined, part: Uint8Array, start: number): Sector | undefined {
   const bytes = Buffer.from(part.buffer, part.byteOffset, part.byteLength);
   if (part.byteLength === sectorBytes) return isZero(part) ? undefined : bytes.toString("latin1");

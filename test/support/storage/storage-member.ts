@@ -1,7 +1,7 @@
 /**
- * Everything a member keeps on its disk, used in the order in which a member uses it, without
- * consensus: identity and formation, lock, log, snapshots, state store. The committed history is
- * fixed, so that the state at every position is known without asking the disk.
+ * Uses a member's storage in the same order as a real member, but without consensus: identity and
+ * bootstrap record, lock, log, snapshots, state store. The committed history is fixed, so the
+ * expected state at every position is known without the disk.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import type { FatalError } from "../../../src/base/errors.js";
@@ -25,7 +25,6 @@ import { openInlineWal, type Wal } from "../../../src/storage/wal/wal.js";
 import { loadItems } from "./load-items.js";
 import { smallSegmentBytes } from "./wal-fixtures.js";
 
-/** Where the member is. */
 const dataDirectory = "/data";
 const clusterUuid = "8f0d3c62-1a3b-4c57-9d55-0a52b7a7d0f1";
 const memberId = 77_000_001;
@@ -105,9 +104,8 @@ interface Parts {
   readonly newestSnapshot: number;
 }
 
-/** See the file comment. */
 export class StorageMember {
-  /** What the log held at open. */
+  /** Content of the log when it was opened. */
   readonly recovered: RecoveredLog;
   /** Position of the newest snapshot that could be read at open. */
   readonly newestSnapshot: number;
@@ -138,7 +136,7 @@ export class StorageMember {
     });
   }
 
-  /** Opens whatever is there; a member that never was is formatted and founded. */
+  /** Opens the existing data. On an empty disk, formats the directory and founds a cluster. */
   static async open(disk: Disk, openKeyValue: OpenKeyValue): Promise<StorageMember> {
     const paths = dataPaths(dataDirectory);
     prepareDataDirectory(disk, dataDirectory);
@@ -191,7 +189,7 @@ export class StorageMember {
     return this.#commit;
   }
 
-  /** Appends one batch and waits for it; throws what the log failed with. */
+  /** Appends one batch and waits for it. Throws if the log fails. */
   append(batch: Omit<WalBatch, "seq">): void {
     this.#seq += 1;
     this.#parts.wal.append({ ...batch, seq: this.#seq });
@@ -205,7 +203,7 @@ export class StorageMember {
     else this.#commit = batch.snapshot.logIndex;
   }
 
-  /** The log beneath, to see that a failed one stays so. */
+  /** The underlying log, to check that a failure is permanent. */
   get wal(): Wal {
     return this.#parts.wal;
   }
@@ -253,7 +251,7 @@ export class StorageMember {
     this.#parts.snapshots.confirmUsable(id);
   }
 
-  /** Goes on behind a received snapshot: the log first, then the store. */
+  /** Installs a received snapshot: first in the log, then in the store. */
   async install(logIndex: number): Promise<void> {
     const snapshot: LogMarker = { logIndex, term: termAt(logIndex) };
     this.append({ entries: [], snapshot });
@@ -262,7 +260,7 @@ export class StorageMember {
     await this.#parts.store.replaceAll(this.#items, appliedAt(logIndex, this.#items));
   }
 
-  /** Stops in good order. */
+  /** Closes the storage gracefully. */
   async close(): Promise<void> {
     await this.#parts.wal.close();
     this.#throwFailure();

@@ -1,7 +1,7 @@
 /**
- * A life of a member's storage, step by step: votes, appends, a conflicting suffix, new segments,
- * snapshots taken, received and deleted, compaction, flushes, an installed snapshot, restarts. It
- * notes before each append what the log will hold, and after it that this is durable now.
+ * A fixed workload for a member's storage: votes, appends, a conflicting suffix, new segments,
+ * snapshots (taken, received, deleted and installed), compaction, flushes and restarts. It records
+ * the expected log before each append, and marks it durable afterwards.
  */
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Entry, HardState } from "../../../src/raft/types.js";
@@ -13,12 +13,12 @@ import { modelPictures } from "./wal-fixtures.js";
 
 const bootIdPath = "/proc/sys/kernel/random/boot_id";
 
-/** Gives the machine that `disk` is in a boot of its own. */
+/** Gives the machine of `disk` a new boot ID. */
 export function boot(disk: MemoryDisk, name: string): void {
   disk.plant(bootIdPath, Buffer.from(`${name}\n`));
 }
 
-/** A disk in a machine that runs. */
+/** Returns a disk with a boot ID. */
 export function bootedDisk(): MemoryDisk {
   const disk = new MemoryDisk();
   boot(disk, "boot-0");
@@ -30,19 +30,19 @@ export function openMember(disk: MemoryDisk): Promise<StorageMember> {
   return StorageMember.open(disk, memoryKeyValue(disk));
 }
 
-/** What must be found again, as of some moment. */
+/** The data that recovery must find after a crash at some moment. */
 export interface Promised {
-  /** What the log may hold: the last durable picture, or one of those on their way. */
+  /** Permitted contents of the log: the last durable one, or one that was being written. */
   readonly pictures: readonly LogPicture[];
-  /** A snapshot at this position or above must be there. */
+  /** A snapshot at this position or above must exist. */
   readonly snapshotLogIndex: number;
 }
 
-/** Keeps what was promised. */
+/** Records the data that was reported durable. */
 export class Ledger {
-  /** What the log held after each append, in order; the last may not be durable yet. */
+  /** Content of the log after each append, in order. The last may not be durable yet. */
   readonly pictures: LogPicture[] = [...modelPictures([])];
-  /** How many of them are durable, the empty log included. */
+  /** Number of durable contents, including the empty log. */
   durableCount = 1;
   /** Position of the newest snapshot that was reported complete. */
   snapshotLogIndex = 0;
@@ -65,7 +65,7 @@ export class Ledger {
   }
 }
 
-/** Runs a life on a disk until it ends or the disk does. */
+/** Runs the workload until it ends or the disk fails. */
 export class StorageWorkload {
   readonly ledger: Ledger = new Ledger();
   readonly #disk: MemoryDisk;
@@ -181,7 +181,7 @@ export class StorageWorkload {
     this.ledger.settle();
   }
 
-  /** From the moment it is complete, the next process goes on behind it. */
+  /** Once the snapshot is complete, a restarted process continues from it. */
   async #receive(logIndex: number): Promise<void> {
     const { last } = this.ledger;
     this.ledger.intend({ ...last, marker: logIndex, floor: logIndex, entries: [] });
@@ -194,7 +194,7 @@ function committed(first: number, last: number): Entry[] {
   return Array.from({ length: last - first + 1 }, (_, n) => committedEntry(first + n));
 }
 
-/** An entry that some leader wrote and none committed. */
+/** An entry that a leader wrote but that was never committed. */
 function conflicting(logIndex: number): Entry {
   const data = Uint8Array.from(Buffer.from(`lost=${"x".repeat(300)}${logIndex}`));
   return { logIndex, term: termAt(logIndex - 1), kind: "normal", data };

@@ -1,6 +1,6 @@
 /**
- * Builders for logs in tests: small segments on a disk in memory, entries whose payload tells
- * where they came from, and a model of what a log must hold after a list of appends.
+ * Builders for tests of the write-ahead log: small segments on a disk in memory, entries whose
+ * payload identifies them, and a model of the log's content after a list of appends.
  */
 import type { Entry } from "../../../src/raft/types.js";
 import { type Disk, workNow } from "../../../src/storage/disk.js";
@@ -16,16 +16,15 @@ import type {
 import { type AppendOutcome, WalWriter } from "../../../src/storage/wal/writer.js";
 import { MemoryDisk } from "./memory-disk.js";
 
-/** Whose logs tests write. */
+/** Identity of the logs that tests write. */
 export const identity: WalIdentity = {
   memberId: 7_000_000_000_001,
   clusterUuid: "0b0e7b54-9d43-4a3f-8f9f-3c2b6d1d9f10",
 };
 
-/** Where they are. */
 export const directory = "/data/wal";
 
-/** Two sectors of header and room for a few batches. */
+/** Two sectors of header, and space for a few batches. */
 export const smallSegmentBytes: number = 8 * 512;
 
 /** Opens a log with small segments. */
@@ -38,7 +37,7 @@ export function openSmall(
   return openHeld({ disk, directory, identity, segmentBytes, witnesses, snapshot });
 }
 
-/** An open log whose disk work is done at once. */
+/** An open log whose disk operations are synchronous. */
 export interface HeldLog {
   readonly writer: HeldWriter;
   readonly recovered: RecoveredLog;
@@ -50,7 +49,7 @@ export function openHeld(options: OpenLogOptions): HeldLog {
   return { writer: new HeldWriter(new WalWriter(options, position), options.disk), recovered };
 }
 
-/** A log's writer that returns when the disk is done. */
+/** A log writer whose calls return when the disk operations are complete. */
 class HeldWriter {
   readonly #writer: WalWriter;
   readonly #disk: Disk;
@@ -99,18 +98,18 @@ export function entriesOf(
   });
 }
 
-/** Appends each of `batches` as a batch of its own. */
+/** Appends each of `batches` separately. */
 export function appendAll(writer: HeldWriter, batches: readonly WalBatch[]): void {
   for (const batch of batches) writer.append(encodeAppend(batch));
 }
 
-/** Gives up a prefix and deletes what is not needed any more. */
+/** Discards a prefix of the log, and deletes the obsolete segments. */
 export function giveUp(writer: HeldWriter, logIndex: number): void {
   writer.append([encodeFloor(logIndex)]);
   writer.deleteUnneededSegments();
 }
 
-/** What a log holds, reduced to what can be compared. */
+/** The comparable content of a log. */
 export interface LogPicture {
   readonly term: number;
   readonly vote: number;
@@ -120,7 +119,7 @@ export interface LogPicture {
   readonly entries: readonly string[];
 }
 
-/** The picture of a recovered log. */
+/** Returns the content of a recovered log. */
 export function pictureOf(recovered: RecoveredLog): LogPicture {
   return {
     ...recovered.hardState,
@@ -130,7 +129,9 @@ export function pictureOf(recovered: RecoveredLog): LogPicture {
   };
 }
 
-/** The pictures of a log after none, one, two... of the batches, from a model without files. */
+/**
+ * Returns the expected content of the log after each prefix of `batches`, including the empty one.
+ */
 export function modelPictures(batches: readonly WalBatch[]): LogPicture[] {
   let picture: LogPicture = { term: 0, vote: 0, commit: 0, marker: 0, floor: 0, entries: [] };
   const pictures = [picture];
@@ -181,7 +182,7 @@ export function sampleBatches(): WalBatch[] {
   ];
 }
 
-/** A disk whose log was written so, and closed in good order. */
+/** Returns a disk with a cleanly closed log of these batches. */
 export function writtenDisk(batches: readonly WalBatch[] = sampleBatches()): MemoryDisk {
   const disk = new MemoryDisk();
   const { writer } = openSmall(disk);

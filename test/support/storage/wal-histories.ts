@@ -1,6 +1,6 @@
 /**
- * Random histories of a log and random ways to damage one, under a seed: for tests that want every
- * situation a log can be found in, and not only those somebody thought of.
+ * Seeded random histories of a log and random damage to it, to cover cases that handwritten tests
+ * miss.
  */
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Random } from "../../../src/base/random.js";
@@ -19,7 +19,7 @@ import { appendAll, directory, entriesOf, openSmall } from "./wal-fixtures.js";
 
 const sector = 512;
 
-/** `count` appends, each of which follows from those before. */
+/** Returns `count` appends, each of which is valid after the previous ones. */
 function randomBatches(random: Random, count: number): WalBatch[] {
   let term = 1;
   let last = 0;
@@ -40,7 +40,7 @@ function randomBatches(random: Random, count: number): WalBatch[] {
   return batches;
 }
 
-/** Writes a random history of three segments and more, closed in good order. */
+/** Writes a random history of at least three segments, and closes the log cleanly. */
 export function writeRandomLog(disk: MemoryDisk, random: Random): readonly WalBatch[] {
   const batches = randomBatches(random, 12 + random.below(10));
   const { writer } = openSmall(disk);
@@ -60,19 +60,18 @@ export function segmentPaths(disk: MemoryDisk): string[] {
     .map((name) => `${directory}/${name}`);
 }
 
-/** The last segment. */
 export function lastSegment(disk: MemoryDisk): string {
   return assertDefined(segmentPaths(disk).at(-1), "a log has segments");
 }
 
-/** End of the last byte that is not zero, as a sector boundary. */
+/** Returns the end of the last non-zero byte, rounded to a sector boundary. */
 export function writtenEnd(bytes: Uint8Array): number {
   let end = bytes.byteLength;
   while (end > 0 && bytes[end - 1] === 0) end -= 1;
   return Math.ceil(end / sector) * sector;
 }
 
-/** Lets the last segment end with a batch of several sectors; returns where that begins. */
+/** Appends a batch of several sectors to the last segment, and returns its offset. */
 export function appendWideBatch(disk: MemoryDisk): number {
   const { writer, recovered } = openSmall(disk);
   writer.rotate();
@@ -85,7 +84,7 @@ export function appendWideBatch(disk: MemoryDisk): number {
   return start;
 }
 
-/** Raises the format version of a segment and makes its checksum fit again. */
+/** Raises the format version of a segment, and updates its checksum. */
 export function raiseHeaderVersion(disk: MemoryDisk, path: string): void {
   const sequence = Number.parseInt(path.slice(directory.length + 1, directory.length + 17), 16);
   disk.damage(path, (bytes) => {
@@ -96,7 +95,7 @@ export function raiseHeaderVersion(disk: MemoryDisk, path: string): void {
   });
 }
 
-/** Appends a batch that only a newer program would write, or one with such a record. */
+/** Appends a batch that only a newer release would write, or a batch with such a record. */
 export function appendNewer(disk: MemoryDisk, what: "batch" | "record"): void {
   const scan = scanLog({ disk, directory, identity: undefined, witnesses: [] });
   const segment = assertDefined(scan.segments.at(-1), "a log has segments");
@@ -126,7 +125,6 @@ export function appendNewer(disk: MemoryDisk, what: "batch" | "record"): void {
   });
 }
 
-/** A way to damage a log. */
 export type Damage = (disk: MemoryDisk, random: Random) => void;
 
 function anySegment(disk: MemoryDisk, random: Random): string {
@@ -139,7 +137,7 @@ function anySector(disk: MemoryDisk, path: string, random: Random): number {
   return random.below(end / sector + 1) * sector;
 }
 
-/** Each strikes at a random place. */
+/** Each function damages a random position. */
 export const damages: Readonly<Record<string, Damage>> = {
   none: () => undefined,
   flippedBit: (disk, random) => {

@@ -1,6 +1,6 @@
 /**
- * Ends the process of a Raft master at a step of its arrival. Its disk is copied at that moment,
- * and nothing that it does afterwards reaches anybody; it is started again on the copy.
+ * Crashes a Raft master at a chosen step of taking over a cluster from Kubernetes. Copies its disk
+ * at that moment, isolates the old process, and restarts the master from the copy.
  */
 import { cpSync } from "node:fs";
 import type { KubeApi } from "../../../../src/kubernetes/client/types.js";
@@ -15,7 +15,6 @@ export type ArrivalStep =
   | "the cluster is not recorded"
   | "it has not led";
 
-/** See the file comment. */
 export class ArrivalCrash {
   readonly #step: ArrivalStep;
   #end: () => void = () => undefined;

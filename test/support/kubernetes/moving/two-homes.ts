@@ -1,6 +1,6 @@
 /**
- * Raft masters, masters on a model of the Kubernetes API, and that model, in one process and on
- * one clock: where a cluster moves from one to the other.
+ * Runs Raft masters, masters in Kubernetes mode and the model of the API server in one process with
+ * one clock, for tests that move a cluster between the two backends.
  */
 import { MasterError } from "../../../../src/base/errors.js";
 import { createRandom, type Random } from "../../../../src/base/random.js";
@@ -37,7 +37,6 @@ export interface HarnessMove extends Pick<MoveToKubernetes, "cancel" | "close" |
   move(to: Home, moveId?: number): Promise<MoveView>;
 }
 
-/** See the file comment. */
 export class TwoHomes implements KubernetesWorld {
   readonly raft: SimCluster;
   readonly server: ModelServer;
@@ -46,13 +45,13 @@ export class TwoHomes implements KubernetesWorld {
   /** By place. */
   readonly moves: HarnessMove[] = [];
   /**
-   * Asked before a Raft master writes to the API: true = its process ends first. It is started
-   * again a second later, and the next one is not asked about.
+   * Called before a Raft master writes to the API. If it returns true, the process is killed first,
+   * and restarts a second later. It is not called for the new process.
    */
   diesBefore: ((at: number) => boolean) | undefined;
   /** Can delay a request of a Raft master, or fail it. A delayed request arrives after its timeout. */
   interfere: Interference | undefined;
-  /** Settles when the one that died runs again. */
+  /** Settles when the killed master runs again. */
   revived: Promise<void> = Promise.resolve();
   readonly #random: Random = createRandom(7);
   readonly #writers: Writer[] = [];
@@ -62,7 +61,7 @@ export class TwoHomes implements KubernetesWorld {
     this.server = new ModelServer(() => Math.floor(raft.clock.wallMs()));
   }
 
-  /** A named cluster of Raft masters, and masters on the API that have founded nothing of use. */
+  /** Starts a named cluster of Raft masters, and masters in Kubernetes mode without any data. */
   static async start(featureVersion: number = featureVersionMax): Promise<TwoHomes> {
     const homes = new TwoHomes(await SimCluster.formed({ size: 3 }));
     homes.kubernetes = await KubernetesCluster.start(homes, { size: 2, ringSize });
@@ -93,7 +92,7 @@ export class TwoHomes implements KubernetesWorld {
     return Promise.resolve(new ModelClient(deps));
   }
 
-  /** What a Raft master at this place does for a move, from its start on. */
+  /** Starts the move logic of the Raft master at this place. */
   openMove(at: number): void {
     this.moves[at]?.close();
     const move = new MoveToKubernetes({
@@ -170,8 +169,8 @@ export class TwoHomes implements KubernetesWorld {
   }
 
   /**
-   * A Raft master with an empty directory that waits for the cluster to come from the API. With a
-   * `crash` its process ends once, and is started again on what its disk had then.
+   * Starts a Raft master with an empty directory that waits to take over from Kubernetes. With
+   * `crash`, its process crashes once, and restarts from its disk at that moment.
    */
   async startArriving(
     at: number,
@@ -210,7 +209,7 @@ export class TwoHomes implements KubernetesWorld {
     return version;
   }
 
-  /** Clients of the cluster, wherever it is, but not at the Raft masters in `without`. */
+  /** Starts clients that write to either backend, except to the Raft masters in `without`. */
   write(count: number, without: ReadonlySet<number> = new Set()): Writer[] {
     const planes = (): BudgetedPlane[] => [
       ...this.raft
@@ -229,20 +228,20 @@ export class TwoHomes implements KubernetesWorld {
     return all;
   }
 
-  /** Ends them; returns what they were told is done. */
+  /** Stops the clients, and returns their acknowledged writes. */
   async finish(writers: readonly Writer[]): Promise<string[]> {
     await this.raft.settle(Promise.all(writers.map((one) => one.stop())));
     return writers.flatMap((one) => one.acknowledged).sort();
   }
 
-  /** The leader of the Raft masters, also when their cluster has moved away. */
+  /** Returns the leader of the Raft masters, even after their cluster has moved away. */
   leading(): number {
     const leads = (at: number): boolean =>
       this.raft.member(at).running?.replica.leader().isSelf === true;
     return this.raft.running().find(leads) ?? -1;
   }
 
-  /** Asks whoever leads the masters until the cluster is led at its new home. */
+  /** Repeats the move request to the current leader until the new backend has a leader. */
   async moveOut(): Promise<void> {
     let view: MoveView | undefined;
     while (view?.isDone !== true) {

@@ -1,16 +1,15 @@
 /**
- * A client that creates one index after the other, wherever its cluster takes them: what it was
- * told is done has to be there in the end.
+ * A client that creates indices one by one on whichever backend accepts them. Every acknowledged
+ * index must exist at the end.
  */
 import type { Clock } from "../../../../src/base/clock.js";
 import { MasterError } from "../../../../src/base/errors.js";
 import type { BudgetedPlane } from "../../cluster/budgeted.js";
 import { indexCreate } from "../../state/commands.js";
 
-/** Between two writes, and two tries. */
+/** Delay between writes, and between retries. */
 const pauseMs = 20;
 
-/** See the file comment. */
 export class Writer {
   readonly acknowledged: string[] = [];
   readonly #name: string;
@@ -26,7 +25,7 @@ export class Writer {
     this.#done = this.#run();
   }
 
-  /** Ends after the write that is under way. */
+  /** Stops after the current write. */
   stop(): Promise<void> {
     this.#isStopped = true;
     return this.#done;
@@ -59,7 +58,7 @@ function isOpen(plane: BudgetedPlane): boolean {
   return plane.leader().movedTo === undefined;
 }
 
-/** Whether it is there now: an earlier try whose outcome was unknown counts, too. */
+/** Returns true if the index exists, even from an earlier attempt with an unknown outcome. */
 async function isCreated(plane: BudgetedPlane, name: string): Promise<boolean> {
   try {
     const options = { budgetMs: 2000, origin: "writer" };

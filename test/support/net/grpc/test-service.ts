@@ -38,10 +38,10 @@ const definition = {
   Alike: { ...method("Alike", false, false), isShared: true },
 } as unknown as ServiceDefinition;
 
-/** The handlers of the service; a test replaces the one that it looks at. */
+/** A test replaces the handler that it examines. */
 export interface TestHandlers {
   one: handleUnaryCall<Buffer, Buffer>;
-  /** Called once for equal calls, where the server offers it. */
+  /** Called once for identical calls, if the server supports that. */
   alike: handleUnaryCall<Buffer, Buffer>;
   many: (call: ServerWritableStream<Buffer, Buffer>) => void;
   both: (call: ServerDuplexStream<Buffer, Buffer>) => void;
@@ -50,7 +50,6 @@ export interface TestHandlers {
 export const requestBytesMax: number = 128 * 1024;
 export const answerBytesMax: number = 256 * 1024;
 
-/** The end of a call. */
 export interface Ended {
   readonly code: number;
   readonly details: string;
@@ -59,7 +58,6 @@ export interface Ended {
   readonly trailer: Metadata;
 }
 
-/** See the file comment. */
 export class TestService {
   readonly handlers: TestHandlers = {
     one: (call, respond) => {
@@ -121,7 +119,7 @@ export class TestService {
     });
   }
 
-  /** Takes no new calls; those there are have so much time. */
+  /** Rejects new calls, and gives running calls `graceMs` to finish. */
   drain(graceMs: number): void {
     this.#injector.drain(graceMs);
   }

@@ -1,4 +1,4 @@
-/** An HTTP/2 server on loopback that answers every request with its body, or with its path. */
+/** An HTTP/2 server on loopback that responds to every request with its body, or with its path. */
 import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
 import type {
@@ -29,7 +29,6 @@ export const testLimits: ConnectionLimits = {
 const head = encodeHeaders([[":status", "200"]]);
 const tail = encodeHeaders([["x-end", "1"]]);
 
-/** See the file comment. */
 export class EchoServer {
   readonly clock: VirtualClock = new VirtualClock();
   readonly http2: Http2Server;
@@ -67,7 +66,7 @@ export class EchoServer {
     return this.port;
   }
 
-  /** Resolves when all that a client sent has been looked at. */
+  /** Resolves when the server has processed all data from a client. */
   async hasRead(client: Socket): Promise<void> {
     for (;;) {
       const own = [...this.#sockets].find(({ remotePort }) => remotePort === client.localPort);

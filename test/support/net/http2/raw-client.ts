@@ -1,4 +1,4 @@
-/** An HTTP/2 client that sends whatever frames a test wants, to a server that the test started. */
+/** An HTTP/2 client that sends arbitrary frames to a server that the test started. */
 import { connect, type Socket } from "node:net";
 
 import {
@@ -16,7 +16,7 @@ import { windowBytesDefault } from "../../../../src/net/http2/limits.js";
 
 export const preface: Buffer = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
 
-/** A frame that came, with its own copy of the payload. */
+/** A received frame, with a copy of the payload. */
 export interface SeenFrame {
   readonly type: number;
   readonly flags: number;
@@ -24,7 +24,6 @@ export interface SeenFrame {
   readonly payload: Buffer;
 }
 
-/** Any frame. */
 export function frame(
   type: number,
   flags: number,
@@ -44,7 +43,7 @@ export const requestHeaders: readonly Header[] = [
   [":authority", "test"],
 ];
 
-/** A request of one HEADERS frame; its body follows unless it is the last. */
+/** Builds a request of one HEADERS frame. A body follows unless the frame ends the stream. */
 export function request(
   streamId: number,
   isLast: boolean,
@@ -56,7 +55,6 @@ export function request(
   return frame(frameType.headers, flags, streamId, encodeHeaders(all));
 }
 
-/** See the file comment. */
 export class RawClient {
   readonly frames: SeenFrame[] = [];
   readonly socket: Socket;
@@ -81,7 +79,7 @@ export class RawClient {
     });
   }
 
-  /** A client that has said hello. */
+  /** Connects, and sends the connection preface. */
   static greeted(port: number, settings: readonly (readonly [number, number])[] = []): RawClient {
     const client = new RawClient(port);
     client.send(preface, settingsFrame(settings));
@@ -92,7 +90,7 @@ export class RawClient {
     this.socket.write(Buffer.concat(frames));
   }
 
-  /** The first frame that fits, once it is there; undefined when the connection closed without. */
+  /** Waits for the first matching frame. Returns undefined if the connection closes first. */
   async find(fits: (frame: SeenFrame) => boolean): Promise<SeenFrame | undefined> {
     for (;;) {
       const found = this.frames.find(fits);
@@ -104,8 +102,8 @@ export class RawClient {
   }
 
   /**
-   * Waits until the server takes so many bytes of a stream in all, when no other stream has a body;
-   * false when the stream or the connection has ended.
+   * Waits until flow control permits `bytesCount` bytes in total on a stream. No other stream may
+   * have a body. Returns false if the stream or the connection has ended.
    */
   async hasRoom(streamId: number, bytesCount: number): Promise<boolean> {
     const isOver = (): boolean =>
@@ -121,7 +119,7 @@ export class RawClient {
     return !this.isClosed && !isOver();
   }
 
-  /** All that the server has ever allowed. */
+  /** Total flow-control credit that the server has granted. */
   #windowOf(streamId: number): number {
     let bytes = windowBytesDefault;
     for (const { type, streamId: id, payload } of this.frames) {
@@ -160,7 +158,7 @@ export class RawClient {
     return reset?.payload.readUInt32BE(0);
   }
 
-  /** Waits for the end of an answer and gives its body. */
+  /** Waits for the end of a response, and returns its body. */
   async body(streamId: number): Promise<string> {
     await this.find((seen) => seen.streamId === streamId && isEnd(seen));
     const parts = this.frames.filter(
@@ -169,7 +167,7 @@ export class RawClient {
     return Buffer.concat(parts.map(({ payload }) => payload)).toString("latin1");
   }
 
-  /** The fields of a header block; blocks have to be read in order. */
+  /** Decodes a header block. Blocks must be decoded in order. */
   fields(payload: Buffer): Record<string, string> {
     const fields = this.#decoder.decode(payload, 0, payload.length) ?? [];
     return Object.fromEntries(fields.map(({ name, value }) => [name, value]));

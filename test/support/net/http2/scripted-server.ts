@@ -1,6 +1,6 @@
 /**
- * The server's end of HTTP/2 connections in memory. It notes what a client sends, and sends whatever
- * frames a test wants.
+ * The server side of HTTP/2 connections in memory. It records the frames of a client, and sends the
+ * frames that a test chooses.
  */
 import { Duplex } from "node:stream";
 
@@ -14,7 +14,7 @@ import {
 import { encodeHeaders, type Header, HeaderDecoder } from "../../../../src/net/http2/hpack.js";
 import { frame, type SeenFrame } from "./raw-client.js";
 
-/** Header fields as a frame; `isLast` ends the answer. */
+/** Builds a frame of header fields. `isLast` ends the response. */
 export function headers(streamId: number, fields: readonly Header[], isLast = false): Buffer {
   const flags = frameFlag.endHeaders | (isLast ? frameFlag.endStream : frameFlag.none);
   return frame(frameType.headers, flags, streamId, encodeHeaders(fields));
@@ -33,7 +33,7 @@ export function packed(message: Buffer | string, isCompressed = false): Buffer {
   return Buffer.concat([prefix, bytes]);
 }
 
-/** The whole answer of a call that went well. */
+/** Builds the complete response of a successful call. */
 export function answer(streamId: number, message: Buffer | string): Buffer {
   return Buffer.concat([
     headers(streamId, goodHead),
@@ -42,7 +42,6 @@ export function answer(streamId: number, message: Buffer | string): Buffer {
   ]);
 }
 
-/** One connection. */
 export class ScriptedLink {
   readonly frames: SeenFrame[] = [];
   readonly socket: Duplex;
@@ -71,7 +70,7 @@ export class ScriptedLink {
     if (!this.socket.destroyed) this.socket.push(Buffer.concat(frames));
   }
 
-  /** Ids of the requests that came, in their order. */
+  /** Stream IDs of the received requests, in order. */
   get requests(): readonly number[] {
     return this.#of(frameType.headers).map(({ streamId }) => streamId);
   }
@@ -82,7 +81,7 @@ export class ScriptedLink {
     return Buffer.concat(parts.map(({ payload }) => payload));
   }
 
-  /** The code with which the client gave a request up. */
+  /** Returns the error code with which the client reset a stream. */
   resetCodeOf(streamId: number): number | undefined {
     const reset = this.#of(frameType.reset).find((one) => one.streamId === streamId);
     return reset?.payload.readUInt32BE(0);
@@ -100,18 +99,17 @@ export class ScriptedLink {
   }
 }
 
-/** See the file comment. */
 export class ScriptedServer {
   /** The oldest first. */
   readonly links: ScriptedLink[] = [];
-  /** What the server answers to a whole request; undefined = nothing. */
+  /** Returns the response to a complete request, or undefined to send none. */
   reply: (streamId: number, link: ScriptedLink) => Buffer | undefined = () => undefined;
   /** The first frames of each connection. */
   greeting: Buffer = settingsFrame([]);
-  /** False = nobody takes new connections, and nobody refuses them. */
+  /** If false, new connections are neither accepted nor refused. */
   isThere = true;
 
-  /** Connects, as a client asks for it. */
+  /** Opens a connection for a client. */
   readonly dial = ({ onOpen }: { readonly onOpen: () => void }): Duplex => {
     const link = this.#begin();
     if (!this.isThere) return Object.assign(link.socket, { connecting: true });
@@ -122,7 +120,7 @@ export class ScriptedServer {
     return link.socket;
   };
 
-  /** Takes a connection of the system. */
+  /** Accepts a real socket. */
   accept(socket: Duplex): void {
     const link = this.#begin();
     socket.pipe(link.socket).pipe(socket);
@@ -134,7 +132,7 @@ export class ScriptedServer {
     const link = new ScriptedLink(({ type, flags, streamId }) => {
       const mayEnd = type === frameType.headers || type === frameType.data;
       if (!mayEnd || (flags & frameFlag.endStream) === 0) return;
-      // No server answers before the client has written all that it writes at once.
+      // A real server cannot respond before the client's synchronous writes have ended.
       queueMicrotask(() => {
         const frames = this.reply(streamId, link);
         if (frames !== undefined) link.send(frames);
@@ -152,7 +150,7 @@ export class ScriptedServer {
   }
 }
 
-/** Resolves when all that is under way in memory has arrived. */
+/** Resolves when all data in flight has arrived. */
 export async function settled(): Promise<void> {
   for (let turns = 0; turns < 4; turns += 1) {
     await new Promise((resolve) => {

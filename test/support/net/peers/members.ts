@@ -1,6 +1,6 @@
 /**
- * Members that talk over real connections on loopback, without anything behind them. Their clocks
- * stand still until a test moves them.
+ * Peer transports with real connections on loopback, but without a control plane. Their clocks
+ * advance only when a test moves them.
  */
 import { assertDefined } from "../../../../src/base/assert.js";
 import type { LogFields, Logger } from "../../../../src/base/log.js";
@@ -14,13 +14,13 @@ import { mustMakeLine } from "../../log-lines.js";
 import { eventually, freePorts } from "../../processes.js";
 import { VirtualClock } from "../../virtual-clock.js";
 
-/** A member and what it was told. */
+/** A member, with records of the events that it received. */
 export interface Peer {
   readonly transport: GrpcTransport;
   readonly clock: VirtualClock;
   readonly received: Message[];
   readonly lost: number[];
-  /** "member code" of each refusal that was told. */
+  /** "member code" of each reported rejection. */
   readonly refused: string[];
   /** "member hash" of each report. */
   readonly reports: string[];
@@ -28,15 +28,14 @@ export interface Peer {
   readonly logged: string[];
 }
 
-/** What members may differ in. */
 export interface PeerOptions {
-  /** 13 is refused by all others. */
+  /** All other members reject the value 13. */
   readonly bootCount?: number;
-  /** False = it neither opens nor takes plain connections. */
+  /** If false, the member neither opens nor accepts direct (`plain`) connections. */
   readonly plain?: boolean;
-  /** Where it says that it is; absent = where it listens. */
+  /** Advertised address. Default: the listening address. */
   readonly peerAddress?: string;
-  /** 13 is refused by all others, as too old. */
+  /** All other members reject the value 13 as too old. */
   readonly featureVersion?: number;
   /** Replace the default handlers. */
   readonly handlers?: Partial<PeerHandlers>;
@@ -45,7 +44,7 @@ export interface PeerOptions {
 }
 
 export const chunk: Uint8Array = new Uint8Array(200_000);
-/** Enough that the receiver holds up the sender more than ten times. */
+/** Enough chunks that the receiver applies backpressure more than ten times. */
 export const chunksCount = 250;
 
 // oxlint-disable-next-line typescript/require-await -- the port asks for an async source
@@ -62,7 +61,7 @@ export async function closeAll(): Promise<void> {
   for (const transport of all) await transport.close();
 }
 
-/** Starts a member; it is in no cluster yet. */
+/** Starts a member that is not in a cluster yet. */
 export async function listen(
   memberId: number,
   address: string,
@@ -194,7 +193,7 @@ export function connected(peer: Peer, isPlain = true): Promise<true> {
   });
 }
 
-/** The outcome of a call that `by` may confirm a little later, together with others. */
+/** Awaits a call that `by` may confirm after a short delay, in a batch. */
 export async function confirmed<T>(call: Promise<T>, by: Peer): Promise<T> {
   let isOver = false;
   const over = call.finally(() => {

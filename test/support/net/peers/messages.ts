@@ -80,7 +80,7 @@ const kinds: readonly fc.Arbitrary<Message>[] = [
 
 export const anyMessage: fc.Arbitrary<Message> = fc.oneof(...kinds);
 
-/** Messages with payloads as plain numbers: whichever kind of byte array held them. */
+/** Converts payloads to plain numbers, so that the type of byte array does not matter. */
 export function comparable(messages: readonly Message[]): unknown {
   return messages.map((message) => {
     if (message.kind !== "append") return message;

@@ -1,4 +1,4 @@
-/** Certificates of every kind, good and bad, in a temporary folder; and daemons' TLS with them. */
+/** Creates valid and invalid certificates in a temporary folder, and TLS setups that use them. */
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,11 +10,11 @@ import { CertificateAuthority, fileNames } from "../../../../src/security/tls/au
 import { DaemonTls } from "../../../../src/daemon/daemon-tls.js";
 import type { Role } from "../../../../src/security/tls/identity.js";
 
-/** Who there is a certificate of: of each role, and two that nobody accepts by themselves. */
+/** Owners of certificates: one for each role, and some whose certificates must be rejected. */
 export type Holder =
   "m1" | "m2" | "node" | "client" | "reader" | "expired" | "revoked" | "stranger";
 
-/** The cluster that they are for. */
+/** Name of the cluster in the certificates. */
 const clusterName = "c";
 
 const dayMs = 86_400_000;
@@ -29,7 +29,6 @@ const rolesOf: Readonly<Record<Holder, Role>> = {
   stranger: "master",
 };
 
-/** See the file comment. */
 export class Certificates {
   readonly directory: string = mkdtempSync(join(tmpdir(), "quidditch-tls-"));
 
@@ -41,7 +40,7 @@ export class Certificates {
     CertificateAuthority.open(join(this.directory, "own"), now).revoke("revoked");
   }
 
-  /** Makes a certificate, or renews it. */
+  /** Issues or renews a certificate. */
   issue(holder: Holder, days = 40): void {
     const issuer = join(this.directory, holder === "stranger" ? "other" : "own");
     const nowMs = holder === "expired" ? Date.now() - 2 * dayMs : Date.now();
@@ -50,12 +49,12 @@ export class Certificates {
     authority.issue({ ...request, days: holder === "expired" ? 1 : days });
   }
 
-  /** Declares the certificate of somebody invalid. */
+  /** Revokes a holder's certificate. */
   revoke(holder: Holder): void {
     CertificateAuthority.open(join(this.directory, "own"), () => Date.now()).revoke(holder);
   }
 
-  /** A file of somebody; the authority is always that of the cluster. */
+  /** Returns the path of a holder's file. The CA is always that of the cluster. */
   path(holder: Holder, file: keyof typeof fileNames): string {
     const isOther = holder === "stranger" && file !== "authority";
     return join(
@@ -66,7 +65,7 @@ export class Certificates {
     );
   }
 
-  /** What a client connects with. */
+  /** Returns the TLS credentials of a client. */
   shown(holder: Holder | undefined): { ca: string; cert?: string; key?: string } {
     const read = (file: keyof typeof fileNames): string =>
       readFileSync(this.path(holder ?? "m1", file), "utf8");
@@ -106,7 +105,7 @@ export class Certificates {
   }
 }
 
-/** The stranger trusts the cluster's authority, and its own certificate is from another one. */
+/** The stranger trusts the cluster's CA, but has a certificate from another CA. */
 function holderFolder(holder: Holder, file: keyof typeof fileNames): string {
   return holder === "stranger" && file === "authority" ? "" : holder;
 }

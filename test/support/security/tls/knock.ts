@@ -1,15 +1,15 @@
-/** Connects to a listener as somebody, and tells whether it is served. */
+/** Connects to a listener with given credentials, and reports if it serves the request. */
 import { get } from "node:http";
 import { connect } from "node:http2";
 import { get as getSecured } from "node:https";
 
-/** What is spoken at the port. */
+/** Protocol of the port. */
 export type Protocol = "http" | "http2";
 
-/** What is shown there; undefined = plain text. */
+/** Credentials of the client. Undefined for plain text. */
 export type Shown = { ca: string; cert?: string; key?: string } | undefined;
 
-/** "served" = the application behind the port has answered. */
+/** Returns "served" if the application behind the port has responded. */
 export function knock(
   port: number,
   protocol: Protocol,

@@ -1,4 +1,4 @@
-/** Each listener of a daemon by itself, with its TLS; nothing real is behind it. */
+/** Starts a single listener of a daemon, with real TLS and fake dependencies. */
 import type { Admission } from "../../../../src/api/admission.js";
 import { createHttpServer } from "../../../../src/api/http/server.js";
 import type { DaemonTls } from "../../../../src/daemon/daemon-tls.js";
@@ -9,15 +9,14 @@ import type { Protocol } from "./knock.js";
 
 export type ListenerKind = "members" | "gRPC" | "HTTP";
 
-/** A running listener. */
 export interface Running {
   readonly port: number;
   readonly protocol: Protocol;
-  /** What the API and HTTP log. */
+  /** Log of the gRPC and HTTP servers. */
   readonly log?: FakeLog;
 }
 
-/** Starts it; `onEnd` is given how to stop it. Members end with `members.closeAll`. */
+/** Passes a function that stops the listener to `onEnd`. Stop members with `members.closeAll`. */
 export async function started(
   kind: ListenerKind,
   tls: DaemonTls,

@@ -1,13 +1,13 @@
 /**
- * A copy of this machine's files for one command: what it installs or removes is gone when it ends.
- * Needs root and Linux's overlay file system.
+ * Runs a command in a temporary overlay of this machine's files, which discards all changes
+ * afterwards. Requires root and Linux's overlay file system.
  */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 
 const run = promisify(execFile);
 
-/** Mounts the copy in $1, with the folder $2 in it as it is, and runs the other words there. */
+/** Mounts the overlay in $1, binds the folder $2 into it, and runs the other arguments there. */
 const enter = `
 work=$1 shared=$2
 shift 2
@@ -22,12 +22,12 @@ mount --bind "$shared" "$work/root$shared"
 rm -f "$work/root/var/lib/man-db/auto-update"
 exec chroot "$work/root" "$@"`;
 
-/** Words before a command that has to run in such a copy. `work` is an empty folder. */
+/** Returns the prefix for a command that must run in the overlay. `work` is an empty folder. */
 export function ownRoot(work: string, shared: string): readonly [string, ...string[]] {
   return ["unshare", "--mount", "bash", "-euc", enter, "own-root", work, shared];
 }
 
-/** Why there can be none here; undefined when there can. */
+/** Returns the reason why no overlay is possible here, or undefined. */
 export async function noOwnRoot(work: string, shared: string): Promise<string | undefined> {
   const [program, ...words] = [...ownRoot(work, shared), "true"];
   return await run(program, words).then(
