@@ -1,7 +1,7 @@
 /**
  * Fuzzes decoders with valid input that is truncated, changed, repeated or mixed. A decoder must
- * accept or reject each input with little time and memory. `DECODER_RUNS=100000 npm test --
- * test/security` searches longer, with a new seed each time.
+ * accept or reject each input with little time and memory.
+ * `DECODER_RUNS=100000 npm test -- test/security` searches longer, with a new seed each time.
  */
 import process from "node:process";
 import { getHeapStatistics } from "node:v8";

@@ -16,7 +16,7 @@ export const python = "/usr/bin/python3";
 /** The Python programs of the tests. */
 export const pythonPrograms: string = fileURLToPath(new URL("../e2e/python", import.meta.url));
 
-/** Skips a test, and says why, where a package is missing. */
+/** Skips a test with a reason if a package is missing. */
 export async function needPythonGrpc(context: TestContext): Promise<void> {
   const hasCompiler = existsSync(protoc) && existsSync(grpcPlugin);
   const hasModules = run(python, ["-c", "import grpc, google.protobuf"]).then(

@@ -29,7 +29,7 @@ export class FakeDataNode {
   condition: NodeCondition = "up";
   /** Delay of each response. */
   answerMs = 0;
-  /** ID of another node that responds at this address instead, if any. */
+  /** Node ID in responses. A test can change it to imitate another node at this address. */
   answersAs: string;
   /** UUID of the process that responds. `processUuid` is that of the registered process. */
   answersFrom = "";

@@ -217,7 +217,7 @@ export function order(allocationId: string, changes: Partial<ShardOrder> = {}): 
   };
 }
 
-/** Creates an empty primary. */
+/** Builds the request for an empty primary. */
 export function createEmpty(
   allocationId: string,
   changes: Partial<ShardOrder> = {},
@@ -231,7 +231,7 @@ export function createEmpty(
   };
 }
 
-/** Creates a primary from existing files. */
+/** Builds the request for a primary from existing files. */
 export function createStale(
   allocationId: string,
   changes: Partial<ShardOrder> = {},
@@ -239,7 +239,7 @@ export function createStale(
   return { ...createEmpty(allocationId, changes), source: "RECOVERY_SOURCE_STALE" };
 }
 
-/** Creates a replica that recovers from `primary`. */
+/** Builds the request for a replica that recovers from `primary`. */
 export function createReplica(
   allocationId: string,
   primary: DevNodeHandle,
@@ -255,7 +255,7 @@ export function createReplica(
   };
 }
 
-/** Sends the list of the other copies to a primary. */
+/** Builds the request that lists the other copies for a primary. */
 export function update(
   allocationId: string,
   shardVersion: number,

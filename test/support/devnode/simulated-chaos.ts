@@ -250,7 +250,7 @@ class Storm {
     });
   }
 
-  /** Crashes the next node that reaches the step. */
+  /** Makes a random node crash when it reaches a random step. */
   #crashAtStep(): void {
     const node = this.#someNode();
     const crashAt = steps[this.#random.below(steps.length)];

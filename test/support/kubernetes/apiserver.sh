@@ -91,7 +91,7 @@ end() { # end NAME SIGNAL
   if is_running "$1"; then
     local pid
     pid=$(cat "$dir/$1.pid")
-    # A paused process reacts only to KILL.
+    # Resumes the process first, because a paused one reacts only to KILL.
     kill -CONT "$pid" 2> /dev/null || true
     kill "-$2" "$pid" 2> /dev/null || true
     for _ in $(seq 100); do

@@ -90,7 +90,7 @@ export class Collection {
     return this.#page({ version, limit: Number(query.get("limit") ?? 0), items });
   }
 
-  /** Returns the page for a token, or status 410 if the version of its list was compacted. */
+  /** Returns the page for a token. Throws status 410 if the list's version was compacted. */
   nextPage(token: string, compactedVersion: number): KubeBody {
     const rest = this.#rests.get(token);
     if (rest === undefined) throw new Refusal(400, "invalid continue token");

@@ -1,5 +1,5 @@
 /**
- * A cluster whose disks hold what its state says, with shard sizes that a test sets. A real loss
+ * A cluster whose disk usage follows its state, with shard sizes that a test sets. A real loss
  * runs through the state machine and the allocator, on a copy of it.
  */
 import { type ClusterView, shardKey } from "../../../src/placement/view/cluster-view.js";

@@ -94,7 +94,7 @@ export class PlacementCluster {
     throw new Error("planning does not come to rest");
   }
 
-  /** Carries out one plan after a long wait. Returns false if the plan was empty. */
+  /** Carries out one plan after a long wait. Returns false if there was nothing to do. */
   placeOnce(): boolean {
     this.nowMs += patienceMs;
     const { leaderStats, view } = this;

@@ -1,6 +1,6 @@
 /**
  * The disk of a simulated member, with the content of its write-ahead log and snapshot store.
- * Batches are atomic and become durable in order. A crash loses the others.
+ * Batches are atomic and become durable in order. A crash loses those that are not durable yet.
  */
 import { assert } from "../../../src/base/assert.js";
 import type {

@@ -54,7 +54,7 @@ export type MessageOf<Kind, Any extends Message = Message> = Any extends { kind:
     : never
   : never;
 
-/** A message of one kind, without sender and receiver. */
+/** A message of one kind, without sender and receiver. The term is optional. */
 type Said<Kind extends Message["kind"]> = Omit<MessageOf<Kind>, "kind" | "from" | "to" | "term"> & {
   readonly term?: number;
 };

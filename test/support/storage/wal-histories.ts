@@ -71,7 +71,7 @@ export function writtenEnd(bytes: Uint8Array): number {
   return Math.ceil(end / sector) * sector;
 }
 
-/** Appends a batch of several sectors to the last segment, and returns its offset. */
+/** Ends a new last segment with a batch of several sectors, and returns its offset. */
 export function appendWideBatch(disk: MemoryDisk): number {
   const { writer, recovered } = openSmall(disk);
   writer.rotate();
