@@ -1,6 +1,6 @@
 /**
- * The table of allowed imports says what the architecture promises: calls pass through rooms that
- * cannot depend on the rare cases. The gate "imports" holds the sources against the same table.
+ * The table of allowed imports matches the architecture: the modules that handle calls cannot
+ * depend on those for rare cases. The gate "imports" holds the sources against the same table.
  */
 import { createRequire } from "node:module";
 import { describe, expect, it } from "vitest";

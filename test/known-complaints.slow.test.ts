@@ -1,8 +1,8 @@
 /**
- * What users of other cluster managers complain about, as scenarios: each brings this one into the
- * situation of the complaint, which its name tells, and expects what is promised instead. Numbers
- * are public issues: es is elastic/elasticsearch, os is opensearch-project/OpenSearch, pd is
- * tikv/pd, druid is apache/druid; others are named in full.
+ * Scenarios from user complaints about other cluster managers. Each title states a complaint; the
+ * test recreates its situation and expects the behaviour that this project promises instead.
+ * Numbers are public issues: es is elastic/elasticsearch, os is opensearch-project/OpenSearch, pd
+ * is tikv/pd, druid is apache/druid; others are named in full.
  */
 import { status } from "@grpc/grpc-js";
 import { afterEach, describe, expect, it } from "vitest";
@@ -53,7 +53,7 @@ const gibibyte = 2 ** 30;
 const patient = { timeout: minuteMs };
 
 describe("placement", patient, () => {
-  it("a new, empty node draws every new shard (es#17213, es#45851, es#38629, es#90118)", async () => {
+  it("a new, empty node gets every new shard (es#17213, es#45851, es#38629, es#90118)", async () => {
     const harness = await withDocs(4, 60);
     harness.recoveryMs = hourMs;
     await harness.join(harness.addNode("n5", true));
@@ -165,7 +165,7 @@ describe("maintenance", patient, () => {
     expect(progressOf(harness)).toMatchObject({ isEmpty: true, fractionDone: 1 });
   });
 
-  it("what explain says is no help, or not what happens (es#83983, es#56010, es#127060)", async () => {
+  it("explain is unhelpful, or differs from what happens (es#83983, es#56010, es#127060)", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     const changes = { "cluster.routing.allocation.exclude._name": "n3" };
     await harness.propose({ kind: "cluster.settings", changes });
@@ -192,7 +192,7 @@ describe("maintenance", patient, () => {
 });
 
 describe("recoveries", patient, () => {
-  it("one that gets nowhere goes on for ever (es#9344, es#9226, es#57708, es#22043)", async () => {
+  it("a stalled recovery never ends (es#9344, es#9226, es#57708, es#22043)", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     harness.recoveryMs = Infinity;
     await harness.createIndex("docs", { numberOfReplicas: 1 });
@@ -218,7 +218,7 @@ describe("recoveries", patient, () => {
     expect(harness.plane.proposed.some(({ kind }) => kind === "shard.failed")).toBe(false);
   });
 
-  it("moves for balance take the room that urgent ones need (pd#5465, tikv/tikv#14214)", async () => {
+  it("balancing uses the capacity that urgent moves need (pd#5465, tikv/tikv#14214)", async () => {
     const harness = await withDocs(4, 40);
     harness.recoveryMs = 10 * hourMs;
     await harness.join(harness.addNode("n5", true));
@@ -231,7 +231,7 @@ describe("recoveries", patient, () => {
     expect(harness.states("docs")).toContain("RELOCATING");
   });
 
-  it("balancing leaves more copies than were asked for (druid#12881)", async () => {
+  it("balancing leaves more copies than configured (druid#12881)", async () => {
     const harness = await withDocs(3, 12);
     for (const id of ["n1", "n2", "n3"]) {
       // Every first order to drop a copy is lost on its way.
@@ -291,7 +291,7 @@ describe("planning", patient, () => {
     expect(harness.primariesPerNode("docs").reduce((a, b) => a + b)).toBe(20);
   });
 
-  it("jitter of load moves shards to and fro (pingcap/tidb#18012, pd#7248)", async () => {
+  it("load jitter moves shards back and forth (pingcap/tidb#18012, pd#7248)", async () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await createMany(harness, 20);
     const random = createRandom(1);
@@ -371,7 +371,7 @@ describe("the masters", patient, () => {
       const started = process.threadCpuUsage();
       members.isolate(old);
       const next = members.plane(await members.leader(members.others(old)));
-      // The one thing that a leader has to make of the state anew.
+      // The only structure that a new leader must rebuild from the state.
       expect(new ClusterView(next.local().state, 0).unassigned.size).toBe(20_000 + round);
       await members.settle(next.propose(indexCreate(`after-${String(round)}`), call));
       const { user, system } = process.threadCpuUsage(started);
@@ -380,7 +380,7 @@ describe("the masters", patient, () => {
       await members.agreement();
     }
     // Three members work in this thread, and the test; elections there were over after 500 ms. A
-    // busy machine makes one or the other dearer, work through the whole state would each.
+    // busy machine slows down some runs, but processing the whole state would slow down all.
     expect(Math.min(...cpuMicros)).toBeLessThan(150_000);
   });
 
@@ -390,7 +390,7 @@ describe("the masters", patient, () => {
     await members.settle(members.plane(0).propose(indexCreate("before"), call));
     for (const at of members.members) await members.stop(at);
     for (const at of members.members) {
-      // Alone, and told that it is the only one.
+      // Restarts alone, configured as the only master.
       await members.restart(at, { peers: [] });
       const alone = codeOf(members.plane(at).propose(indexCreate("alone"), call));
       expect(await members.settle(alone)).toBe("no_leader");
@@ -418,7 +418,7 @@ describe("a large state", patient, () => {
     const clock = new VirtualClock();
     const plane = new FakeControlPlane(clock);
     plane.state = largeState({ indices: 3_000, shardsPerIndex: 50, nodes: 100 });
-    // Each look at it finds it a millisecond later: whoever works in slices has to give way often.
+    // Each read advances this clock by 1 ms, so work that runs in slices must yield often.
     const hasty: Clock = {
       wallMs: () => clock.wallMs(),
       after: (delayMs, callback) => clock.after(delayMs, callback),
@@ -447,7 +447,7 @@ describe("a large state", patient, () => {
   });
 });
 
-/** Counts how often the event loop comes round. */
+/** Counts iterations of the event loop. */
 function countTurns(): { readonly stop: () => number } {
   let count = 0;
   let next = setImmediate(function turn() {
@@ -462,7 +462,7 @@ function countTurns(): { readonly stop: () => number } {
   };
 }
 
-/** What a change of one shard costs all who follow the state. */
+/** The cost of a change of one shard for all readers of the state. */
 function costOfChange(state: ClusterState): {
   readonly items: number;
   readonly eventBytes: number;
@@ -541,14 +541,14 @@ function leaderQueriesOf(harness: LeaderFixture): {
   return { view, leaderStats: assertDefined(leader.leaderStats(), "it leads") };
 }
 
-/** Of the drain of n1. */
+/** Progress of the drain of n1. */
 function progressOf(harness: LeaderFixture): DrainProgress {
   const { view, leaderStats } = leaderQueriesOf(harness);
   const intent = assertDefined(view.state.intents.get(intentKey("drain", "n1")), "a drain");
   return drainProgress(view, leaderStats, intent);
 }
 
-/** What is said of a copy of `docs`. */
+/** The explanation for a copy of `docs`. */
 function explained(harness: LeaderFixture, slot: number): CopyExplanation {
   const { view, leaderStats } = leaderQueriesOf(harness);
   const explanation = explainShard(view, leaderStats, { indexName: "docs", shard: 0, slot });

@@ -1,7 +1,7 @@
 /**
- * House rules that no tool knows: units in the names of numeric settings, words that do not belong,
- * generated code that is fresh, and tests that cannot be skipped. It reads the sources as text and
- * runs nothing of the product.
+ * Project rules that no tool checks: units in the names of numeric settings, banned words,
+ * up-to-date generated code, and no skipped tests. It reads the sources as text and runs nothing of
+ * the product.
  */
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync } from "node:fs";
@@ -39,7 +39,7 @@ const texts = [
 ].filter((file) => existsSync(join(root, file)));
 
 describe("settings", () => {
-  it("carry their unit when they are numbers", () => {
+  it("name their unit if they are numbers", () => {
     const file = "src/config/model.ts";
     const source = ts.createSourceFile(file, read(file), ts.ScriptTarget.Latest);
     const numeric: string[] = [];
@@ -55,7 +55,7 @@ describe("settings", () => {
     expect(numeric.filter((name) => !unit.test(name))).toEqual([]);
   });
 
-  it("with a bound carry its unit", () => {
+  it("with a bound name its unit", () => {
     // A plural is a unit: messages, entries, bytes, ms, heartbeatsForwarded.
     const unit =
       /(s([A-Z][a-z]+ed)?|Count|Percent|Length|Id)(Per[A-Z]\w+?)?(Max|Min|Target|Default)?$/;
@@ -90,7 +90,7 @@ describe("words", () => {
     },
     { what: "a silenced compiler", pattern: /@ts-(ignore|nocheck|expect-error)/ },
   ];
-  it.each(sieve)("do not speak of $what", ({ pattern }) => {
+  it.each(sieve)("do not mention $what", ({ pattern }) => {
     expect(texts.length).toBeGreaterThan(20);
     const found = texts.filter((file) => file !== "test/tidy.test.ts" && pattern.test(read(file)));
     expect(found).toEqual([]);
@@ -112,7 +112,7 @@ describe("words", () => {
     expect(lines).toEqual([]);
   });
 
-  it("in file names say what is inside", () => {
+  it("in file names describe the content", () => {
     const banned = /(^|[-/.])(utils?|helpers?|common|managers?|misc|stuff)([-.]|$)|^(data|info)\./;
     const names = ours.map((file) => basename(file));
     expect(ours.filter((_, position) => banned.test(names[position] ?? ""))).toEqual([]);
@@ -120,7 +120,7 @@ describe("words", () => {
     expect(ours.filter((_, position) => !kebab.test(names[position] ?? ""))).toEqual([]);
   });
 
-  it("open every file with a paragraph on its role, but for tests, whose names say it", () => {
+  it("open every file with a paragraph on its role, except in test files", () => {
     const opening = /^(#!.*\n)?(\/\*\*|#|\/\/ )/;
     const tested = ours.filter((file) => !file.endsWith(".test.ts"));
     expect(tested.filter((file) => !opening.test(read(file)))).toEqual([]);

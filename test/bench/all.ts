@@ -22,7 +22,7 @@ import { benchSimulator } from "./simulator.js";
 interface Chapter {
   readonly title: string;
   readonly run: (run: Run) => Promise<Part>;
-  /** For each round of the whole. */
+  /** Multiplier for the number of rounds. */
   readonly roundsFactor: number;
   /** Rounds in each turn of a comparison with another build. Default: `roundsFactor`. */
   readonly turnRounds?: number;
@@ -88,7 +88,7 @@ export async function benchAll(run: Run): Promise<Part> {
   return { lines, verdicts };
 }
 
-/** One that cannot run, as on a machine that is too busy, does not end the others. */
+/** A benchmark that cannot run, for example on a busy machine, does not stop the others. */
 function failed(title: string): (thrown: unknown) => Part {
   return (thrown) => ({
     lines: [String(thrown)],

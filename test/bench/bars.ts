@@ -1,6 +1,6 @@
 /**
- * The bars that the design sets for writes and reads, and where a run stands against them. Pure;
- * a bar that is missed is reported, never an error, because the machine may be at fault.
+ * The design's targets (bars) for writes and reads, and their comparison with a run. Pure; a bar
+ * that is missed is reported, never an error, because the machine may be at fault.
  */
 import { medianOverRounds, ratioByRound, type RoundFigures } from "./statistics.js";
 
@@ -10,7 +10,7 @@ export interface Standing {
   readonly many: readonly RoundFigures[];
 }
 
-/** One bar and what was measured; `met` is absent when there is nothing to hold against it. */
+/** One bar and its measurement. `met` is absent if there is nothing to compare with. */
 export interface Verdict {
   readonly bar: string;
   readonly measured: string;
@@ -56,7 +56,7 @@ function rateVerdict(ours: Standing, peer: Standing | undefined): Verdict {
   return { bar, measured: `${measured}, ${ratio(times, 1)} of etcd's`, met: times >= 1 };
 }
 
-/** A quotient as people read it, such as `0.85x`; a dash when there is nothing to divide by. */
+/** Formats a ratio, such as `0.85x`. Returns a dash if the divisor is missing. */
 export function ratio(part: number, whole: number): string {
   return whole > 0 ? `${(part / whole).toFixed(2)}x` : "-";
 }

@@ -17,14 +17,14 @@ const logTailLength = 2000;
 /** A busy machine takes long to compile three programs at once. */
 const leaderWithinMs = 60_000;
 
-/** How masters differ from what most benchmarks measure. */
+/** Differences from the masters that most benchmarks use. */
 export interface MastersOptions {
   /** In place of the list of peers. */
   readonly membership?: readonly string[];
   readonly flags?: readonly string[];
   /** Starts a master in place of the launcher. */
   readonly program?: string;
-  /** Of the clients; absent = plain text. */
+  /** TLS settings of the clients. If omitted, they use plain text. */
   readonly security?: OutgoingSecurity;
 }
 

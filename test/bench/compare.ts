@@ -16,12 +16,12 @@ import { BenchMasters, readIndexMetadata, readRouting } from "./bench-masters.js
 import { formatMs, formatTable, type Figure, type Part } from "./report.js";
 import { median, medianOverRounds, ratioByRound } from "./statistics.js";
 
-/** What a benchmark gets from the command line and its surroundings. */
+/** Options and environment of a benchmark. */
 export interface Run {
   readonly rounds: number;
-  /** Whoever waits wants an impression rather than a figure to keep. */
+  /** True for a short run that gives only rough figures. */
   readonly isQuick: boolean;
-  /** What is measured becomes the new budget. */
+  /** True if the measured values become the new budgets. */
   readonly isUpdate: boolean;
   /** `stalls` sends only the inputs, and `documents` starts only the systems, with this text. */
   readonly only?: string | undefined;
@@ -30,7 +30,7 @@ export interface Run {
   readonly build?: string | undefined;
   /** Lets the other build run its next load. Only set while two builds are compared. */
   readonly giveTurn?: () => Promise<void>;
-  /** Progress, for whoever waits; not part of the report. */
+  /** Prints progress, which is not part of the report. */
   readonly say: (text: string) => void;
 }
 
@@ -40,7 +40,7 @@ const readShardsPerIndex = 5;
 
 const plan: Omit<Plan, "rounds"> = { oneClientMs: 800, manyClientsMs: 1200 };
 
-/** CreateIndex, answered at commit, beside puts of as many bytes; by the leader and a follower. */
+/** Compares CreateIndex (until commit) with puts of the same size, on leader and follower. */
 export async function benchWrite(run: Run): Promise<Part> {
   const { masters, etcd } = await startBoth(run);
   const value = randomBytes(createBytes());
@@ -76,7 +76,7 @@ export async function benchWrite(run: Run): Promise<Part> {
   };
 }
 
-/** What the creation of an index adds to the log, but for its envelope. */
+/** Bytes that an index creation adds to the log, without the envelope. */
 function createBytes(): number {
   const text = encodeCommand({
     kind: "index.create",
@@ -96,7 +96,7 @@ function createBytes(): number {
   return Buffer.byteLength(text);
 }
 
-/** Linearizable reads on a follower, beside etcd's linearizable Range on a follower. */
+/** Compares linearizable reads on a follower with etcd's linearizable Range on a follower. */
 export async function benchRead(run: Run): Promise<Part> {
   const { masters, etcd } = await startBoth(run);
   const names = Array.from({ length: readIndicesCount }, (_, i) => `bench-${String(i)}`);

@@ -1,13 +1,13 @@
 /**
- * Contenders measured side by side: in every round each of them runs once, in turn, so that noise
- * of the machine hits all alike, and medians over the rounds are what counts.
+ * Measures contenders side by side. Each runs once per round, in turn, so that machine noise
+ * affects all equally. The results are medians over the rounds.
  */
 import { assertDefined } from "../../src/base/assert.js";
 import { measure, warmUp, type Call } from "./load.js";
 import { processorMs } from "./processor-time.js";
 import type { RoundFigures } from "./statistics.js";
 
-/** Where in its cluster a contender's calls go. */
+/** The member that receives a contender's calls. */
 export type Target = "leader" | "follower";
 
 /** A running cluster of three, as the contest needs it. */
@@ -31,14 +31,14 @@ export interface Contender {
   readonly pids: readonly number[];
 }
 
-/** How long a contest takes: rounds x contenders x (one + many). */
+/** Duration of a contest: rounds x contenders x (one + many). */
 export interface Plan {
   readonly rounds: number;
   readonly oneClientMs: number;
   readonly manyClientsMs: number;
   /** Called before each load. */
   readonly giveTurn?: () => Promise<void>;
-  /** Calls of the unmeasured load, one client's apart; absent = as many as it takes to compile. */
+  /** Numbers of warm-up calls for one client and for many. The default suffices for compiling. */
   readonly warmUpCounts?: { readonly one: number; readonly many: number };
 }
 
@@ -73,7 +73,7 @@ const settleMs = 100;
 const warmUpDefaults = { one: 150, many: 5000 };
 const membersCount = 3;
 
-/** Makes a contender of a call on one connection; `call` gets a number that it never saw before. */
+/** Creates a contender from a call on one connection. `call` gets a new number each time. */
 export function contenderOf<Client>(
   cluster: Cluster<Client>,
   what: Pick<Contender, "system" | "operation" | "target">,
@@ -140,7 +140,7 @@ async function runLoad(tally: Tally, calls: readonly Call[], durationMs: number)
   };
 }
 
-/** Lets the contender before finish what its last calls left behind. */
+/** Waits for the previous contender to finish its background work. */
 function settle(): Promise<void> {
   return new Promise((resolve) => {
     setTimeout(resolve, settleMs);

@@ -91,14 +91,13 @@ export class EtcdClient {
   }
 }
 
-/** What `etcd --version` says first; undefined when there is no etcd. */
+/** First line of `etcd --version`; undefined if etcd is not installed. */
 export function etcdVersion(): string | undefined {
   if (etcdProgram === undefined) return undefined;
   const result = spawnSync(etcdProgram, ["--version"], { encoding: "utf8" });
   return result.status === 0 ? result.stdout.split("\n")[0]?.trim() : undefined;
 }
 
-/** See the file comment. */
 export class EtcdCluster implements Cluster<EtcdClient> {
   readonly #directory: string;
   readonly #members: readonly ManagedProcess[];

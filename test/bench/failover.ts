@@ -1,7 +1,7 @@
 /**
- * How long writes stop when the leader is killed with -9: from the signal to the first
- * acknowledgement of a write that was sent after the process was gone. No peer and no load beside
- * it; the killed member is started again and has caught up before the next kill.
+ * Measures the write outage after the leader is killed with -9: from the signal to the first
+ * acknowledgement of a write that was sent after the process exited. There is no comparison system
+ * and no other load. The killed member restarts and catches up before the next kill.
  */
 import { MasterClient } from "../support/master-client.js";
 import { eventually } from "../support/processes.js";

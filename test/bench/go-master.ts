@@ -1,6 +1,7 @@
 /**
- * The original Go master as a peer: one process, which is what it serves reads from in any cluster.
- * The environment variable `GO_MASTER` names the program; it takes its settings from a file.
+ * The original Go master for comparison: one process, since one process serves its reads in any
+ * cluster. The environment variable `GO_MASTER` names the program; it takes its settings from a
+ * file.
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -13,7 +14,6 @@ import { eventually, freePorts, ManagedProcess } from "../support/processes.js";
 import type { Lifetime } from "./lifetime.js";
 import { goMasterProgram } from "./programs.js";
 
-/** See the file comment. */
 export class GoMaster {
   readonly directory: string;
   readonly address: string;

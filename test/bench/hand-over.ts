@@ -1,7 +1,7 @@
 /**
- * What a writer notices of a planned hand-over: the longest time between two acknowledged writes
- * around it, and whether a call failed. The writer stays connected to one member, so that over the
- * rounds it meets leaders that go, leaders that come, and neither.
+ * Measures a planned leadership transfer as a writer sees it: the longest time between two
+ * acknowledged writes, and any failed calls. The writer stays connected to one member, which over
+ * the rounds is the old leader, the new leader, or neither.
  */
 import { setTimeout as wait } from "node:timers/promises";
 

@@ -14,7 +14,7 @@ export interface Frame {
   readonly type: number;
   readonly flags: number;
   readonly streamId: number;
-  /** Of the payload. */
+  /** Length of the payload. */
   readonly length: number;
   /** Kept of settings and pings alone; empty of all others. */
   readonly payload: Buffer;
@@ -23,7 +23,7 @@ export interface Frame {
 const headerBytes = 9;
 const none = Buffer.alloc(0);
 
-/** A whole frame of the connection itself; whoever has a stream writes its id over the zero. */
+/** A complete frame with stream id 0. For a stream, the caller overwrites the id. */
 export function frame(type: number, flags: number, payload: Buffer): Buffer {
   const header = Buffer.alloc(headerBytes);
   header.writeUIntBE(payload.length, 0, 3);
@@ -32,7 +32,7 @@ export function frame(type: number, flags: number, payload: Buffer): Buffer {
   return Buffer.concat([header, payload]);
 }
 
-/** Finds the frames in what a socket delivers, wherever it is cut. */
+/** Splits a socket's data into frames, regardless of chunk boundaries. */
 export class FrameReader {
   readonly #onFrame: (frame: Frame) => void;
   readonly #header = Buffer.alloc(headerBytes);

@@ -1,6 +1,7 @@
 /**
- * The headers of a gRPC request as HTTP/2 sends them (RFC 7541). Like any gRPC client, the first
- * request of a connection lets the server remember them, and all others name what it remembers.
+ * The headers of a gRPC request as HTTP/2 sends them (RFC 7541). As in any gRPC client, the first
+ * request of a connection adds them to the server's header table, and later requests refer to that
+ * table.
  */
 import { assert } from "../../src/base/assert.js";
 
@@ -17,7 +18,7 @@ const indexedFlag = 0x80;
 const shortIndexMax = 14;
 const forgetAll = 0x20;
 
-/** See the file comment; a server that remembers nothing is told everything every time. */
+/** Header blocks for the first and later requests. Unless `isRemembered`, both are complete. */
 export function requestHeaders(request: {
   readonly path: string;
   readonly authority: string;

@@ -1,7 +1,7 @@
 /**
  * Measures a leader of many data nodes while nothing changes and there are no requests: its
- * processor time, and how often its main thread wakes. Needs Linux. There is no bar: only the ratio
- * to another build says something on a busy machine.
+ * processor time, and how often its main thread wakes. Needs Linux. There is no bar, because on a
+ * busy machine only the ratio to another build is meaningful.
  */
 import { fork } from "node:child_process";
 import { readFileSync } from "node:fs";

@@ -1,7 +1,7 @@
 /**
- * Masters on the Kubernetes API beside masters over Raft, in one run: writes and linearizable
- * reads, resident memory, and what etcd writes to disk for each write. The API server and its etcd
- * are real, and alone on this machine with both clusters.
+ * Compares masters on the Kubernetes API with Raft masters in one run: writes, linearizable reads,
+ * resident memory, and etcd's disk writes for each write. The API server and its etcd are real, and
+ * alone on this machine with both clusters.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -15,7 +15,7 @@ import { BenchMasters, readIndexMetadata } from "./bench-masters.js";
 import { residentOf } from "./memory.js";
 import { formatTable, type Part } from "./report.js";
 
-/** A write through the API server takes long: the compiler has seen enough after fewer of them. */
+/** Writes through the API server are slow, so the warm-up uses fewer of them. */
 const plan = { oneClientMs: 800, manyClientsMs: 1200, warmUpCounts: { one: 50, many: 800 } };
 /** Writes over which the bytes on disk are counted. */
 const countedWrites = 300;
@@ -27,7 +27,6 @@ interface Side {
   readonly masters: BenchMasters;
 }
 
-/** See the file comment. */
 export async function benchKubernetes(run: Run): Promise<Part> {
   if (noApiServer !== undefined) throw new Error(noApiServer);
   run.say("starting the API server and two clusters");

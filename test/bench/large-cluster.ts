@@ -1,7 +1,6 @@
 /**
- * A cluster that is large from the start: its state is written into the store of a member that does
- * not run, because to create half a million shards by calls would take longer than to measure
- * anything about them.
+ * A cluster that starts large. Its state is written into the store of a stopped member, because
+ * creating half a million shards by calls would take longer than the measurement.
  */
 import { join } from "node:path";
 
@@ -17,13 +16,13 @@ import { createRandom } from "../../src/base/random.js";
 import { loadItems } from "../support/storage/load-items.js";
 import { PlannedCluster } from "../support/placement/planned-cluster.js";
 
-/** How large a cluster is. */
+/** Size of a cluster. */
 export interface Size {
   readonly nodesCount: number;
   readonly indicesCount: number;
   readonly shardsPerIndexCount: number;
   readonly replicasCount: number;
-  /** Primaries that are on their way: of an index of their own. */
+  /** Number of initializing primaries, which belong to a separate index. */
   readonly beginningCount: number;
 }
 
@@ -62,7 +61,7 @@ export function largeState(size: Size): ClusterState {
   return cluster.state;
 }
 
-/** Copies that are on their way, in the order in which they are to start. */
+/** Initializing copies, in the order in which they will start. */
 export function* beginningCopies(state: ClusterState): Generator<{
   readonly indexName: string;
   readonly indexUuid: string;
@@ -78,7 +77,7 @@ export function* beginningCopies(state: ClusterState): Generator<{
   }
 }
 
-/** As long as real ones are. */
+/** An id of realistic length. */
 function longId(text: string): string {
   return text.padEnd(22, "x");
 }

@@ -1,17 +1,16 @@
 /**
- * What a run must undo, however it ends: closers run in reverse order at the end, on an error and
- * on a signal, and `killNow` runs when the process exits without them. Knows no processes itself.
+ * Cleans up after a run: closers run in reverse order at the end, on an error and on a signal, and
+ * `killNow` runs if the process exits without them. It does not manage processes itself.
  */
 
 /** One thing that was started. */
 export interface Closer {
-  /** Ends it in order. */
+  /** Stops it gracefully. */
   readonly close: () => Promise<void> | void;
-  /** Ends it at once, synchronously, as the process goes down. May be called after `close`. */
+  /** Stops it synchronously while the process exits. May be called after `close`. */
   readonly killNow?: () => void;
 }
 
-/** See the file comment. */
 export class Lifetime {
   readonly #closers: Closer[] = [];
   #closing: Promise<void> | undefined;

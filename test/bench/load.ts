@@ -1,24 +1,23 @@
 /**
- * A closed loop: each client sends its next call when the previous one was answered. Measures only
- * what the clients see; what the calls do is the caller's.
+ * A closed loop: each client sends its next call when the previous one was answered. It measures
+ * only what the clients see. The caller defines the calls.
  */
 import { figuresOf, type RoundFigures } from "./statistics.js";
 
 /** One call to a server; resolves when it was answered, rejects when it failed. */
 export type Call = () => Promise<unknown>;
 
-/** What a load saw. Failed calls are counted and left out of the figures. */
+/** Results of a load. Failed calls are counted and left out of the figures. */
 export interface LoadResult {
   readonly figures: RoundFigures;
   readonly failedCount: number;
-  /** Of those that succeeded and those that failed. */
+  /** Number of calls, both successful and failed. */
   readonly callsCount: number;
 }
 
 /**
- * Runs one loop for each of `calls` for `durationMs`; calls under way are then waited for.
- *
- * @throws Error when not one call succeeded.
+ * Runs one loop for each of `calls` for `durationMs`, then waits for calls in flight.
+ * @throws Error if no call succeeded.
  */
 export async function measure(calls: readonly Call[], durationMs: number): Promise<LoadResult> {
   const latenciesMs: number[] = [];

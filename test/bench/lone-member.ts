@@ -1,7 +1,7 @@
 /**
  * One real member - log with its syncs, state store, snapshots - without servers or data nodes
- * around it. Started as a program of its own (`fork`) with a data directory, it opens that, says
- * how long it took, and then starts as many copies as it is asked to, one after the other.
+ * around it. Runs as a separate process (`fork`): opens the given data directory, reports how long
+ * that took, and then starts the requested number of copies, one after the other.
  */
 import { fileURLToPath } from "node:url";
 
@@ -20,10 +20,10 @@ import { silentLogger } from "../support/cluster/silent-logger.js";
 import { eventually } from "../support/processes.js";
 import { beginningCopies } from "./large-cluster.js";
 
-/** From the program to who started it: the time to open, or the times that starts took. */
+/** Message to the parent process: the time to open, or the durations of starts. */
 export type MemberReport = Opened | { readonly tookMs: readonly number[] };
 
-/** How long opening took, and how long a processor was busy with it. */
+/** Elapsed time and processor time for opening the directory. */
 export interface Opened {
   readonly openedMs: number;
   readonly processorMs: number;
@@ -90,7 +90,7 @@ async function run(dataDir: string): Promise<void> {
   });
 }
 
-/** Gives a function that starts the next copy which is on its way, and tells how long it took. */
+/** Returns a function that starts the next initializing copy and returns the duration. */
 export function copyStarter(controlPlane: ControlPlane): () => Promise<number> {
   const copies = beginningCopies(controlPlane.local().state);
   return async () => {

@@ -1,4 +1,6 @@
-/** Facts about the machine that a figure means nothing without: cores, Node, disk and its sync. */
+/**
+ * Facts about the machine that are needed to interpret results: cores, Node, disk and sync time.
+ */
 import {
   closeSync,
   fdatasyncSync,
@@ -34,7 +36,7 @@ export function machineFacts(): readonly string[] {
   ];
 }
 
-/** Processes that wanted to run, over the last minute. */
+/** Load average of the last minute. */
 export function machineLoad(): string {
   const [oneMinute = 0] = loadavg();
   return oneMinute.toFixed(1);

@@ -2,8 +2,7 @@
  * `npm run bench -- NAME`: real masters on loopback, measured, and a plain report on stdout. A bar
  * that is missed does not fail the run, because the machine may be at fault; a call that never
  * succeeds does. Only `plan`, `stalls` and `work` fail by their bars: they depend on neither a peer
- * nor a disk.
- * Whatever was started ends with it, on Ctrl-C and on an error too.
+ * nor a disk. Everything that it started stops with it, also on Ctrl-C and on an error.
  */
 import { constants } from "node:os";
 import { parseArgs } from "node:util";

@@ -66,7 +66,7 @@ export function residentOf(pid: number): Resident {
   return { nowMib: field(status, "VmRSS"), peakMib: field(status, "VmHWM") };
 }
 
-/** What the process held so far is no longer counted as its most. */
+/** Resets the peak memory of a process. */
 export function forgetPeak(pid: number): void {
   writeFileSync(`/proc/${String(pid)}/clear_refs`, "5");
 }

@@ -1,7 +1,7 @@
 /**
- * What a leader's short question to a data node costs its main thread, with the client that it has
- * and with that of grpc-js, in turns. The node runs in a thread of its own, and only the processor
- * time of this one is counted. Calls come as probes do: few at a time, each on its own connection.
+ * Measures the cost of a short call to a data node on the leader's main thread, alternating between
+ * our client and that of grpc-js. The node runs in a separate thread, and only the main thread's
+ * processor time counts. Calls are sent like probes: few at a time, each on its own connection.
  */
 import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
@@ -17,7 +17,7 @@ import { formatTable, type Part } from "./report.js";
 import { median } from "./statistics.js";
 
 const nodesCount = 500;
-/** A leader has asked far more often before anybody measures it. */
+/** Warm-up runs. A real leader has made far more calls. */
 const warmUpsCount = 40;
 const callsPerTurnCount = 5;
 const turnMs = 4;
@@ -33,7 +33,6 @@ interface Asker {
   close(): void;
 }
 
-/** See the file comment. */
 export async function benchNodeCalls(run: Run): Promise<Part> {
   const node = new Worker(new URL(import.meta.url), { workerData: workerRole });
   run.lifetime.add({

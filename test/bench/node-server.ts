@@ -1,6 +1,6 @@
 /**
- * The gRPC server of data nodes that a benchmark asks: the light one, because real nodes do not
- * take their processor time from the leader's machine. It breaks off where a call goes wrong.
+ * The gRPC server for a benchmark's data nodes. It is the lightweight one, because real nodes do
+ * not use the processor of the leader's machine. It aborts if a call fails.
  */
 import { once } from "node:events";
 import { createServer, type AddressInfo } from "node:net";
@@ -12,7 +12,7 @@ import { wire } from "../../src/net/protocol/load.js";
 
 const messageBytesMax = 64 * 2 ** 20;
 
-/** See the file comment. What it gives listens at an address, port 0 = any, and tells the port. */
+/** The returned function listens on an address (port 0 = any) and returns the port. */
 export function serveDataNodes(
   handlers: Pick<DataServiceHandlers, "GetNodeStats">,
   admit: NativeServerOptions["admit"] = () => undefined,

@@ -1,7 +1,8 @@
 /**
- * From CreateIndex to the last order: an index of ten shards is created in an idle cluster, and
- * each data node notes when it is told to make a shard. Time on the clock holds two syncs of the
- * disk and the turns of other programs, so the bar is held against the leader's processor time.
+ * Measures the time from CreateIndex to the last order: an index of ten shards is created in an
+ * idle cluster, and each data node records when it receives an order to create a shard. Time on the
+ * clock holds two syncs of the disk and the turns of other programs, so the bar is held against the
+ * leader's processor time.
  */
 import { assertDefined } from "../../src/base/assert.js";
 import type { Run } from "./compare.js";
@@ -13,7 +14,7 @@ import { WillingNode } from "./willing-node.js";
 
 const nodesCount = 3;
 const shardsPerIndex = 10;
-/** As many as it takes until little is compiled any more. */
+/** Enough calls for most of the code to be compiled. */
 const warmUpCount = 500;
 const createdCount = 300;
 const createdInTurnCount = 100;
@@ -26,7 +27,6 @@ interface Sample {
   readonly mainThreadMs: number;
 }
 
-/** See the file comment. */
 export async function benchOrders(run: Run): Promise<Part> {
   run.say("creating indices of ten shards");
   const masters = await BenchMasters.start(run);
@@ -95,7 +95,7 @@ export async function benchOrders(run: Run): Promise<Part> {
   };
 }
 
-/** Counts orders by index, whoever got them. */
+/** Counts orders by index, across all nodes. */
 class Orders {
   readonly #counts = new Map<string, number>();
   readonly #waiting = new Map<string, (atMs: number) => void>();
@@ -106,7 +106,7 @@ class Orders {
     if (count === shardsPerIndex) this.#waiting.get(indexName)?.(performance.now());
   }
 
-  /** Resolves with the moment of the last order; asked before the index is created. */
+  /** Resolves with the time of the last order. Call it before creating the index. */
   all(indexName: string): Promise<number> {
     return new Promise((resolve) => {
       this.#waiting.set(indexName, resolve);

@@ -1,9 +1,9 @@
 /**
- * The planner of the desired placement at the sizes that it is made for: a million copies placed
- * from nothing in the other thread while this one stays free, a cluster of 30 000 shards that
- * doubles its nodes, one node of a thousand lost, and what one started shard costs by the size of
- * the cluster: by itself here, and on its whole way in scale.ts. Bars are absolute, because there
- * is no peer to run beside it.
+ * Measures the placement planner at its design sizes: a million copies placed from scratch in the
+ * worker thread while this thread stays free, a cluster of 30 000 shards that doubles its nodes,
+ * the loss of one node of a thousand, and the cost of one started shard by cluster size (the
+ * planner alone here, end to end in scale.ts). Bars are absolute, because there is no other system
+ * to compare with.
  */
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { setFlagsFromString } from "node:v8";
@@ -29,7 +29,6 @@ const unitsPerStep = 20_000;
 const recoveriesPerNodeMax = 2;
 const roundsMax = 100_000;
 
-/** See the file comment. */
 export async function benchPlan(run: Run): Promise<Part> {
   const verdicts: Verdict[] = [];
   run.say("placing a million copies on a thousand nodes from nothing, in the other thread");
@@ -43,7 +42,7 @@ export async function benchPlan(run: Run): Promise<Part> {
   return { lines: [], verdicts };
 }
 
-/** Feeding included: the state is told in portions, as a new leader tells it. */
+/** Includes sending the state in portions, as a new leader does. */
 async function placeMillion(run: Run): Promise<Verdict[]> {
   const cluster = new PlannedCluster();
   cluster.addNodes(1_000);
@@ -72,7 +71,7 @@ async function placeMillion(run: Run): Promise<Verdict[]> {
   planner.close();
   const placed = placedAgain(cluster);
   const memory = memoryPerCopy();
-  // The monitor's own period is part of what it counts.
+  // The monitor's values include its own period.
   const delayMs = delay.percentile(99.9) / 1e6 - 1;
   return [
     timed("a million copies from nothing, feeding included: < 10 s", tookMs, 10_000),
@@ -88,14 +87,14 @@ async function placeMillion(run: Run): Promise<Verdict[]> {
   ];
 }
 
-/** So that a pause for what the making of the cluster left behind is not counted as the planner's. */
+/** Collects the garbage from building the cluster, so that it does not count for the planner. */
 function collectGarbage(): void {
   setFlagsFromString("--expose-gc");
   const collect = runInNewContext("gc") as () => void;
   collect();
 }
 
-/** The same plan in this thread, where one can look at it. */
+/** Computes the same plan in this thread, so that it can be inspected. */
 function placedAgain(cluster: PlannedCluster): {
   readonly count: number;
   readonly spread: number;
@@ -109,7 +108,7 @@ function placedAgain(cluster: PlannedCluster): {
   return { count, spread: Math.max(...counts) - Math.min(...counts), imbalance: imbalanceAfter };
 }
 
-/** By the growth of what typed arrays hold. */
+/** Measured as the growth of the memory in typed arrays. */
 function memoryPerCopy(): number {
   const cluster = new PlannedCluster();
   cluster.addNodes(100);
@@ -164,7 +163,7 @@ interface Driven {
   readonly isAtRest: boolean;
 }
 
-/** Carries plans out in rounds under the throttles; plans anew when one is done. */
+/** Executes plans in rounds within the throttles, and plans again after each plan. */
 function drive(cluster: PlannedCluster, planner: Planner, first: PlanResult): Driven {
   let roundsCount = 0;
   let plansCount = 1;
@@ -228,7 +227,7 @@ function loseNode(): Verdict[] {
     placed += places.length;
     isEnough &&= places.length === lost;
     for (const move of moves) feedMove(cluster, planner, move);
-    // What the moves bring about is planned too, so that the next loss begins at rest.
+    // Also plans the follow-up moves, so that the next loss starts from a stable state.
     for (let rest = planAll(planner).moves; rest.length > 0; rest = planAll(planner).moves) {
       for (const move of rest) feedMove(cluster, planner, move);
     }

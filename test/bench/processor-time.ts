@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from "node:fs";
 
 import { systemCode } from "../../src/storage/disk.js";
 
-/** The kernel tells the time of ended children in hundredths of a second. */
+/** The kernel reports the time of exited children in hundredths of a second. */
 const msPerTick = 10;
 const ownFields = [11, 12] as const;
 const childrenFields = [13, 14] as const;
@@ -27,7 +27,7 @@ function processMs(pid: number): number {
     try {
       ms += threadMs(pid, thread);
     } catch (thrown) {
-      // A thread may end while its process is looked at.
+      // A thread may exit while its process is being read.
       if (!["ENOENT", "ESRCH"].includes(systemCode(thrown))) throw thrown;
     }
   }

@@ -1,10 +1,9 @@
 /**
- * A load of one unary gRPC call that costs its client next to nothing, so that the server is what
- * is measured: the request's frames are prepared once, and of answers only frame headers are read.
- * A program of its own, because its work must not wait for that of whoever started it.
- *
+ * Generates load with one unary gRPC call at minimal client cost, so that it measures the server.
+ * The request's frames are prepared once, and only the frame headers of responses are read. Runs as
+ * a separate process, so that it never waits for its parent's work.
  * usage: raw-client.ts HOST:PORT METHOD HEX_REQUEST CALLERS CONNECTIONS SECONDS
- *   [CERTIFICATE_FOLDER]
+ * [CERTIFICATE_FOLDER]
  */
 import { readFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
@@ -31,7 +30,7 @@ const preface = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
 /** Length and compression flag in front of every gRPC message. */
 const messagePrefixBytes = 5;
 
-/** What a load prints, as one line of JSON. */
+/** Output of a load, printed as one line of JSON. */
 export interface RawLoad {
   readonly rps: number;
   readonly p50: number;
@@ -39,7 +38,7 @@ export interface RawLoad {
   readonly bad: number;
   /** Size of the last answer. */
   readonly bytes: number;
-  /** All calls, with those before the clock started; another client may not tell it. */
+  /** All calls, including those before the measurement. Other clients may omit it. */
   readonly calls?: number;
 }
 
@@ -48,7 +47,7 @@ interface Call {
   readonly done: (answerBytes: number) => void;
 }
 
-/** Where the server is, and the folder with the files of a certificate if it speaks TLS. */
+/** Address of the server, and the certificate folder if it uses TLS. */
 interface Target {
   readonly address: string;
   readonly certificate: string | undefined;
@@ -103,7 +102,7 @@ class Connection {
     this.#widen(windowBytesMax - initialWindowBytes);
   }
 
-  /** Resolves with the size of the answer's message; 0 when there is none, which is a failure. */
+  /** Resolves with the size of the response message. 0 means no message, which is a failure. */
   async send(): Promise<number> {
     await this.#ready;
     const streamId = this.#nextStreamId;
@@ -141,7 +140,7 @@ class Connection {
     call.done(Math.max(0, call.answerBytes - messagePrefixBytes));
   }
 
-  /** The server's first word says whether it remembers headers; then requests can be prepared. */
+  /** Prepares the requests once the server's first frame shows if it keeps a header table. */
   #greet(settings: Buffer): void {
     let tableBytes = defaultHeaderTableBytes;
     for (let at = 0; at < settings.length; at += 6) {

@@ -1,6 +1,6 @@
 /**
- * Runs a client of prepared requests as a program of its own: ours, or the one that `LOAD_CLIENT`
- * names, which takes the same arguments and prints the same line.
+ * Runs a client with prepared requests as a separate process: ours, or the one in `LOAD_CLIENT`,
+ * which takes the same arguments and prints the same line.
  */
 import { spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
@@ -24,7 +24,7 @@ export interface RawCalls {
   readonly certificate?: string;
 }
 
-/** What the client saw, and what each call cost. */
+/** The client's results, and the cost of each call. */
 export interface RawResult extends RawLoad {
   readonly clientUs: number;
   readonly serversUs: number;
@@ -35,7 +35,7 @@ export function rawClientName(): string {
   return loadProgram ?? "the project's own";
 }
 
-/** See the file comment; `pids` are the processes that serve. */
+/** `pids` are the server processes. */
 export async function runRawLoad(
   { lifetime }: { readonly lifetime: Lifetime },
   calls: RawCalls,

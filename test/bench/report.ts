@@ -10,7 +10,7 @@ export interface Figure {
   readonly isRate?: boolean;
 }
 
-/** The result of one benchmark: text for people, its bars, and values for programs. */
+/** The result of one benchmark: readable text, its bars, and machine-readable values. */
 export interface Part {
   readonly lines: readonly string[];
   readonly verdicts: readonly Verdict[];

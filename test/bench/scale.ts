@@ -1,7 +1,7 @@
 /**
- * What a large state costs a member: how long one started shard takes on its whole way (proposed,
- * logged with a sync, committed, applied, kept) beside a small state in the same run, how long a
- * restart takes, and how much memory is resident.
+ * Measures the cost of a large state for a member: the end-to-end time of one started shard
+ * (proposed, logged with a sync, committed, applied, stored) compared with a small state in the
+ * same run, the restart time, and resident memory.
  */
 import { fork, type ChildProcess } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -21,7 +21,7 @@ import { percentile } from "./statistics.js";
 
 const startsCount = 4_000;
 const warmUpCount = 600;
-/** Both members take turns, so that whatever else the machine does meets both. */
+/** The two members alternate, so that other load on the machine affects both. */
 const startsPerTurnCount = 20;
 
 const of = { replicasCount: 0, beginningCount: startsCount + warmUpCount };

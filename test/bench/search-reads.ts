@@ -1,5 +1,5 @@
 /**
- * What every search asks of a master, beside the original Go master in the same run:
+ * Measures the call that every search makes, compared with the Go master in the same run:
  * GetClusterState with the routing table, by many callers on a few connections, of a small and of a
  * larger cluster. The client is a program that neither builds nor reads messages.
  */
@@ -20,7 +20,7 @@ const callersCount = 32;
 const connectionsCount = 4;
 const loadSeconds = 1.5;
 const creatorsCount = 16;
-/** How many indices there are, and how many times the Go master's rate is asked for. */
+/** Number of indices, and the required rate as a multiple of the Go master's. */
 const sizes = [
   { indicesCount: 20, ratioMin: 2 },
   { indicesCount: 300, ratioMin: 8 },
@@ -32,7 +32,6 @@ interface Contender {
   readonly results: RawResult[];
 }
 
-/** See the file comment. */
 export async function benchSearchReads(run: Run): Promise<Part> {
   run.say("starting the masters");
   const masters = await BenchMasters.start(run);
@@ -101,7 +100,7 @@ function contendersOf(masters: BenchMasters, go: GoMaster | undefined): readonly
   return [...ours, { name: "Go master", target: () => Promise.resolve(target), results: [] }];
 }
 
-/** Everybody once unmeasured, then by turns. */
+/** Warms up each contender once, then measures them in turn. */
 async function contest(run: Run, contenders: readonly Contender[]): Promise<readonly Contender[]> {
   const request = wire.MasterService.service.GetClusterState.requestSerialize({
     include_routing: true,

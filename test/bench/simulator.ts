@@ -1,4 +1,4 @@
-/** How fast the simulator is: some of its seeds in a process of their own, as `npm run sim` does it. */
+/** Measures the simulator's speed: runs some seeds in a separate process, like `npm run sim`. */
 import { spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
 
@@ -10,7 +10,6 @@ const seedsCount = 30;
 const quickSeedsCount = 6;
 const ratioMin = 200;
 
-/** See the file comment. */
 export async function benchSimulator({ isQuick, lifetime, say }: Run): Promise<Part> {
   const seeds = String(isQuick ? quickSeedsCount : seedsCount);
   say(`${seeds} seeds`);

@@ -4,7 +4,7 @@
  */
 import { assert, assertDefined } from "../../src/base/assert.js";
 
-/** What one round of one load says about one contender. */
+/** Figures of one contender in one round of one load. */
 export interface RoundFigures {
   readonly p50Ms: number;
   readonly p99Ms: number;
@@ -51,8 +51,8 @@ export function medianOverRounds(rounds: readonly RoundFigures[]): RoundFigures 
 }
 
 /**
- * The median of a figure's ratios, each of two contenders in one round: what the machine does beside
- * a run changes from round to round, and meets both alike.
+ * The median of the per-round ratios between two contenders. Other load on the machine changes
+ * between rounds, but affects both equally.
  */
 export function ratioByRound<Round>(
   ours: readonly Round[],

@@ -1,7 +1,7 @@
 /**
- * What TLS costs: two clusters beside each other, one in plain text, one with TLS and certificates
- * on every port, and clients that take turns. The client neither builds nor reads messages, so that
- * its own work hides nothing of the servers'; its side of TLS counts, as it does for everybody.
+ * Measures the cost of TLS: one cluster uses plain text, another has TLS and certificates on every
+ * port, and clients alternate between them. The client neither builds nor parses messages, so its
+ * work does not hide that of the servers. Its side of TLS is included, as for any client.
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -30,7 +30,7 @@ const clusterName = "quidditch-cluster";
 const { service } = wire.MasterService;
 const consistency = "CONSISTENCY_LINEARIZABLE";
 
-/** What is asked of the leader. */
+/** The calls that are sent to the leader. */
 const loads: readonly (Pick<RawCalls, "method" | "request"> & { readonly name: string })[] = [
   {
     name: "GetClusterState",
@@ -54,11 +54,10 @@ const loads: readonly (Pick<RawCalls, "method" | "request"> & { readonly name: s
 
 interface Side {
   readonly masters: BenchMasters;
-  /** Of the client; absent = plain text. */
+  /** The client's certificate. If omitted, it uses plain text. */
   readonly certificate?: string;
 }
 
-/** See the file comment. */
 export async function benchTls(run: Run): Promise<Part> {
   run.say("starting two clusters");
   const { certificate, ...secured } = await certify(run.lifetime);
@@ -74,7 +73,7 @@ export async function benchTls(run: Run): Promise<Part> {
       plain: [],
       tls: [],
     };
-    // Everybody once unmeasured, then by turns.
+    // Warms up each contender once, then measures them in turn.
     for (let round = 0; round <= run.rounds; round += 1) {
       const found = { plain: await measure(run, plain, load), tls: await measure(run, tls, load) };
       if (round === 0) continue;

@@ -1,7 +1,7 @@
 /**
- * A data node in this process that takes every shard at once and keeps nothing on disk, so that a
- * benchmark sees the masters' work alone. It behaves as an existing Go node does: no capabilities,
- * and an acknowledged order is a started shard.
+ * An in-process data node that accepts every shard immediately and stores nothing on disk, so that
+ * a benchmark measures only the masters' work. It behaves as an existing Go node does: no
+ * capabilities, and an acknowledged order is a started shard.
  */
 import { Server, ServerCredentials, type ServerUnaryCall, type sendUnaryData } from "@grpc/grpc-js";
 
@@ -17,7 +17,6 @@ interface Shard {
   readonly is_primary: boolean;
 }
 
-/** See the file comment. */
 export class WillingNode {
   readonly #nodeId: string;
   readonly #server = new Server();

@@ -1,4 +1,4 @@
-/** The calls of a chaos run's clients, each to one member, and what they tell. */
+/** The calls of a chaos run's clients, each to one member, and their results. */
 import { assertDefined } from "../../src/base/assert.js";
 import type { ClusterStateResponse__Output } from "../../src/net/protocol/gen/quidditch/master/ClusterStateResponse.js";
 import type { CreateIndexResponse__Output } from "../../src/net/protocol/gen/quidditch/master/CreateIndexResponse.js";
@@ -18,7 +18,7 @@ import type { Recorder } from "./recorder.js";
 
 const markSetting = "index.mark";
 
-/** Creates a name that nobody else uses, and records it; whether that was acknowledged. */
+/** Creates and records a unique name. Returns true if the write was acknowledged. */
 export async function createOnce(
   address: string,
   {
@@ -49,7 +49,7 @@ export async function deleteOnce(
   recorder.record({ client: 0, calledAt, input }, outcome);
 }
 
-/** Reads many names at once from one member and records it; whether there was an answer. */
+/** Reads many names from one member and records the result. Returns true on a response. */
 export async function readMany(
   address: string,
   options: { readonly recorder: Recorder; readonly names?: readonly string[] },

@@ -1,7 +1,6 @@
 /**
- * The members of a chaos run: real daemons in their places, started again as a service manager
- * would when they end by themselves, and watched for ends that nobody caused. Does no faults and
- * no client's work.
+ * The members of a chaos run: real daemons in their places, restarted after an exit as by a service
+ * manager, and monitored for unexpected exits. Does no faults and no client's work.
  */
 import {
   cpSync,
@@ -51,20 +50,19 @@ export interface Member {
   readonly nodeId: string;
   readonly place: Place;
   readonly process: ManagedProcess;
-  /** Whether it is to run: an end while it is was nobody's wish. */
+  /** True while it should run. An exit during that time is unexpected. */
   wanted: boolean;
   /** When its process was last started, by the monotonic clock, and how long its log was then. */
   startedMs: number;
   logBytes: number;
-  /** It may end with 79: its place is being taken. */
+  /** True while it is being replaced, so it may exit with status 79. */
   leaving: boolean;
   /** Ended for good. */
   gone: boolean;
-  /** Nothing of it is left in its place. */
+  /** True once its place has been emptied. */
   cleared: boolean;
 }
 
-/** See the file comment. */
 export class ChaosCluster {
   readonly places: Places;
   readonly #directory: string;
@@ -106,12 +104,12 @@ export class ChaosCluster {
     }
   }
 
-  /** Those that are or become members, in no special order; not those whose place was taken. */
+  /** Current and joining members, in any order. Excludes replaced members. */
   get members(): readonly Member[] {
     return this.#members.filter((member) => !member.gone);
   }
 
-  /** What happened that nobody caused, as seen from outside and as the members themselves say. */
+  /** Unexpected events, observed from outside or logged by the members. */
   get findings(): readonly string[] {
     const logged = this.#members.flatMap(({ nodeId, process }) =>
       logFindings(process.log()).map((line) => `${nodeId} says: ${line}`),
@@ -119,7 +117,7 @@ export class ChaosCluster {
     return [...this.#findings, ...new Set(logged)];
   }
 
-  /** Starts after an end that nobody caused; each but those for want of room is a finding, too. */
+  /** Restarts after unexpected exits. Each is also a finding, unless the disk was full. */
   get restartsCount(): number {
     return this.#restartsCount;
   }
@@ -128,14 +126,14 @@ export class ChaosCluster {
     this.#findings.push(text);
   }
 
-  /** A place that no member lives in, and that has nothing of a former one. */
+  /** An empty place, without a member or the files of a former one. */
   sparePlace(): Place | undefined {
     return this.places.all.find((place) =>
       this.#members.every((member) => member.cleared || member.place !== place),
     );
   }
 
-  /** Makes and starts a newcomer that waits to be taken in. */
+  /** Creates and starts a new member that waits to be added. */
   join(place: Place): Member {
     const peers = [...this.members.map((member) => member.place), place].map(raftAddress);
     const member = this.#newMember(place, ["--join", "--peers", peers.join(",")]);
@@ -144,7 +142,7 @@ export class ChaosCluster {
     return member;
   }
 
-  /** Ends a member for good and leaves its place empty. */
+  /** Stops a member permanently and empties its place. */
   async discard(member: Member): Promise<void> {
     await this.takeDown(member, "SIGKILL");
     member.gone = true;
@@ -155,22 +153,22 @@ export class ChaosCluster {
   }
 
   /**
-   * Ends a member, throws its data away, and starts it under its name as one that belongs to the
-   * cluster: what an operator does who has a new disk and does not know better.
+   * Stops a member, deletes its data, and restarts it under the same name as an existing member,
+   * like an operator who mistakenly does so after replacing a disk.
    */
   async wipe(member: Member): Promise<Member> {
     await this.discard(member);
     const peers = this.members.map(({ place }) => place);
     const extra = ["--peers", [...peers, member.place].map(raftAddress).join(",")];
     const wiped = this.#newMember(member.place, extra, member.nodeId);
-    // It belongs to nobody: the cluster knows another under its name.
+    // It is no longer a member: another member has its name.
     wiped.leaving = true;
     this.#members.push(wiped);
     this.start(wiped);
     return wiped;
   }
 
-  /** Whether a member has ever had a log: without one it cannot have voted. */
+  /** True if a member has ever had a log. Without one, it cannot have voted. */
   hasLog({ place }: Member): boolean {
     return existsSync(dataPaths(dataDirectory(place)).wal);
   }
@@ -193,8 +191,8 @@ export class ChaosCluster {
   }
 
   /**
-   * Ends a member until {@link start}; says how it ended. While another fault is ending it, that
-   * one has its way, and judges the end.
+   * Stops a member until {@link start}, and returns its exit. If another fault is already stopping
+   * it, that fault takes precedence and checks the exit.
    */
   async takeDown(member: Member, signal: "SIGKILL" | "SIGTERM"): Promise<Exit | undefined> {
     const isEnding = !member.wanted;
@@ -253,7 +251,7 @@ export class ChaosCluster {
     }
   }
 
-  /** Copies what the members hold to where it outlives their disks. */
+  /** Copies the members' data to a location that outlives their disks. */
   keepData(): void {
     for (const { disk, number } of this.places.all) {
       const target = join(this.#directory, `data-${String(number)}`);
@@ -326,7 +324,7 @@ export class ChaosCluster {
     this.#restarts.add(timer);
   }
 
-  /** Whether a member's newest process came as far as to say so: from then on it obeys signals. */
+  /** True once a member's newest process has logged its start. From then on it handles signals. */
   hasBegun({ process, logBytes, startedMs }: Member): boolean {
     const log = readFileSync(process.logFile).subarray(logBytes).toString();
     const times = log.matchAll(/"time":"([^"]+)","node":"[^"]*","event":"starting"/g);
@@ -335,12 +333,12 @@ export class ChaosCluster {
     return [...times].some(([, time = ""]) => Date.parse(time) >= sinceMs);
   }
 
-  /** Whether a member ended because its disk was full while its process ran. */
+  /** True if a member exited because its disk was full while its process ran. */
   endedForRoom({ place, startedMs }: Member, { code }: Exit): boolean {
     return code === exitCode.temporary && this.places.wasFull(place, startedMs);
   }
 
-  /** Nobody ended it: only want of room, and the end of a member whose place is taken, may. */
+  /** Checks an exit that no fault caused. Only a full disk or a replacement justifies one. */
   #judgeEnd(member: Member, { code, signal }: Exit): void {
     if (code === exitCode.dataRefused && member.leaving) return;
     if (this.endedForRoom(member, { code, signal })) return;
@@ -349,7 +347,7 @@ export class ChaosCluster {
   }
 }
 
-/** Sockets cannot be copied, and what only filled a disk is no evidence. */
+/** Sockets cannot be copied, and files that only filled a disk are not evidence. */
 function isKept(path: string): boolean {
   const file = lstatSync(path);
   return (file.isFile() || file.isDirectory()) && !/\/(ballast|rest)$/.test(path);

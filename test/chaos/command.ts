@@ -1,11 +1,10 @@
-/** Runs the system's own tools (ip, nft, tc, mount) to their end; a failure says which and why. */
+/** Runs system tools (ip, nft, tc, mount) to completion. An error names the tool and the reason. */
 import { spawnSync } from "node:child_process";
 
 const timeoutMs = 20_000;
 
 /**
- * Runs a program with `input` on its stdin and gives what it printed.
- *
+ * Runs a program with `input` on its stdin and returns its output.
  * @throws Error naming the command and what it wrote to stderr.
  */
 export function run(command: readonly string[], input = ""): string {
@@ -21,7 +20,7 @@ export function run(command: readonly string[], input = ""): string {
   return result.stdout;
 }
 
-/** Runs a program that may fail; whether it succeeded. */
+/** Runs a program that may fail. Returns true if it succeeded. */
 export function tries(command: readonly string[]): boolean {
   const [file = "", ...args] = command;
   return spawnSync(file, args, { stdio: "ignore", timeout: timeoutMs }).status === 0;

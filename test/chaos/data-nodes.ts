@@ -59,7 +59,7 @@ export class ChaosDataNodes {
     });
   }
 
-  /** Ends that no fault caused. */
+  /** Exits that no fault caused. */
   get findings(): readonly string[] {
     return this.#findings;
   }

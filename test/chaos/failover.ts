@@ -1,8 +1,8 @@
 /**
- * How long writes stop when the leader is killed with -9, on an otherwise idle machine: one writer,
- * one call at a time, that asks another member when one fails, through many kills. It is connected
- * to the leader at every other kill, and has to notice its end, else to another member. Counted is
- * the longest time between two acknowledged writes around each kill.
+ * Measures the write outage after the leader is killed with -9, over many kills on an idle machine.
+ * One writer makes one call at a time, and tries another member after a failure. At every other
+ * kill it is connected to the leader and must detect its loss; otherwise it is connected to another
+ * member. It records the longest time between two acknowledged writes around each kill.
  */
 import { rmSync } from "node:fs";
 import { setTimeout as wait } from "node:timers/promises";
@@ -22,11 +22,11 @@ const callTimeoutMs = 8000;
 const steadyMs = 400;
 const nsPerMs = 1_000_000;
 
-/** Whom the writer is connected to when the leader is killed. */
+/** The member that the writer is connected to when the leader is killed. */
 const routes = ["another member", "the leader"] as const;
 type Route = (typeof routes)[number];
 
-/** Kills the leader `killsCount` times; whether the median gap by each route met its target. */
+/** Kills the leader `killsCount` times. True if the median gap of each route met its target. */
 export async function runFailovers(
   killsCount: number,
   { print, onExit }: Surroundings,
@@ -60,7 +60,7 @@ export async function runFailovers(
   }
 }
 
-/** Kills the leader, waits until writes flow again, and starts it anew; the longest gap. */
+/** Kills the leader, waits until writes succeed, and restarts it. Returns the longest gap. */
 async function killOnce(
   cluster: ProcessCluster,
   writer: FailoverWriter,
@@ -80,7 +80,7 @@ async function killOnce(
     const statuses = await Promise.all(cluster.places.map((place) => memberStatus(place.httpPort)));
     const newest = Math.max(...statuses.map((status) => status.appliedLogIndex));
     const own = statuses[leader]?.appliedLogIndex ?? 0;
-    // Writes go on: some lag is always there.
+    // Writes continue, so there is always some lag.
     return newest - own < 50 ? true : undefined;
   });
   return gap.lengthMs;

@@ -1,14 +1,13 @@
-/** What every fault of a chaos run is given to work with. */
+/** The context that every fault of a chaos run receives. */
 import type { ChaosCluster } from "./cluster.js";
 import type { ChaosDataNodes } from "./data-nodes.js";
 
-/** See the file comment. */
 export interface FaultContext {
   readonly cluster: ChaosCluster;
   readonly nodes: ChaosDataNodes;
-  /** Aborted when the run is over: everything is undone early. */
+  /** Aborted when the run ends, so that all faults are undone early. */
   readonly over: AbortSignal;
-  /** While true no fault begins, because something needs a while without. */
+  /** While true, no fault starts, because an operation needs a quiet period. */
   readonly calm: { wanted: boolean };
   readonly say: (text: string) => void;
 }

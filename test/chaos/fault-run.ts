@@ -1,6 +1,6 @@
 /**
- * One chaos run: a cluster in places of its own, clients, and a plan of faults; then everything is
- * healed and judged. Prints what happened; what went wrong is kept with its evidence.
+ * One chaos run: a cluster in isolated places, clients, and a plan of faults. Afterwards all faults
+ * are healed and the results are checked. Prints the events, and keeps the evidence of any failure.
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -36,16 +36,16 @@ import { runClients } from "./workload.js";
 const msPerMinute = 60_000;
 const nsPerMs = 1_000_000;
 
-/** What the surroundings give to a run. */
+/** The environment of a run. */
 export interface Surroundings {
   readonly print: (line: string) => void;
-  /** Called when the process has to end: undoes what the run has made so far, at once. */
+  /** Registers a function that immediately undoes the run's changes if the process must exit. */
   readonly onExit: (undo: () => void) => void;
 }
 
 type FaultOptions = Extract<Options, { kind: "faults" }>;
 
-/** Runs and judges; whether all was well. */
+/** Runs the faults and checks the results. Returns true if all checks pass. */
 export async function runFaults(
   options: FaultOptions,
   { print, onExit }: Surroundings,
@@ -59,7 +59,7 @@ export async function runFaults(
     cluster.killNow();
     nodes.killNow();
     places.remove();
-    // A run that somebody ended has nothing to show.
+    // An interrupted run has no evidence to keep.
     if (!isJudged) rmSync(directory, { recursive: true, force: true });
   });
   const recorder = new Recorder();
@@ -207,7 +207,7 @@ async function runUnderFaults(
     await heal(run);
     return { counts: nemeses.counts, startNs, endNs };
   } finally {
-    // Clients go on until all is healed: the last faults are judged with what came after them.
+    // Clients run until all faults are healed, so that the last faults' effects are checked too.
     stopClients.abort();
     await clients;
   }
@@ -217,7 +217,7 @@ function addressesOf({ cluster }: Run): readonly string[] {
   return cluster.members.map(({ place }) => grpcAddress(place));
 }
 
-/** Starts what is down, and waits until a leader is known and writes go through everywhere. */
+/** Starts stopped members, and waits until there is a leader and writes succeed everywhere. */
 async function heal({ cluster, nodes, recorder }: Run): Promise<void> {
   nodes.heal();
   for (const member of cluster.members) {

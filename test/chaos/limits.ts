@@ -8,25 +8,25 @@ export const dataNodesCount = 3;
 export const minutesMax: number = 24 * 60;
 export const failoverKillsCountMax = 10_000;
 export const lostMastersRunsCountMax = 1000;
-/** From here on every kind of fault must have happened. */
+/** Runs of at least this length must include every kind of fault. */
 export const allKindsMinutesMin = 5;
 
-/** What a member's disk holds, with the reserve below which a member counts as nearly full. */
+/** Capacity of a member's disk, and the reserve below which it counts as nearly full. */
 export const diskBytes: number = 256 * 1024 * 1024;
 export const clientsCount = 8;
 /** Names that clients fight over at a time. */
 export const activeNamesCount = 4;
-/** Calls about one name before another takes its place: the judge's work grows with them. */
+/** Calls for one name before it is replaced, because the checker's work grows with them. */
 export const callsPerNameMax = 150;
 export const callTimeoutMs = 3000;
-/** Between two names that nobody deletes. */
+/** Interval between the creations of names that are never deleted. */
 export const keptEveryMs = 1000;
-/** Fewer acknowledged writes have tested nothing. */
+/** A run with fewer acknowledged writes is not a meaningful test. */
 export const writesPerMinuteMin = 20;
-/** Between two calls of a client, and after one that failed. */
+/** Pauses between two calls of a client, and after a failed call. */
 export const thinkMs = 15;
 export const backOffMs = 150;
-/** Between two reads of the names that are fought over, and of everything. */
+/** Intervals between reads of the contended names, and between reads of all names. */
 export const partReadEveryMs = 500;
 export const wholeReadEveryMs = 20_000;
 
@@ -44,7 +44,7 @@ export const documentPauseMinMs = 2;
 export const documentPauseMaxMs = 50;
 /** Pause after each index. */
 export const documentIndexEveryMs = 300;
-/** Fewer acknowledged documents in a minute test nothing. */
+/** A run with fewer acknowledged documents per minute is not a meaningful test. */
 export const documentsPerMinuteMin = 60;
 
 /** Clients of quidditch-node, the IDs that they use at a time, and the average calls for each. */
@@ -63,11 +63,11 @@ export const promotionWithinMs = 10_000;
 /** Minimum time for which all primaries are started before a fault of data nodes. */
 export const servingMs = 2000;
 
-/** Between the end of a member by itself and its next start, as a service manager would do it. */
+/** Delay before restarting a member that has exited, as with a service manager. */
 export const restartAfterMs = 300;
-/** How long a cluster may take to form, and to agree once all faults are over. */
+/** Time limits for a cluster to form, and to agree after the last fault. */
 export const formWithinMs = 30_000;
 export const healWithinMs = 60_000;
-/** How long an operator's call and a replacement may take. */
+/** Time limits for an operator's call and for a replacement. */
 export const adminTimeoutMs = 8000;
 export const replaceWithinMs = 25_000;

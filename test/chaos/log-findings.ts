@@ -1,15 +1,15 @@
 /**
- * What a member's own log tells against it. A member that doubts its data stops, copies everything
- * anew and is like the others in the end, so only its log shows that there was a doubt. Pure.
+ * Finds problems in a member's own log. A member that distrusts its data stops, copies everything
+ * again and ends up like the others, so only its log shows the problem. Pure.
  */
 import { doubtEvents } from "../support/doubt-events.js";
 
-/** Errors that faults of these runs cause: no room, and a place that another member has taken. */
+/** Errors that the faults are expected to cause: a full disk, and a replaced member. */
 const expectedErrors: ReadonlySet<string> = new Set([
   ...["disk-low", "snapshot-no-room", "writes-refused"],
   "removed",
 ]);
-/** The first fields of a line; what comes after them is for people. */
+/** The first fields of a log line. The rest is free text. */
 const lineStart = /"level":"(\w+)".*?"event":"([\w-]+)"/;
 
 /** The lines that no fault explains. */

@@ -209,7 +209,7 @@ export class LostMasters {
     await isStopped;
   }
 
-  /** For the end of the process. */
+  /** Called when the process exits. */
   killNow(): void {
     for (const { process } of [...this.#masters, ...this.#lost]) process.signal("SIGKILL");
     rmSync(this.cluster.directory, { recursive: true, force: true });

@@ -1,6 +1,6 @@
 /**
- * The plainest promise, checked without the judge: what was acknowledged is there at the end unless
- * somebody may have taken it away. Pure.
+ * Checks the simplest guarantee without the linearizability checker: an acknowledged index exists
+ * at the end unless a client may have deleted it. Pure.
  */
 import type { IndexHistory } from "../linearizability/index-history.js";
 import type { Operation } from "../linearizability/model.js";
@@ -10,7 +10,7 @@ import type {
   IndexView,
 } from "../linearizability/models/index-catalogue.js";
 
-/** What is known of the writes of one name. */
+/** The known writes of one name. */
 interface Writes {
   /** The newest acknowledged version, and the mark that it left; none after a deletion. */
   version: number;

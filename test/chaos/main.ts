@@ -1,7 +1,7 @@
 /**
  * `npm run chaos`: real daemons, real faults, real clients, and a judge; needs root for network
- * namespaces and size-limited disks. `--failover N` and `--lost-masters N` need neither. Whatever
- * is made is removed with the program, however it ends.
+ * namespaces and size-limited disks. `--failover N` and `--lost-masters N` need neither. Everything
+ * that it creates is removed when the program exits, for any reason.
  */
 import { randomInt } from "node:crypto";
 import { constants } from "node:os";

@@ -1,7 +1,8 @@
 /**
- * Carries a plan of faults out: waits for each one's time, chooses its target, does it, undoes it.
- * Every fault claims what it works on (a member's process, a place's links, its disk), so that
- * faults overlap on different things and never undo each other. All are over when `run` resolves.
+ * Executes a plan of faults: waits for each fault's time, chooses its target, applies it, and
+ * undoes it. Every fault claims its resource (a member's process, a place's links, its disk), so
+ * that overlapping faults affect different resources and never undo each other. All faults have
+ * ended when `run` resolves.
  */
 import { readFileSync } from "node:fs";
 import { setTimeout as wait } from "node:timers/promises";
@@ -29,7 +30,6 @@ const delayMsRange = 280;
 const lossPercentMin = 5;
 const lossPercentRange = 35;
 
-/** See the file comment. */
 export class Nemeses {
   readonly #context: FaultContext;
   readonly #claims = new Set<string>();
@@ -41,7 +41,7 @@ export class Nemeses {
     this.#context = context;
   }
 
-  /** How often each kind of the plan has happened. */
+  /** Number of executed faults of each kind in the plan. */
   get counts(): ReadonlyMap<FaultKind, number> {
     return this.#counts;
   }
@@ -71,7 +71,7 @@ export class Nemeses {
     }
   }
 
-  /** What was done, for people; undefined when there was nothing to do it to. */
+  /** Returns a readable description of the fault; undefined if it had no target. */
   #carryOutKind({ kind, ...rest }: Fault): Promise<string | undefined> {
     if (isFaultOfNodes(kind)) {
       const hold = (durationMs: number): Promise<void> => this.#hold(durationMs);
@@ -166,7 +166,7 @@ export class Nemeses {
 
   async #stop(member: Member, { durationMs }: Fault): Promise<string | undefined> {
     const { cluster } = this.#context;
-    // Before it listens for the signal, the signal ends it; and its disk may fail at this moment.
+    // The signal kills a member that has no handler yet, and its disk may also fail now.
     const excused = (exit: Exit): boolean =>
       cluster.endedForRoom(member, exit) ||
       (exit.signal === "SIGTERM" && !cluster.hasBegun(member));
@@ -206,7 +206,7 @@ export class Nemeses {
     return this.#onLinks(member, fault, { faults: cut, what: `from ${from.join(", ")}` });
   }
 
-  /** A member hears all or one of the others no more, or is not heard by them. */
+  /** Drops a member's packets in one direction, from or to one or all other members. */
   #oneWay(member: Member, fault: Fault): Promise<string | undefined> {
     const others = this.#othersOf(member, fault.choice);
     const isDeaf = Math.floor(fault.choice / 8) % 2 === 0;
@@ -246,7 +246,7 @@ export class Nemeses {
     return `${member.nodeId} for ${String(durationMs)} ms`;
   }
 
-  /** Asks one member after the other, until one can do it: other faults may be in the way. */
+  /** Tries each member until one succeeds, because other faults may interfere. */
   async #transfer({ choice }: Fault): Promise<string | undefined> {
     let why = "nobody runs";
     for (let attempt = 0; attempt < transferAttemptsCount; attempt += 1) {
@@ -267,7 +267,7 @@ export class Nemeses {
     return undefined;
   }
 
-  /** Puts faults in force for a while; undefined when nothing was sent that they kept back. */
+  /** Applies link faults for a while. Returns undefined if they affected no packet. */
   async #onLinks(
     member: Member,
     { durationMs }: Fault,
@@ -294,14 +294,14 @@ export class Nemeses {
     return everyone.filter((place) => place !== member.place).map(({ address }) => address);
   }
 
-  /** Who runs, because a fault that meets nobody is none, and has no fault of this kind. */
+  /** Running members without a fault of this kind. A fault on a stopped member has no effect. */
   #membersWithFree(layer: Layer): readonly Member[] {
     return this.#context.cluster.members.filter(
       (member) => isUp(member) && !this.#claims.has(claimOf(member, layer)),
     );
   }
 
-  /** Waits a while for what `choose` finds to be there, and takes it. */
+  /** Waits a limited time for `choose` to find a target, and claims it. */
   async #claim(
     choose: () => readonly Member[] | undefined,
     layer: Layer,
@@ -332,7 +332,7 @@ function isUp({ process }: Member): boolean {
   return process.isRunning;
 }
 
-/** Whether a signal holds a process, as the kernel says. */
+/** True if the kernel reports the process as stopped by a signal. */
 function isStopped(pid: number): boolean {
   return /\) T /.test(readFileSync(`/proc/${String(pid)}/stat`, "utf8"));
 }

@@ -26,7 +26,9 @@ export class NodeDisk {
     run(["mkfs.ext4", "-q", "-b", "4096", "-i", "4096", this.#image, kibibytes]);
   }
 
-  /** Words before a command that has the disk until it ends. The process becomes that command. */
+  /**
+   * Command prefix that mounts the disk until the command exits. The process becomes that command.
+   */
   get mounting(): readonly string[] {
     return ["unshare", "--mount", "sh", "-c", mountAndRun, "sh", this.#image, this.folder];
   }

@@ -1,4 +1,4 @@
-/** What an operator does to the members of a chaos run through AdminService, by any member. */
+/** An operator's AdminService calls in a chaos run, sent through any member. */
 import { credentials, type ServiceError } from "@grpc/grpc-js";
 
 import type { ListMembersResponse__Output } from "../../src/net/protocol/gen/quidditch/master/ListMembersResponse.js";
@@ -16,7 +16,7 @@ type AdminClient = InstanceType<typeof wire.AdminService>;
 /** One entry of the cluster's own list of members. */
 export type ListedMember = Member__Output;
 
-/** The members as the leader sees them, asked at one place. */
+/** The leader's member list, requested through one place. */
 export async function listMembers(at: Place): Promise<readonly ListedMember[]> {
   const answer = await withClient(at, (client) =>
     unary<ListMembersResponse__Output>((deadline, callback) => {
@@ -26,7 +26,7 @@ export async function listMembers(at: Place): Promise<readonly ListedMember[]> {
   return answer.members?.members ?? [];
 }
 
-/** Asks for the newcomer at `newcomer` to take a member's place, once it has caught up. */
+/** Requests that the member at `newcomer` replace a member once it has caught up. */
 export async function replaceMember(at: Place, memberId: number, newcomer: Place): Promise<void> {
   await withClient(at, (client) =>
     unary<ReplaceMemberResponse__Output>((deadline, callback) => {
@@ -36,7 +36,7 @@ export async function replaceMember(at: Place, memberId: number, newcomer: Place
   );
 }
 
-/** Asks for another leader, whichever is most caught up. */
+/** Requests a leadership transfer to the most up-to-date member. */
 export async function transferLeadership(at: Place): Promise<void> {
   await withClient(at, (client) =>
     unary<TransferLeadershipResponse__Output>((deadline, callback) => {
@@ -45,7 +45,7 @@ export async function transferLeadership(at: Place): Promise<void> {
   );
 }
 
-/** What an operator would read of a failed call. */
+/** The text that an operator would see for a failed call. */
 export function textOf(thrown: unknown): string {
   const details = (thrown as Partial<ServiceError>).details;
   return details ?? String(thrown);

@@ -4,7 +4,7 @@ import { parseArgs } from "node:util";
 import { failoverKillsCountMax, lostMastersRunsCountMax, minutesMax } from "./limits.js";
 import { faultKinds, type FaultKind } from "./plan.js";
 
-/** What one call of the program is to do. */
+/** Options for one invocation of the program. */
 export type Options =
   | {
       readonly kind: "faults";
@@ -19,15 +19,14 @@ export type Options =
   | { readonly kind: "failover"; readonly killsCount: number }
   | { readonly kind: "lostMasters"; readonly runsCount: number };
 
-/** One line for people. */
+/** The usage line. */
 export const usage: string =
   "usage: npm run chaos -- --minutes M [--seed S] [--keep] [--devnode] [--without KIND,...] | " +
   "--failover N | --lost-masters N";
 
 /**
- * Reads the arguments; `newSeed` is taken when none is given.
- *
- * @throws Error saying what is wrong with them.
+ * Parses the arguments. `newSeed` is the default seed.
+ * @throws Error that describes the invalid argument.
  */
 export function parseOptions(args: readonly string[], newSeed: number): Options {
   const { values } = parseArgs({

@@ -1,12 +1,12 @@
 /**
- * What a failed call tells. The API promises which statuses mean that nothing happened; whoever
- * relies on that here finds out when it is not so, because the judge takes it at its word.
+ * Classifies failed calls. The API guarantees that some statuses mean that nothing happened. The
+ * checker relies on this, so a violation is detected.
  */
 import { status, type ServiceError } from "@grpc/grpc-js";
 
 import type { IndexOutput } from "../linearizability/models/index-catalogue.js";
 
-/** What a client knows after a call. */
+/** The outcome of a call, as the client knows it. */
 export type Outcome =
   | { readonly kind: "answered"; readonly output: IndexOutput }
   /** It did not happen and never will. */
@@ -14,7 +14,7 @@ export type Outcome =
   | {
       readonly kind: "unknown";
       readonly status: string;
-      /** No client may ever be told this, whatever the cluster goes through. */
+      /** Set if a client must never receive this status, under any fault. */
       readonly isFinding?: true;
     };
 
@@ -23,12 +23,12 @@ const refusals: ReadonlyMap<number, "exists" | "missing" | "conflict"> = new Map
   [status.NOT_FOUND, "missing"],
   [status.ABORTED, "conflict"],
 ]);
-/** Nothing was proposed: no leader in time, a member that stops, a bound that was hit. */
+/** Nothing was proposed: no leader in time, a stopping member, or an exceeded limit. */
 const certain: ReadonlySet<number> = new Set([
   status.FAILED_PRECONDITION,
   status.RESOURCE_EXHAUSTED,
 ]);
-/** Whoever answered, or nobody, could not tell. Anything else speaks of a bug or of damage. */
+/** Statuses that mean that the outcome is unknown. Any other indicates a bug or damage. */
 const honest: ReadonlySet<number> = new Set([
   status.UNAVAILABLE,
   status.DEADLINE_EXCEEDED,
@@ -36,13 +36,13 @@ const honest: ReadonlySet<number> = new Set([
 ]);
 /** The client library's own words for a call that was never sent. */
 const neverSent = /^(No connection established|Name resolution failed)/;
-/** And for a stream that broke, which it may call an internal or unknown error. */
+/** Its messages for a broken stream, which it may report as an internal or unknown error. */
 const brokenStream =
   /^(Received RST_STREAM|Write error|Failed to start HTTP\/2 stream|No status information)/;
 
 /**
- * Judges a failure of a call on one name; a get that finds nothing was answered. What is not a
- * status of gRPC is thrown again.
+ * Classifies a failed call for one name. A get that finds nothing counts as a response. Rethrows
+ * errors that are not a gRPC status.
  */
 export function outcomeOfError(thrown: unknown, isGet: boolean): Outcome {
   if (!isServiceError(thrown)) throw thrown;

@@ -1,8 +1,8 @@
 /**
- * Where members live: each place is a network namespace with an address of its own, joined by one
- * bridge, and a tmpfs of a limited size. Knows no members. Whatever is made here has the name of
- * this run in it and is removed by that name; what a run left that ended without its closing is
- * removed by the next one.
+ * The places where members run: each is a network namespace with its own address, joined by one
+ * bridge, and a tmpfs of limited size. This module does not manage members. Every resource has the
+ * run's name in its own name, and is removed by that name. The next run removes the leftovers of a
+ * run that did not clean up.
  */
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statfsSync } from "node:fs";
 import { join } from "node:path";
@@ -25,7 +25,6 @@ export interface Place {
   readonly disk: string;
 }
 
-/** See the file comment. */
 export class Places {
   /** Places of members. */
   readonly all: readonly Place[];
@@ -34,7 +33,7 @@ export class Places {
   readonly #name: string;
   readonly #switch: string;
   readonly #faults = new Map<Place, Set<NetworkFault>>();
-  /** Until when a disk was full, by the monotonic clock. */
+  /** The last time at which each disk was full, on the monotonic clock. */
   readonly #fullUntilMs = new Map<Place, number>();
   readonly #hasNetem: boolean;
 
@@ -49,8 +48,7 @@ export class Places {
 
   /**
    * Creates places for members and data nodes, with disks of `diskBytes` below `directory`.
-   *
-   * @throws Error when a tool is missing or refuses, after removing what was made.
+   * @throws Error if a tool is missing or fails, after removing everything that was created.
    */
   static create(options: {
     readonly count: number;
@@ -88,7 +86,7 @@ export class Places {
     return [...this.all, ...this.ofNodes];
   }
 
-  /** How delays are made on this machine, for people. */
+  /** Readable description of the delay mechanism on this machine. */
   get delayKind(): string {
     return this.#hasNetem ? "netem" : "tbf (this kernel has no netem)";
   }
@@ -108,7 +106,7 @@ export class Places {
     this.#applyFaults(place);
   }
 
-  /** How many packets the faults at a place have kept from arriving since they last changed. */
+  /** Number of packets that the faults at a place have dropped since they last changed. */
   droppedCount(place: Place): number {
     return droppedCount(run(["ip", "netns", "exec", place.namespace, ...listRules]));
   }
@@ -122,12 +120,12 @@ export class Places {
     run(qdisc(place.namespace, "del"));
   }
 
-  /** Leaves not one byte free on the place's disk; whether that is so. */
+  /** Fills the place's disk completely. Returns true on success. */
   fillDisk(place: Place): boolean {
     this.#fullUntilMs.set(place, Number.POSITIVE_INFINITY);
     const { bavail, bsize } = statfsSync(place.disk);
     const bytes = String(bavail * bsize);
-    // What the member writes meanwhile may take the last room away; then all of it is taken.
+    // This fails if the member has used some space meanwhile; dd then fills the rest.
     tries(["fallocate", "-l", bytes, join(place.disk, ballastName)]);
     tries(["dd", "if=/dev/zero", `of=${join(place.disk, "rest")}`, "bs=4096"]);
     return statfsSync(place.disk).bavail === 0;
@@ -138,7 +136,7 @@ export class Places {
     this.#fullUntilMs.set(place, performance.now());
   }
 
-  /** Whether the disk has been full at any time since `sinceMs` of the monotonic clock. */
+  /** True if the disk has been full at any time since `sinceMs` of the monotonic clock. */
   wasFull(place: Place, sinceMs: number): boolean {
     return (this.#fullUntilMs.get(place) ?? 0) > sinceMs;
   }
@@ -148,7 +146,7 @@ export class Places {
     for (const name of [...this.#every.map((place) => place.namespace), this.#switch]) {
       if (existsSync(join("/run/netns", name))) tries(["ip", "netns", "del", name]);
     }
-    // The host's end goes with the other one; this is for a run that broke between the two.
+    // Normally deleted with its peer link. This covers a run that failed between the two steps.
     tries(["ip", "link", "del", this.#name]);
     unmountAll(this.#name);
     for (const { disk } of this.#every) rmSync(disk, { recursive: true, force: true });
@@ -197,7 +195,7 @@ function qdisc(namespace: string, verb: "replace" | "del"): string[] {
   return ["tc", "-n", namespace, "qdisc", verb, "dev", "eth0", "root"];
 }
 
-/** The first three numbers of a network that nothing on this machine has a route to. */
+/** The first three octets of a network to which this machine has no route. */
 function freeSubnet(): string {
   for (let i = 0; i <= addressOctetMax; i += 1) {
     const subnet = `10.231.${String((process.pid + i) % (addressOctetMax + 1))}`;
@@ -206,7 +204,7 @@ function freeSubnet(): string {
   throw new Error("no network 10.231.x.0/24 is free on this machine");
 }
 
-/** Ends and removes what runs left whose process is gone. */
+/** Stops and removes the leftovers of runs whose process is gone. */
 function removeLeftovers(): void {
   const names = existsSync("/run/netns") ? readdirSync("/run/netns") : [];
   for (const name of names) {

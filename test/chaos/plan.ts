@@ -1,7 +1,7 @@
 /**
- * What goes wrong when, under a seed: faults of every kind in several lanes that overlap. The plan
- * names kinds, times and numbers to choose targets by; what a target is at that moment (who leads,
- * who runs) is seen when the fault comes. Pure.
+ * Builds a schedule of faults from a seed: all kinds, in several overlapping lanes. The plan has
+ * kinds, times and numbers for choosing targets. The actual target, such as the leader, is resolved
+ * when the fault starts. Pure.
  */
 import { assert, assertDefined } from "../../src/base/assert.js";
 import { createRandom, type Random } from "../../src/base/random.js";
@@ -36,9 +36,9 @@ export type NodeFaultKind = Extract<FaultKind, `node-${string}`>;
 export interface Fault<Kind = FaultKind> {
   readonly kind: Kind;
   readonly startMs: number;
-  /** Until it is undone; transfers, replacements and restarts end by themselves. */
+  /** Time until it is undone. Transfers, replacements and restarts end automatically. */
   readonly durationMs: number;
-  /** Whether it is meant for the leader of the moment. */
+  /** True if it targets the current leader. */
   readonly atLeader: boolean;
   /** Chooses among the members otherwise, and how strong it is. */
   readonly choice: number;
@@ -126,7 +126,7 @@ function drawFaults(options: {
   }
 }
 
-/** Each kind once in a random order, again and again: none is left to chance alone. */
+/** Deals all kinds in repeated random orders, so that every kind occurs. */
 class Deck {
   readonly #kinds: readonly FaultKind[];
   readonly #random: Random;

@@ -1,6 +1,6 @@
 /**
- * What clients did and saw, with times of one monotonic clock, and what can be read off it without
- * a judge: counts, and the longest time without an acknowledged write.
+ * Records the clients' calls and results on one monotonic clock. Also computes counts, and the
+ * longest time without an acknowledged write.
  */
 import type { CatalogueRead, IndexHistory } from "../linearizability/index-history.js";
 import { neverReturned, type Operation } from "../linearizability/model.js";
@@ -15,7 +15,6 @@ export interface Gap {
   readonly lengthMs: number;
 }
 
-/** See the file comment. */
 export class Recorder {
   readonly #startNs = process.hrtime.bigint();
   readonly #operations: Operation<IndexInput, IndexOutput>[] = [];
@@ -25,12 +24,14 @@ export class Recorder {
   readonly #findings = new Set<string>();
   readonly counts = { ok: 0, failed: 0, unknown: 0 };
 
-  /** Nanoseconds since the recorder was made. */
+  /** Nanoseconds since the recorder was created. */
   now(): number {
     return Number(process.hrtime.bigint() - this.#startNs);
   }
 
-  /** Records one call. What surely did not happen, and what taught nothing, is only counted. */
+  /**
+   * Records one call. Calls that certainly had no effect, or gave no information, are only counted.
+   */
   record(
     call: { readonly client: number; readonly calledAt: number; readonly input: IndexInput },
     outcome: Outcome,
@@ -62,12 +63,12 @@ export class Recorder {
     return { operations: this.#operations, catalogueReads: this.#catalogueReads };
   }
 
-  /** How often each status that is no answer was seen. */
+  /** Number of failed calls by status. */
   get statuses(): ReadonlyMap<string, number> {
     return this.#statuses;
   }
 
-  /** What no client may be told, and one was. */
+  /** Responses that a client received but must never receive. */
   get findings(): readonly string[] {
     return [...this.#findings].map((status) => `a client was told ${status}`);
   }

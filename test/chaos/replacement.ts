@@ -1,8 +1,7 @@
 /**
- * One replacement as an operator does it, of a member that runs or has lost its disk: starts a
- * newcomer that waits to join, asks for it to take the old one's place, waits until it has, and
- * clears the place of the old one. Whatever else goes
- * wrong meanwhile, the outcome is read from the cluster's own list, never guessed.
+ * Replaces a running or diskless member as an operator would: starts a new member that waits to
+ * join, requests the replacement, waits until it is complete, and clears the old member's place.
+ * Even under other faults, the outcome is read from the cluster's member list, never guessed.
  */
 import { setTimeout as wait } from "node:timers/promises";
 
@@ -15,7 +14,7 @@ import { listMembers, replaceMember, textOf, type ListedMember } from "./operato
 const lookEveryMs = 300;
 const calmAfterMs = 12_000;
 
-/** Replaces `old`; what was done, or undefined when it could not be and nothing has changed. */
+/** Replaces `old`. Returns a description, or undefined if it failed and nothing changed. */
 export async function replace(old: Member, context: FaultContext): Promise<string | undefined> {
   const { cluster, say, over } = context;
   const place = cluster.sparePlace();
@@ -37,8 +36,8 @@ export async function replace(old: Member, context: FaultContext): Promise<strin
 }
 
 /**
- * Wipes the disk of `old` and starts it under its name. It has forgotten what it promised, so it
- * must end without ever taking part; then a newcomer replaces it, however long that takes.
+ * Wipes the disk of `old` and starts it under its name. It has lost its votes and its log, so it
+ * must exit without participating. A new member then replaces it, however long that takes.
  */
 export async function replaceWiped(
   old: Member,
@@ -62,7 +61,7 @@ export async function replaceWiped(
   return finish(wiped, newcomer, context);
 }
 
-/** Asks until the newcomer is one of the members; why it is not when that does not go on. */
+/** Repeats the request until the new member is listed. Returns the reason if it gives up. */
 async function askUntilListed(replacement: {
   readonly old: Member;
   readonly newcomer: Member;
@@ -127,14 +126,14 @@ async function ask(cluster: ChaosCluster, memberId: number, newcomer: Member): P
       await replaceMember(place, memberId, newcomer.place);
       return "it was accepted, and did not show";
     } catch (thrown) {
-      // Another member may answer; the next look at the list tells whether this one has acted.
+      // Another member may respond. The next read of the list shows if this call took effect.
       return textOf(thrown);
     }
   }
   return "there is nobody to ask";
 }
 
-/** The members as whoever answers first lists them; undefined when nobody does. */
+/** The member list from the first member that responds; undefined if none responds. */
 async function listed(cluster: ChaosCluster): Promise<readonly ListedMember[] | undefined> {
   for (const member of cluster.members) {
     if (!member.process.isRunning) continue;
@@ -144,7 +143,7 @@ async function listed(cluster: ChaosCluster): Promise<readonly ListedMember[] | 
   return undefined;
 }
 
-/** The members; other faults hold off until somebody lists them. */
+/** Returns the members. Other faults pause until a member has listed them. */
 async function listedForSure({ cluster, calm }: FaultContext): Promise<readonly ListedMember[]> {
   calm.wanted = true;
   try {
@@ -154,7 +153,7 @@ async function listedForSure({ cluster, calm }: FaultContext): Promise<readonly 
   }
 }
 
-/** A call whose answer was lost has had its budget and can change nothing any more. */
+/** Waits until a call with a lost response has timed out and can have no more effect. */
 async function settleUnanswered(): Promise<void> {
   await wait(adminTimeoutMs);
 }

@@ -1,7 +1,7 @@
 /**
- * Network faults of one place as firewall rules: what it does not hear, what it may not say, what
- * gets lost on the way in. The whole set is rendered at each change, so that faults come and go in
- * any order. Pure.
+ * Network faults of one place as firewall rules: blocked incoming packets, blocked outgoing
+ * packets, and random loss of incoming packets. The whole set is rendered at each change, so faults
+ * can start and end in any order. Pure.
  */
 
 /** One fault that is in force at a place. */
@@ -36,7 +36,7 @@ export function firewall(faults: Iterable<NetworkFault>): string {
     }
   }
   return [
-    // Added first, because what is not there cannot be deleted.
+    // Added first, because deleting a missing table fails.
     `add table ${table}`,
     `delete table ${table}`,
     `table ${table} {`,
@@ -47,10 +47,10 @@ export function firewall(faults: Iterable<NetworkFault>): string {
   ].join("\n");
 }
 
-/** How to list the rules that are in force, with what each has dropped. */
+/** Command that lists the active rules, with the packets that each has dropped. */
 export const listRules: readonly string[] = ["nft", "list", "table", ...table.split(" ")];
 
-/** How many packets all rules have dropped since they were put in force, by their list. */
+/** Total packets dropped since the rules were activated, parsed from their list. */
 export function droppedCount(listed: string): number {
   const counts = [...listed.matchAll(/counter packets (\d+)/g)].map(([, count]) => Number(count));
   return counts.reduce((sum, count) => sum + count, 0);
@@ -65,7 +65,7 @@ function chain(hook: "input" | "output", rules: readonly string[]): string[] {
   ];
 }
 
-/** How `tc` delays what leaves a place: by time where the kernel can, else by a narrow link. */
+/** Arguments for `tc` to delay outgoing packets: by time if supported, else by a rate limit. */
 export function delayArguments(milliseconds: number, hasNetem: boolean): readonly string[] {
   if (hasNetem) {
     return ["netem", "delay", `${String(milliseconds)}ms`, `${String(milliseconds / 2)}ms`];

@@ -1,8 +1,7 @@
 /**
- * The clients of a chaos run: closed loops that create, update, delete and get a few names they
- * fight over, each write with a mark of its own, through whichever member they are connected to;
- * one that creates names which nobody deletes; and a reader of many names at once. They record what
- * they did and saw and judge nothing.
+ * The clients of a chaos run. Closed loops create, update, delete and get a few contended names
+ * through any member, each write with a unique mark. One client creates names that are never
+ * deleted, and one reads many names at once. They only record their calls and results.
  */
 import { setTimeout as wait } from "node:timers/promises";
 
@@ -29,20 +28,20 @@ const updatePercent = 65;
 const createPercent = 88;
 const conditionalPercent = 50;
 
-/** What the loops share. */
+/** State shared by the loops. */
 export interface Workload {
-  /** Of the API of each member that may be asked now. */
+  /** API addresses of the members that can be called now. */
   readonly addresses: () => readonly string[];
   readonly recorder: Recorder;
   readonly seed: number;
   readonly stop: AbortSignal;
-  /** Resolves when the next call may be made; absent = at once. */
+  /** Resolves when the next call may start. If omitted, calls start immediately. */
   readonly ready?: () => Promise<void>;
   /** Closed loops; absent = as many as in a chaos run. */
   readonly loopsCount?: number;
 }
 
-/** Runs all clients until `stop`; calls under way then are waited for. */
+/** Runs all clients until `stop`, then waits for calls in flight. */
 export async function runClients(workload: Workload): Promise<void> {
   const names = new Names();
   const { loopsCount = clientsCount } = workload;
@@ -52,7 +51,7 @@ export async function runClients(workload: Workload): Promise<void> {
   await Promise.all([...loops, keepLoop(workload), readManyLoop(workload, names)]);
 }
 
-/** The names that clients fight over, and what was last seen of each. */
+/** The contended names, and the last observed state of each. */
 class Names {
   readonly #active: { readonly name: string; callsCount: number }[] = [];
   readonly #seen = new Map<string, IndexView>();
@@ -66,7 +65,7 @@ class Names {
     return this.#active.map(({ name }) => name);
   }
 
-  /** Picks a name for one more call; one that had enough makes room for a new one. */
+  /** Picks a name for the next call. A name that has reached its limit is replaced. */
   pick(random: Random): string {
     const at = random.below(activeNamesCount);
     const chosen = assertDefined(this.#active[at], "a position among the names");
@@ -161,7 +160,7 @@ class IndexClient {
     return made;
   }
 
-  /** Takes any member from now on, whether it runs or not: clients do not know. */
+  /** Switches to any member, running or not, because real clients cannot know. */
   #moveOn(): void {
     this.#address = anyAddress(this.#workload, this.#random);
   }
@@ -172,7 +171,7 @@ function anyAddress({ addresses }: Pick<Workload, "addresses">, random: Random):
   return assertDefined(known[random.below(known.length)], "a cluster has members");
 }
 
-/** Creates names that nobody deletes: no other call excuses the loss of one. */
+/** Creates names that are never deleted, so no other call can explain their loss. */
 async function keepLoop(workload: Workload): Promise<void> {
   const { addresses, recorder, seed, stop, ready } = workload;
   const random = createRandom(seed);
@@ -186,7 +185,7 @@ async function keepLoop(workload: Workload): Promise<void> {
   }
 }
 
-/** Reads what is fought over, and now and then everything, each time from another member. */
+/** Reads the contended names, and sometimes all names, each time from another member. */
 async function readManyLoop(workload: Workload, names: Names): Promise<void> {
   const { recorder, stop, ready } = workload;
   const random = createRandom(workload.seed);

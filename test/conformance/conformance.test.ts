@@ -1,6 +1,6 @@
 /**
- * The conformance program on small files of our own: what is right passes, and every kind of
- * wrong expectation is found, so that a pass on the public files means something.
+ * Tests the conformance program on our own small files: correct expectations pass and every kind of
+ * wrong one fails, so that a pass on the public files is meaningful.
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -28,7 +28,7 @@ function run(suite: Suite, ...blocks: readonly (readonly string[])[]): FileRepor
 }
 
 describe("the format", () => {
-  it("has comments, arguments, input and what is expected", () => {
+  it("parses comments, arguments, input and expected output", () => {
     const parsed = parseDirectives(
       "# why\n\nverb a=1 b=(2, 3) four c=()\nin put\n----\nout\n\n\nlast\n----\n",
     );
@@ -46,7 +46,7 @@ describe("the format", () => {
     expect(parsed[1]).toMatchObject({ input: [], expected: [] });
   });
 
-  it("may hold blank lines between doubled separators", () => {
+  it("allows blank lines between doubled separators", () => {
     const [directive] = parseDirectives("verb\n----\n----\none\n\ntwo\n----\n----\n");
     expect(directive?.expected).toEqual(["one", "", "two"]);
   });
@@ -55,13 +55,13 @@ describe("the format", () => {
     ["verb\nno separator\n\nnext\n----\nok\n", "line 1"],
     ["a\n----\nok\n\nverb x=(1\n----\nok\n", "not an argument"],
     ["verb\n----\n----\none\n", "no end"],
-  ])("is not %j", (wrong, message) => {
+  ])("rejects %j", (wrong, message) => {
     expect(() => {
       parseDirectives(wrong);
     }).toThrow(message);
   });
 
-  it("gives no values to an argument that is not there", () => {
+  it("returns no values for a missing argument", () => {
     const [directive] = parseDirectives("verb a=1\n----\n");
     expect(directive === undefined ? [] : valuesOf(directive, "b")).toEqual([]);
   });
@@ -102,7 +102,7 @@ describe("quorum files", () => {
     expect(counts(run(quorumSuite, lines))).toEqual([0, 1]);
   });
 
-  it("with a directive or a value that nobody knows are refused", () => {
+  it("with an unknown directive or value are rejected", () => {
     expect(() => run(quorumSuite, ["count cfg=(1) idx=(1)", "----"])).toThrow(FormatError);
     expect(() => run(quorumSuite, ["committed cfg=(x) idx=(1)", "----"])).toThrow(FormatError);
   });
@@ -110,7 +110,7 @@ describe("quorum files", () => {
 
 describe("membership files", () => {
   const first = ["simple", "v1", "----", "voters=(1)", "1: StateProbe match=0 next=1"];
-  it("are run on one configuration from directive to directive", () => {
+  it("keep one configuration across directives", () => {
     const report = run(
       membershipSuite,
       first,
@@ -149,11 +149,11 @@ describe("membership files", () => {
     ["another position", ["simple", "v1", "----", "voters=(1)", "1: StateProbe match=0 next=2"]],
     ["a refusal", ["simple", "v1", "----", "removed all voters"]],
     ["a success", ["enter-joint", "v1", "----", "voters=(1)"]],
-  ])("that expect %s where it is not so fail", (_, lines) => {
+  ])("that wrongly expect %s fail", (_, lines) => {
     expect(counts(run(membershipSuite, lines))).toEqual([0, 1]);
   });
 
-  it("with a step that nobody knows are refused", () => {
+  it("with an unknown step are rejected", () => {
     expect(() => run(membershipSuite, ["simple", "x1", "----"])).toThrow("not a step");
   });
 });
@@ -217,7 +217,7 @@ const two: readonly (readonly string[])[] = [
 ];
 
 describe("interaction files", () => {
-  it("pass when members do what is written", () => {
+  it("pass if the members behave as the file expects", () => {
     expect(describeReport(run(interactionSuite, ...alone))).toEqual([
       "ok      own.txt: 5 passed, 0 failed",
     ]);
@@ -267,7 +267,7 @@ describe("interaction files", () => {
     expect(counts(run(interactionSuite, ...more))).toEqual([11, 1]);
   });
 
-  it("say which line failed, what was expected and what came", () => {
+  it("report the failed line, with expected and actual output", () => {
     const report = run(
       interactionSuite,
       ["add-nodes 1 voters=(1) index=4", "----"],
@@ -294,7 +294,7 @@ describe("interaction files", () => {
     expect(report.failures.map(({ directive }) => directive.line)).toEqual([9]);
   });
 
-  it("count what depends on a broken directive as failed", () => {
+  it("count the directives that depend on a broken one as failed", () => {
     const broken: Suite = {
       name: "broken",
       leftOut: () => undefined,
@@ -324,7 +324,7 @@ describe("interaction files", () => {
   });
 
   it.each(["explode 1", "add-nodes 1 voters=(1) index=4 colour=red", "campaign 3"])(
-    "with %j, which nobody knows, are refused",
+    "with the invalid directive %j are rejected",
     (line) => {
       expect(() => run(interactionSuite, [line, "----"])).toThrow(FormatError);
     },
@@ -338,7 +338,7 @@ describe("the rules", () => {
     expect(comparable([...logged, ...kept])).toEqual(kept);
   });
 
-  it("take back the sync of a Ready only where a snapshot alone asked for it", () => {
+  it("ignore the sync of a Ready only if a snapshot alone required it", () => {
     const ready = ["  Ready MustSync=true:", "  Snapshot Index:4 Term:1"];
     expect(comparable(["> 1 x", ...ready])[1]).toBe("  Ready MustSync=false:");
     const entries = [...ready, "  Entries:", '  1/5 EntryNormal ""'];
@@ -356,7 +356,7 @@ describe("the rules", () => {
 });
 
 describe("a folder", () => {
-  it("is run file by file; one without files, or with something else in one, is refused", () => {
+  it("is run file by file, and is rejected if it has no files or a file is invalid", () => {
     const folder = mkdtempSync(join(tmpdir(), "conformance-"));
     try {
       expect(() => runFolder(quorumSuite, folder)).toThrow("holds no .txt file");

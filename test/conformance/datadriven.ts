@@ -1,6 +1,7 @@
 /**
  * Reads data-driven test files: a directive with arguments, optional input lines, `----`, and what
- * the directive is expected to print, up to a blank line. It knows no directive by name.
+ * the directive is expected to print, up to a blank line. The parser is independent of directive
+ * names.
  */
 
 /** One argument: a bare word has no values, `key=value` one, `key=(a,b)` as many as listed. */
@@ -60,7 +61,7 @@ export function parseDirectives(text: string): readonly Directive[] {
   return directives;
 }
 
-/** What is expected may contain blank lines when it stands between two pairs of separators. */
+/** Expected output may contain blank lines if it is between two pairs of separators. */
 function endOfExpected(lines: readonly string[], from: number): number {
   if (lines[from] !== separator) {
     const blank = lines.indexOf("", from);
@@ -114,8 +115,7 @@ export function numbersOf(directive: Directive): readonly number[] {
 
 /**
  * Reads a number of a directive.
- *
- * @throws FormatError when it is none.
+ * @throws FormatError if the text is not a number.
  */
 export function numberOf(directive: Directive, text: string | undefined): number {
   if (text !== undefined && /^\d+$/.test(text)) return Number(text);

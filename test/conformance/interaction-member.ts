@@ -19,7 +19,7 @@ import type {
 import { showEntry, showProgress, showReady, showRole } from "./text.js";
 import type { ReadyPicture } from "./text.js";
 
-/** How a member begins. */
+/** Initial state of a member. */
 export interface MemberStart {
   readonly memberId: MemberId;
   readonly snapshot: SnapshotMeta;
@@ -34,7 +34,6 @@ export const heartbeatTicks = 1;
 
 const unlimited = Number.MAX_SAFE_INTEGER;
 
-/** See the file comment. */
 export class InteractionMember {
   readonly id: MemberId;
   readonly node: RaftNode;
@@ -85,12 +84,12 @@ export class InteractionMember {
     return result;
   }
 
-  /** Whether handling a Ready would show anything. */
+  /** True if handling a Ready would produce output. */
   hasReady(): boolean {
     return showReady(this.#picture()).length > 1;
   }
 
-  /** Handles what has accumulated; returns what was shown and what goes to others. */
+  /** Handles the pending Ready. Returns the output lines and the outgoing messages. */
   handleReady(): { readonly lines: readonly string[]; readonly messages: readonly Message[] } {
     const picture = this.#picture();
     const commit = this.node.inspect().commit;

@@ -63,7 +63,7 @@ const verbs: ReadonlyMap<string, Verb> = new Map<string, Verb>([
   ["raft-log", (run, directive) => run.only(directive).showLog()],
   ["raft-state", (run) => run.members.map((member) => member.showRole())],
   ["status", (run, directive) => run.only(directive).showStatus()],
-  // Looked up when the member is made: the timeout is drawn, not set.
+  // Read when the member is created, because the timeout is drawn at random, not set.
   ["set-randomized-election-timeout", () => silent],
   ["log-level", (run, directive) => run.setLogLevel(directive)],
 ]);

@@ -1,7 +1,7 @@
 /**
- * Membership changes: `simple`, `enter-joint` and `leave-joint` directives against the pure
- * changer of the core. Beside the configuration each directive prints what a leader would know of
- * each member, where only the position from which a newcomer is probed can differ.
+ * Membership changes: `simple`, `enter-joint` and `leave-joint` directives against the pure changer
+ * of the core. Each directive prints the configuration and the leader's progress for each member.
+ * Only the position from which a new member is probed can differ.
  */
 import { allMembers, changer, emptyMembership } from "../../src/raft/membership.js";
 import type { MembershipOutcome, MembershipProblem } from "../../src/raft/membership.js";
@@ -22,7 +22,7 @@ const stepKinds = new Map<string, MembershipStep["kind"]>([
   ["u", "update"],
 ]);
 
-/** How the suite words each refusal. */
+/** The suite's text for each rejection. */
 const problemTexts: Readonly<Record<MembershipProblem, string>> = {
   alreadyJoint: "config is already joint",
   notJoint: "can't leave a non-joint config",
@@ -88,8 +88,8 @@ function change(directive: Directive, from: Membership): MembershipOutcome {
 }
 
 /**
- * Newcomers are probed from the last position; who stays keeps what is known of it. These files
- * begin with no members, so there is no leader whose own following could be asked.
+ * New members are probed from the last position. Existing members keep their progress. These files
+ * start without members, so there is no leader whose progress tracking could be used.
  */
 function follow(
   progress: Map<MemberId, Progress>,

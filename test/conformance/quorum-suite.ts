@@ -1,8 +1,7 @@
 /**
- * Quorum arithmetic: `committed` and `vote` directives against the pure functions of the core.
- * Each answer is also asked for in other ways that must not change it, and each way that does
- * adds a line that nobody expects. Bars are drawings and are not compared; the figures beside
- * them are.
+ * Quorum arithmetic: `committed` and `vote` directives against the pure functions of the core. Each
+ * result is also computed in other ways that must agree. Each disagreement adds an unexpected line.
+ * Bars are drawings and are not compared; the figures beside them are.
  */
 import { committedIndex, voteResult } from "../../src/raft/quorum.js";
 import type { AckedOf, VoteOf } from "../../src/raft/quorum.js";
@@ -95,7 +94,7 @@ function answerCommitted(
   const { voters, outgoing } = question;
   const result = committedIndex(voters, outgoing ?? [], (member) => acks.get(member));
   const lines = figures(question.members, acks);
-  // The note of an empty set has no line of its own.
+  // The note for an empty set is not on a separate line.
   if (lines.length === 0) return [`<empty majority quorum>${showIndex(result)}`];
   for (const [way, other] of otherWays(question, acks, result)) {
     if (other !== result) lines.push(`${showIndex(other)} <-- via ${way}`);
@@ -103,7 +102,7 @@ function answerCommitted(
   return [...lines, showIndex(result)];
 }
 
-/** The table beside the bars: who has reported what, by member. */
+/** The table beside the bars: the position that each member has reported. */
 function figures(members: readonly MemberId[], acks: ReadonlyMap<MemberId, number>): string[] {
   if (members.length === 0) return [];
   const ascending = [...members].sort((a, b) => a - b);
@@ -116,7 +115,7 @@ function figures(members: readonly MemberId[], acks: ReadonlyMap<MemberId, numbe
   ];
 }
 
-/** The same question asked so that the answer must be the same. */
+/** Equivalent computations that must give the same result. */
 function* otherWays(
   { voters, outgoing }: Question,
   acks: ReadonlyMap<MemberId, number>,
@@ -153,7 +152,7 @@ function showIndex(logIndex: number): string {
   return logIndex === Number.POSITIVE_INFINITY ? "∞" : String(logIndex);
 }
 
-/** Keeps of a bar chart's line who reported what; other lines stay as they are. */
+/** Removes the drawing from a bar chart's line. Other lines are unchanged. */
 function withoutDrawing(line: string): string {
   const row = /^(\?)?[x>]*\s+(\d+)\s+(\(id=\d+\))$/.exec(line);
   if (row === null) return line.trim();

@@ -1,8 +1,7 @@
 /**
- * Where our core and the public transcripts differ on purpose, each difference under a name with
- * its reason, and the code that evens it out as far as that is done in text. A rule may change
- * when something is said within one directive, or leave out what is only a log line; it never
- * changes what is said.
+ * Intentional differences between our core and the public transcripts. Each has a name, a reason,
+ * and the code that normalizes the text where possible. A rule may reorder the output within one
+ * directive, or omit log lines. It never changes the content.
  */
 import type { Directive } from "./datadriven.js";
 import { valuesOf } from "./datadriven.js";
@@ -135,7 +134,7 @@ function hasArgument(directives: readonly Directive[], key: string, value: strin
   return directives.some((directive) => valuesOf(directive, key)[0] === value);
 }
 
-/** What is compared of a directive's text. */
+/** The part of a directive's text that is compared. */
 export function comparable(lines: readonly string[]): readonly string[] {
   return textRules.reduce((kept, rule) => rule.apply(kept), lines);
 }
@@ -168,7 +167,7 @@ function withoutSyncOfSnapshots(lines: readonly string[]): readonly string[] {
   });
 }
 
-/** Where the next member's part begins, for a Ready that is indented below such a heading. */
+/** True if the line starts the next member's part, for a Ready indented below such a heading. */
 function isHeading(line: string, indent: string): boolean {
   return indent !== "" && !line.startsWith(indent);
 }

@@ -1,6 +1,6 @@
 /**
- * What every suite has in common: files of directives in a folder, each directive run and judged,
- * and the lines of the report. What a directive does is each suite's own.
+ * Code shared by all suites: reads the directive files in a folder, runs and checks each directive,
+ * and writes the report. Each suite implements its own directives.
  */
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -13,16 +13,16 @@ export interface Mismatch {
   readonly got: readonly string[];
 }
 
-/** Runs the directives of one file, in order, on a state of its own. */
+/** Runs the directives of one file in order, on a separate state. */
 export type RunDirective = (directive: Directive) => Mismatch | undefined;
 
 /** One suite of public test data. */
 export interface Suite {
-  /** As it is named on the command line. */
+  /** The name on the command line. */
   readonly name: string;
   /** Which feature of a file is left out of the product on purpose, and why. */
   readonly leftOut: (directives: readonly Directive[]) => string | undefined;
-  /** Begins a file; it is given all directives, because some settings are looked up ahead. */
+  /** Starts a file. It receives all directives, because some settings are read ahead. */
   readonly begin: (directives: readonly Directive[]) => RunDirective;
 }
 
@@ -32,7 +32,7 @@ export interface Failure {
   readonly mismatch: Mismatch;
 }
 
-/** What became of one file. */
+/** The result of one file. */
 export interface FileReport {
   readonly file: string;
   readonly passedCount: number;
@@ -64,7 +64,7 @@ function filesOf(folder: string): readonly string[] {
   return files.map(({ name }) => name).sort();
 }
 
-/** Runs one file; what throws in the middle fails the directive and all that depend on it. */
+/** Runs one file. An exception fails the directive and all that depend on it. */
 export function runFile(suite: Suite, file: string, text: string): FileReport {
   const directives = parseDirectives(text);
   if (directives.length === 0) throw new FormatError("there is no directive in it");
@@ -88,7 +88,7 @@ export function runFile(suite: Suite, file: string, text: string): FileReport {
   return { file, passedCount: directives.length - failures.length, failures, leftOut: undefined };
 }
 
-/** The lines that tell of one file. */
+/** The report lines for one file. */
 export function describeReport({ file, passedCount, failures, leftOut }: FileReport): string[] {
   if (leftOut !== undefined) return [`skipped ${file}: ${leftOut}`];
   const verdict = failures.length === 0 ? "ok     " : "FAILED ";

@@ -1,6 +1,6 @@
 /**
- * The text form in which the public suites write messages, entries, states and progress. Only
- * what a member says is put into words here; what of it is compared is decided in rules.ts.
+ * The text form in which the public suites write messages, entries, states and progress. This
+ * module only formats a member's output. rules.ts decides which parts are compared.
  */
 import { decodeMembershipChange, isJoint } from "../../src/raft/membership.js";
 import type {
@@ -16,7 +16,7 @@ import type {
   SnapshotMeta,
 } from "../../src/raft/types.js";
 
-/** What one handling of a Ready is shown as. */
+/** The displayed form of one handled Ready. */
 export interface ReadyPicture {
   readonly mustSync: boolean;
   readonly softState: { readonly leader: MemberId; readonly role: Role } | undefined;

@@ -1,4 +1,4 @@
-/** What certificates of each kind may do, at each listener that people and programs call. */
+/** Permissions of each kind of certificate, on each listener for clients. */
 import { get } from "node:https";
 
 import { ChannelCredentials, status } from "@grpc/grpc-js";
@@ -26,7 +26,7 @@ afterEach(async () => {
 
 type Client = InstanceType<typeof wire.MasterService>;
 
-/** A gRPC server that takes nothing but TLS, and clients of it. */
+/** A gRPC server that accepts only TLS, and its clients. */
 async function startGrpc(
   clock = systemClock,
 ): Promise<{ readonly tls: DaemonTls; readonly clientOf: (holder?: Holder) => Client }> {
@@ -66,7 +66,7 @@ function codeOf(client: Client, method: Method, request: object = {}): Promise<n
 }
 
 describe("over gRPC", () => {
-  it("a caller may do what its certificate says", async () => {
+  it("a caller has the permissions of its certificate", async () => {
     const { clientOf } = await startGrpc();
     const index = { index_name: "missing" };
     const rows = [undefined, "reader", "node", "client", "m2"] as const;
@@ -90,7 +90,7 @@ describe("over gRPC", () => {
     ]);
   });
 
-  it("a data node speaks for itself alone", async () => {
+  it("a data node can act only under its own identity", async () => {
     const client = (await startGrpc()).clientOf("node");
     expect(await codeOf(client, "UnregisterNode", { node_id: "node" })).toBe(status.OK);
     expect(await codeOf(client, "UnregisterNode", { node_id: "node-2" })).toBe(
@@ -119,7 +119,7 @@ describe("over gRPC", () => {
   });
 });
 
-it("over HTTP a caller may do what its certificate says", async () => {
+it("over HTTP a caller has the permissions of its certificate", async () => {
   const tls = await certificates.daemon("required", { clock: systemClock, log: new FakeLog() });
   const { deps } = new GrpcHarness();
   const security = tls.of("http");

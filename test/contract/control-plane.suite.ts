@@ -1,7 +1,6 @@
 /**
- * What every implementation of the control plane's port must keep, whatever it stores the state
- * in. A fixture brings one or more members and says how time passes; nothing here knows more than
- * the port.
+ * The contract of every control plane implementation, regardless of its storage. A fixture provides
+ * one or more members and controls time. The suite uses only the port.
  */
 import { afterEach, describe, expect, it } from "vitest";
 
@@ -31,7 +30,7 @@ export interface ControlPlaneFixture {
 
 const caller = { origin: "test", budgetMs: 8000 } as const;
 
-/** A watcher that writes down what it gets. */
+/** A watcher that records its events. */
 export class RecordingSink implements WatchSink {
   readonly got: string[] = [];
   readonly versions: number[] = [];
@@ -59,7 +58,7 @@ export async function codeOf(call: Promise<unknown>): Promise<ErrorCode | "none"
   );
 }
 
-/** Runs the suite; `open` starts a cluster of that size and waits for nothing. */
+/** Runs the suite. `open` starts a cluster of that size and returns without waiting. */
 export function controlPlaneContract(
   name: string,
   open: (size: number) => Promise<ControlPlaneFixture>,
@@ -88,14 +87,14 @@ export function controlPlaneContract(
 }
 
 function describeCalls(start: () => Promise<ControlPlaneFixture>): void {
-  it("a call made before there is a leader waits for one", async () => {
+  it("a call waits if there is no leader yet", async () => {
     const fixture = await start();
     const calls = fixture.planes.map((plane, at) => plane.propose(create(`early-${at}`), caller));
     const results = await fixture.settle(Promise.all(calls));
     expect(results.every(({ result }) => result.ok)).toBe(true);
   });
 
-  it("a proposal is applied on the member that was asked, with its version", async () => {
+  it("a proposal is applied on the member that received it, with its version", async () => {
     const fixture = await start();
     for (const [at, plane] of fixture.planes.entries()) {
       const proposed = await fixture.settle(plane.propose(create(`own-${at}`), caller));
@@ -104,7 +103,7 @@ function describeCalls(start: () => Promise<ControlPlaneFixture>): void {
     }
   });
 
-  it("a rejection is a value and moves no version", async () => {
+  it("a rejection is returned as a value and does not change the version", async () => {
     const fixture = await start();
     const plane = planeOf(fixture, 0);
     const first = await fixture.settle(plane.propose(create("twice"), caller));
@@ -129,7 +128,7 @@ function describeCalls(start: () => Promise<ControlPlaneFixture>): void {
     }
   });
 
-  it("many writes at once: each exactly one version, none lost", async () => {
+  it("each of many concurrent writes gets exactly one version, and none is lost", async () => {
     const fixture = await start();
     const calls = Array.from({ length: 60 }, (_, n) =>
       planeOf(fixture, n % fixture.planes.length).propose(create(`many-${String(n)}`), caller),
@@ -142,13 +141,13 @@ function describeCalls(start: () => Promise<ControlPlaneFixture>): void {
     expect(view.state.indices.size).toBe(60);
   });
 
-  it("a local read is marked stale and costs no wait", async () => {
+  it("a local read is marked stale and does not wait", async () => {
     const fixture = await start();
     const view = await planeOf(fixture, 0).read("local", { budgetMs: 0 });
     expect(view.stale).toBe(true);
   });
 
-  it("a caller that has gone ends its wait", async () => {
+  it("a cancelled call stops waiting", async () => {
     const fixture = await start();
     const gone = AbortSignal.abort();
     const plane = planeOf(fixture, 0);
@@ -159,7 +158,7 @@ function describeCalls(start: () => Promise<ControlPlaneFixture>): void {
     expect(await codeOf(plane.read("linearizable", options))).toBe("no_leader");
   });
 
-  it("a stopped member refuses calls as stopping, and ends those that wait", async () => {
+  it("a stopped member rejects new calls as stopping, and ends waiting calls", async () => {
     const fixture = await start();
     const plane = planeOf(fixture, 0);
     const waiting = codeOf(plane.propose(create("w"), { origin: "test", budgetMs: undefined }));
@@ -195,7 +194,7 @@ function describeWatches(start: () => Promise<ControlPlaneFixture>): void {
     }
   });
 
-  it("resumes after the version it names; 0 begins with a snapshot; ahead waits", async () => {
+  it("a watch resumes after its version, starts with a snapshot at 0, or waits if ahead", async () => {
     const fixture = await start();
     const plane = planeOf(fixture, 0);
     const first = await write(fixture, 0, "a");
@@ -213,7 +212,7 @@ function describeWatches(start: () => Promise<ControlPlaneFixture>): void {
     expect(third).toBeLessThan(fourth);
   });
 
-  it("a closed watch gets nothing more, and a stop ends the open ones once", async () => {
+  it("a closed watch gets no more events, and a stop ends each open watch once", async () => {
     const fixture = await start();
     const plane = planeOf(fixture, 0);
     await write(fixture, 0, "a");
@@ -239,7 +238,7 @@ function describeWatches(start: () => Promise<ControlPlaneFixture>): void {
 }
 
 function describeLeadership(start: () => Promise<ControlPlaneFixture>): void {
-  it("one leader, named alike by all, and listeners are told", async () => {
+  it("all members name the same leader, and listeners are notified", async () => {
     const fixture = await start();
     const told: LeaderView[][] = fixture.planes.map((plane) => {
       const seen: LeaderView[] = [];
@@ -263,7 +262,7 @@ function describeLeadership(start: () => Promise<ControlPlaneFixture>): void {
     }
   });
 
-  it("a closed listener is told nothing", async () => {
+  it("a closed listener is not notified", async () => {
     const fixture = await start();
     const seen: LeaderView[] = [];
     planeOf(fixture, 0)
@@ -273,7 +272,7 @@ function describeLeadership(start: () => Promise<ControlPlaneFixture>): void {
     expect(seen).toEqual([]);
   });
 
-  it("a proposal for an epoch goes to its leader alone", async () => {
+  it("a proposal for an epoch goes only to the leader of that epoch", async () => {
     const fixture = await start();
     const leader = await leaderOf(fixture);
     const plane = planeOf(fixture, leader);
@@ -289,7 +288,7 @@ function describeLeadership(start: () => Promise<ControlPlaneFixture>): void {
     }
   });
 
-  it("the leader, and no other member, completes commands before they are in the log", async () => {
+  it("only the leader completes commands before they enter the log", async () => {
     const fixture = await start();
     const leader = await leaderOf(fixture);
     const plane = planeOf(fixture, leader);
@@ -312,7 +311,7 @@ function describeLeadership(start: () => Promise<ControlPlaneFixture>): void {
     expect(await aliasesOf(plane, "b")).toEqual([]);
   });
 
-  it("leadership is confirmed to the leader under its epoch only", async () => {
+  it("leadership is confirmed only to the leader, and only for its epoch", async () => {
     const fixture = await start();
     const leader = await leaderOf(fixture);
     const { epoch } = planeOf(fixture, leader).leader();
@@ -325,7 +324,7 @@ function describeLeadership(start: () => Promise<ControlPlaneFixture>): void {
 }
 
 function describeFailures(start: () => Promise<ControlPlaneFixture>): void {
-  it("a leader cut off: its reads and confirmations fail, the others go on", async () => {
+  it("an isolated leader fails reads and confirmations, and the others continue", async () => {
     const fixture = await start();
     const old = await leaderOf(fixture);
     await write(fixture, old, "before");
@@ -346,13 +345,13 @@ function describeFailures(start: () => Promise<ControlPlaneFixture>): void {
     expect(view.state.indices.get("after")).toBeDefined();
   });
 
-  it("no majority: a follower's write ends in time, and says what is known of it", async () => {
+  it("without a majority, a follower's write ends in time and reports its known outcome", async () => {
     const fixture = await start();
     const leader = await leaderOf(fixture);
     await write(fixture, leader, "before");
     const cut = fixture.planes.map((_, at) => at).find((at) => at !== leader) ?? 0;
     const plane = planeOf(fixture, cut);
-    // An offer for a position that turns out to be taken is void, and its caller is told so.
+    // An offer for a position that is already taken is discarded, and its caller is notified.
     await fixture.until(
       "it follows",
       () => plane.leader().nodeId !== "" && plane.local().state.indices.has("before"),
@@ -368,7 +367,7 @@ function describeFailures(start: () => Promise<ControlPlaneFixture>): void {
     expect(view.state.indices.get("unoffered")).toBeUndefined();
   });
 
-  it("a write under way while the leader is lost costs time, not an error", async () => {
+  it("a write in flight during the loss of the leader is delayed but succeeds", async () => {
     const fixture = await start();
     const old = await leaderOf(fixture);
     await write(fixture, old, "before");

@@ -26,7 +26,7 @@ async function fixtureOf(
 }
 
 controlPlaneContract("kubernetes", (size) => fixtureOf(new ModelWorld(), { size }));
-// So few places that each test meets a full log, snapshots and members that were lapped.
+// With so few places, each test causes a full log, snapshots and lapped members.
 controlPlaneContract("kubernetes, 8 places", (size) =>
   fixtureOf(new ModelWorld(), { size, ringSize: 8 }),
 );
@@ -39,7 +39,7 @@ if (noApiServer === undefined) {
   controlPlaneContract("kubernetes, real API server", (size) =>
     fixtureOf(new RealWorld(server), { size }),
   );
-  it("ends the API server", async () => {
+  it("stops the API server", async () => {
     await server.close();
   });
 } else {

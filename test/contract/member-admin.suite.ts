@@ -1,6 +1,6 @@
 /**
- * What every implementation of the members' administration must keep, whichever member is asked. A
- * fixture brings a cluster of three, and newcomers; nothing here knows more than the capability.
+ * The contract of every implementation of member administration, on any member. A fixture provides
+ * a cluster of three, and new members. The suite uses only the capability.
  */
 import { afterEach, describe, expect, it } from "vitest";
 
@@ -48,7 +48,7 @@ export function memberAdminContract(name: string, open: () => Promise<MemberAdmi
 }
 
 function describeLooks(start: () => Promise<MemberAdminFixture>): void {
-  it("shows the same members under one leader, whoever is asked", async () => {
+  it("every member shows the same members and the same leader", async () => {
     const cluster = await start();
     const views = await Promise.all(cluster.admins.map((_, at) => look(cluster, at)));
     for (const view of views) {
@@ -66,7 +66,7 @@ function describeLooks(start: () => Promise<MemberAdminFixture>): void {
     }
   });
 
-  it("without a leader says so, and each member still tells what it knows", async () => {
+  it("each member reports a missing leader, and still returns its local view", async () => {
     const cluster = await start();
     const { members } = await look(cluster, 0);
     const leader = members.find(({ isLeader }) => isLeader)?.nodeId;
@@ -84,7 +84,7 @@ function describeLooks(start: () => Promise<MemberAdminFixture>): void {
 }
 
 function describeChanges(start: () => Promise<MemberAdminFixture>): void {
-  it("takes in a learner, and lets it go for good", async () => {
+  it("adds a learner, and removes it permanently", async () => {
     const cluster = await start();
     const peerAddress = await cluster.newcomer();
     const added = await change(cluster, 1, { kind: "add", peerAddress, suffrage: "learner" });
@@ -101,7 +101,7 @@ function describeChanges(start: () => Promise<MemberAdminFixture>): void {
     expect(await cluster.settle(codeOf(promoting))).toBe("node_not_found");
   });
 
-  it("puts a newcomer in a member's place", async () => {
+  it("replaces a member with a new one", async () => {
     const cluster = await start();
     const follower = (await look(cluster, 0)).members.find((one) => !one.isLeader)?.memberId ?? 0;
     const peerAddress = await cluster.newcomer();
@@ -111,7 +111,7 @@ function describeChanges(start: () => Promise<MemberAdminFixture>): void {
     expect(memberIn(after, follower)?.suffrage).toBe("voter");
   });
 
-  it("moves leadership to the member that was named, or to another one", async () => {
+  it("transfers leadership to the named member, or to any other", async () => {
     const cluster = await start();
     const follower = (await look(cluster, 0)).members.find((one) => !one.isLeader)?.memberId ?? 0;
     for (const at of [0, 1]) {
@@ -126,7 +126,7 @@ function describeChanges(start: () => Promise<MemberAdminFixture>): void {
 }
 
 function describeRefusals(start: () => Promise<MemberAdminFixture>): void {
-  it("does not know members that there are not", async () => {
+  it("rejects unknown members", async () => {
     const cluster = await start();
     const peerAddress = await cluster.newcomer();
     const operations: MemberOperation[] = [
@@ -145,7 +145,7 @@ function describeRefusals(start: () => Promise<MemberAdminFixture>): void {
     expect(await cluster.settle(codeOf(adding))).toBe("invalid_argument");
   });
 
-  it("leaves no voters that could not decide", async () => {
+  it("rejects changes that would leave the voters without a quorum", async () => {
     const cluster = await start();
     await cluster.stop(2);
     const { members } = await look(cluster, 0);

@@ -1,4 +1,7 @@
-/** Callers who show a token: with each call, on every listener, until it ends or is revoked. */
+/**
+ * Callers with a token, which is checked for each call on every listener until it expires or is
+ * revoked.
+ */
 import { Metadata, status } from "@grpc/grpc-js";
 import { afterEach, describe, expect, it } from "vitest";
 
@@ -18,7 +21,7 @@ afterEach(async () => {
   for (const end of ends.splice(0).reverse()) await end();
 });
 
-/** A server at which plain text alone may do nothing. */
+/** A server that grants no role to plain-text callers without a token. */
 async function started(): Promise<GrpcHarness> {
   const harness: GrpcHarness = new GrpcHarness({
     admission: new Admission({
@@ -33,7 +36,7 @@ async function started(): Promise<GrpcHarness> {
   return harness;
 }
 
-/** Makes a token, and gives the header that shows it. */
+/** Creates a token, and returns the header that carries it. */
 function tokenFor({ controlPlane }: GrpcHarness, name: string, more: Partial<TokenSet>): string {
   const secret = newSecret();
   controlPlane.accept({ ...tokenSet(name, "0", more), hash: hashOfSecret(secret) });
@@ -47,7 +50,7 @@ function shown(authorization: string): { readonly metadata: Metadata } {
 }
 
 describe("over gRPC", () => {
-  it("a token gives its role, and a wrong one nothing", async () => {
+  it("a valid token grants its role, and an invalid one grants nothing", async () => {
     const harness = await started();
     const reader = tokenFor(harness, "grafana", {});
     const old = tokenFor(harness, "old", { expiresAtMs: 1_700_000_100_000 });
@@ -93,7 +96,7 @@ describe("over gRPC", () => {
   });
 });
 
-it("over HTTP a token gives its role", async () => {
+it("over HTTP a token grants its role", async () => {
   const harness = await started();
   const server = createHttpServer({ host: "127.0.0.1", port: 0 }, harness.deps);
   const port = await server.bind();

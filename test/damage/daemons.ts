@@ -1,6 +1,6 @@
 /**
- * The same with real daemons: three processes on loopback, their data directories copied back
- * before each flip, judged by what clients of every member see and by how a process ends.
+ * Damage trials with three real daemons on loopback. Their data directories are restored before
+ * each flip. The verdict depends on what clients of each member see and on how a process exits.
  */
 import { cpSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -32,7 +32,7 @@ const settings = [
   "",
 ];
 
-/** A cluster of daemons that is stopped, with a copy of what it left. */
+/** A stopped cluster of daemons, with a copy of its data. */
 export class DaemonTrials {
   readonly #cluster: ProcessCluster;
   readonly #clients: readonly MasterClient[];
@@ -139,7 +139,7 @@ export class DaemonTrials {
     return judgeRunning(said, flip) ?? judgeUnnoticed(dataDir, flip);
   }
 
-  /** How the process ended, or undefined once it answers a linearizable read. */
+  /** Returns the exit of the process, or undefined once it serves a linearizable read. */
   #servesOrEnds(at: number): Promise<Exit | undefined> {
     const master = this.#cluster.master(at);
     const serves = async (): Promise<undefined> => {

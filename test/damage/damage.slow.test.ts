@@ -1,4 +1,4 @@
-/** A short run of `npm run damage`: a flipped bit is healed, made up for, or refused with words. */
+/** A short run of `npm run damage`: a flipped bit is healed, rebuilt, or clearly reported. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -37,7 +37,7 @@ it(
   },
 );
 
-it("a log that is damaged is not made up for by a state store that is made anew", () => {
+it("a rebuilt state store does not count as the repair of a damaged log", () => {
   const event = "state-rebuild";
   const said = [{ event, reason: "state store: it is not known how the last run ended" }];
   expect(judgeRunning(said, logFlip)).toBeUndefined();
@@ -45,7 +45,7 @@ it("a log that is damaged is not made up for by a state store that is made anew"
   expect(judgeRunning([{ event: "reborn" }], logFlip)).toEqual({ outcome: "healed" });
 });
 
-it("a refusal has to name the very file and a way out", () => {
+it("a refusal must name the damaged file and a remedy", () => {
   const flip: Flip = { ...aFlip, kind: "small file", file: "formation" };
   const outcomeOf = (text: string): string => judgeExit(79, text, flip).outcome;
   expect(outcomeOf("file /data/formation is damaged: restore it from a copy")).toBe("refused");
@@ -57,7 +57,7 @@ it.each([
   ["log", "wal"],
   ["snapshot", "snapshots"],
   ["state store", "state/gen-2"],
-] as const)("what nobody noticed in the newest file of a %s is a failure", async (kind, folder) => {
+] as const)("undetected damage in the newest file of a %s is a failure", async (kind, folder) => {
   const dataDir = join(base.folder, "m1");
   const names = readdirSync(join(dataDir, folder)).filter((name) => /\.(wal|snap|log)$/.test(name));
   const file = join(folder, names.sort().at(-1) ?? "");

@@ -1,6 +1,6 @@
 /**
- * Where a bit can be flipped in a data directory: in bytes that were written, of files whose
- * content matters. The process lock holds no data, and the zeros behind a log's end none either.
+ * Finds bits to flip in a data directory: in the written bytes of files whose content matters. The
+ * process lock and the zeros after the end of a log hold no data.
  */
 import { readFileSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
@@ -20,18 +20,18 @@ export interface Flip {
   readonly offset: number;
   readonly mask: number;
   /**
-   * Whether the machine had restarted meanwhile, so that the state store vouches for nothing: then
-   * damage at the very end of the log may be a write that was never acknowledged.
+   * True if the machine has restarted, so the state store proves nothing. Damage at the very end of
+   * the log may then be a write that was never acknowledged.
    */
   readonly afterPowerCut: boolean;
 }
 
 /** Small files are few bytes and fail alike: one flip in this many is theirs. */
 const smallFileShare = 12;
-/** So few bytes are in the last batch that chance alone would hardly ever meet them. */
+/** The last batch has so few bytes that a uniform choice would rarely hit them. */
 const lastBytes = 400;
 
-/** Chooses a kind, a file of it, a written byte, and what becomes of it. */
+/** Chooses a kind of file, a file, a written byte, and the change to it. */
 export function chooseFlip(dataDir: string, random: Random): Flip {
   const isSmall = random.below(smallFileShare) === 0;
   const kinds = isSmall ? ["small file" as const] : (["log", "snapshot", "state store"] as const);
@@ -56,7 +56,7 @@ export function applyFlip(dataDir: string, flip: Flip): void {
   if (flip.afterPowerCut) rmSync(join(dataDir, "state/session"));
 }
 
-/** For the line that reports it. */
+/** Describes a flip for the report. */
 export function flipText({ file, offset, mask, afterPowerCut }: Flip): string {
   const when = afterPowerCut ? ", after a power cut" : "";
   return `${file} byte ${String(offset)} xor 0x${mask.toString(16).padStart(2, "0")}${when}`;

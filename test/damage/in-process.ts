@@ -90,7 +90,7 @@ interface TrialOf {
 class Trial {
   readonly #cluster: SimCluster;
   readonly #of: TrialOf;
-  /** Why the damaged member does not run. */
+  /** The reason that the damaged member is not running. */
   #ended: { readonly thrown: unknown } | undefined;
   #hasJoined = false;
 
@@ -152,7 +152,7 @@ class Trial {
     return this.#ended !== undefined || this.#hasJoined || this.#cluster.fatal.length > 0;
   }
 
-  /** Exit 75 asks for a restart, which must help. */
+  /** Exit status 75 requests a restart, which must fix the problem. */
   async #restartWhenAsked(): Promise<void> {
     for (const thrown of this.#cluster.takeFatal()) {
       const isTemporary = thrown instanceof FatalError && thrown.exit === exitCode.temporary;

@@ -1,8 +1,8 @@
 /**
- * `npm run damage -- --flips N --seed S`: flips one bit or byte in what a stopped cluster left on
- * its disks, restarts all of it with that damage, and judges; again and again, on fresh copies.
- * Most flips run in this process, some with real daemons. It ends with 1 when anything was lost,
- * served wrong, or refused without words.
+ * `npm run damage -- --flips N --seed S`: flips one bit or byte in the data of a stopped cluster,
+ * restarts the cluster, and checks the result. Repeats this on fresh copies. Most flips run in this
+ * process, some with real daemons. Exits with status 1 if data was lost, served incorrectly, or
+ * rejected without an explanation.
  */
 import { constants } from "node:os";
 import { parseArgs } from "node:util";
@@ -18,7 +18,7 @@ const progressCount = 50;
 interface Options {
   readonly flips: number;
   readonly seed: number;
-  /** How many more flips are tried with real daemons. */
+  /** Number of additional flips with real daemons. */
   readonly daemons: number;
 }
 

@@ -1,7 +1,7 @@
 /**
- * What may become of a member with a flipped bit, and how many did. Everything else is a failure:
- * a wrong state served, a write that is gone, a crash, damage that nobody noticed, a refusal that
- * does not say what to do.
+ * The acceptable outcomes for a member with a flipped bit, and their counts. Everything else is a
+ * failure: serving a wrong state, a lost write, a crash, undetected damage, or a refusal that does
+ * not say what to do.
  */
 import { basename } from "node:path";
 import { FatalError, exitCode } from "../../src/base/errors.js";
@@ -12,17 +12,17 @@ import { fileKinds, type FileKind, type Flip } from "./flip.js";
 export const outcomes = [
   /** It noticed, and everything of it was replaced from the cluster. */
   "healed",
-  /** It noticed, and made up for the file from the rest of its own disk. */
+  /** The member detected the damage and rebuilt the file from its other files. */
   "rebuilt",
   /** It ended with 79, naming the file and the way out. */
   "refused",
-  /** Nobody noticed, and nothing depends on the byte; see unnoticed.ts for the proof. */
+  /** Undetected, but nothing depends on the byte; see unnoticed.ts for the proof. */
   "not needed",
 ] as const;
 /** One of {@link outcomes}. */
 export type Outcome = (typeof outcomes)[number];
 
-/** How one flip ended. */
+/** The outcome of one flip. */
 export type Verdict =
   | { readonly outcome: Exclude<Outcome, "not needed"> }
   | { readonly outcome: "not needed"; readonly bytes: string }
@@ -60,8 +60,8 @@ export class Tally {
 }
 
 /**
- * What the damaged member said of the damage while it went on; undefined = nothing. Another file's
- * trouble does not count: after a power cut the state store is always made anew.
+ * Checks the damage reports of a member that kept running; undefined if there are none. Reports
+ * about other files do not count: the state store is always rebuilt after a power cut.
  */
 export function judgeRunning(said: readonly LogFields[], flip: Flip): Verdict | undefined {
   if (said.some(({ reason }) => reason === "state-diverged")) {
@@ -76,13 +76,13 @@ export function judgeRunning(said: readonly LogFields[], flip: Flip): Verdict | 
   return isRebuilt ? { outcome: "rebuilt" } : undefined;
 }
 
-/** Whether a refusal is one an operator can act on. */
+/** Checks that a refusal gives an operator enough information to act. */
 export function judgeRefusal(thrown: unknown, flip: Flip): Verdict {
   if (!(thrown instanceof FatalError)) return failed(`it crashed: ${stackOf(thrown)}`);
   return judgeExit(thrown.exit, thrown.message, flip);
 }
 
-/** The same for a process that ended; `text` is the one line in which it said why. */
+/** Checks a process that has exited. `text` is the line with its reason. */
 export function judgeExit(code: number | null, text: string, flip: Flip): Verdict {
   if (code !== exitCode.dataRefused) return failed(`it ended with ${String(code)}: ${text}`);
   const name = flip.kind === "snapshot" ? snapshotName(flip) : `/${flip.file}`;

@@ -1,20 +1,20 @@
-/** Headless Chromium as a test of the dashboard uses it: what goes wrong on a page is kept. */
+/** Headless Chromium for dashboard tests. Records the errors on each page. */
 import { existsSync } from "node:fs";
 
 import { chromium, type Browser, type Page } from "playwright-core";
 
-/** Where Debian puts it, and others do. */
+/** Paths of the browser on Debian and other systems. */
 const programs = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"];
 
-/** Why there is no browser here; undefined when there is one. */
+/** The reason that no browser is available; undefined if one is. */
 export const noBrowser: string | undefined = programs.some((path) => existsSync(path))
   ? undefined
   : "needs Debian's package chromium";
 
-/** A page, and what was wrong with it so far. */
+/** A page and its errors so far. */
 export interface WatchedPage {
   readonly page: Page;
-  /** Lines of the console that are errors or warnings, and exceptions that nobody caught. */
+  /** Console errors and warnings, and uncaught exceptions. */
   readonly complaints: string[];
   /** Requests to anywhere but the master that the page is from. */
   readonly strayRequests: string[];

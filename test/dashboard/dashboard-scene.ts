@@ -1,4 +1,4 @@
-/** A small cluster that looks like somebody's: masters, data nodes with disks and work, indices. */
+/** A small, realistic cluster: masters, data nodes with disks and load, and indices. */
 import { credentials } from "@grpc/grpc-js";
 
 import type { SetFaultsRequest } from "../../src/net/protocol/gen/quidditch/devnode/SetFaultsRequest.js";
@@ -8,17 +8,16 @@ import { MasterClient, unary } from "../support/master-client.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, freePorts, type ManagedProcess } from "../support/processes.js";
 
-/** How long programs may take to start on a busy machine. */
+/** Time limit for programs to start on a busy machine. */
 const startMs = 60_000;
 
-/** An index to make. */
+/** An index to create. */
 interface SceneIndex {
   readonly name: string;
   readonly shards: number;
   readonly replicas?: number;
 }
 
-/** See the file comment. */
 export class DashboardScene {
   readonly cluster: ProcessCluster;
   readonly master: MasterClient;
@@ -44,7 +43,7 @@ export class DashboardScene {
     return scene;
   }
 
-  /** Starts data nodes, each with flags of its own, and waits until they take copies. */
+  /** Starts data nodes, each with its own flags, and waits until they accept copies. */
   async addNodes(nodes: Readonly<Record<string, readonly string[]>>): Promise<void> {
     const ports = await freePorts(Object.keys(nodes).length);
     for (const [position, [nodeId, flags]] of Object.entries(nodes).entries()) {
@@ -59,7 +58,7 @@ export class DashboardScene {
     );
   }
 
-  /** Makes indices and waits until all their copies are there. */
+  /** Creates indices and waits for all their copies. */
   async addIndices(indices: readonly SceneIndex[]): Promise<void> {
     for (const { name, shards, replicas = 1 } of indices) {
       await this.master.createIndex(name, { shards, replicas });
@@ -76,7 +75,7 @@ export class DashboardScene {
     return this.#node(nodeId).process;
   }
 
-  /** What a node says of itself from now on. */
+  /** Sets the figures that a node reports from now on. */
   pretend(nodeId: string, figures: SetFaultsRequest): Promise<unknown> {
     const address = `127.0.0.1:${String(this.#node(nodeId).port)}`;
     const client = new wire.FaultService(address, credentials.createInsecure());

@@ -1,6 +1,6 @@
 /**
- * The dashboard in a browser, on real masters and reference data nodes: pages that were opened once
- * go on through a change of leaders, a lost node, a drain and a time without a leader.
+ * The dashboard in a browser, on real masters and reference data nodes. Open pages keep updating
+ * through a leader change, a lost node, a drain and a period without a leader.
  */
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -9,7 +9,7 @@ import { parseAdminArguments } from "../../src/cli/arguments.js";
 import { noBrowser, openDashboard, startBrowser, type WatchedPage } from "./browser.js";
 import { DashboardScene } from "./dashboard-scene.js";
 
-/** Time for what a busy machine does slowly. */
+/** Time limit for an operation on a busy machine. */
 const patienceMs = 60_000;
 
 let scene: DashboardScene;
@@ -45,7 +45,7 @@ async function shows(page: Page, section: string, text: string | RegExp): Promis
   await page.locator(`#${section}`).filter({ hasText: text }).waitFor();
 }
 
-it("shows the same from each master, and asks nobody else", async (context) => {
+it("shows the same data from each master, and contacts no other host", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   for (const [position, { page }] of pages.entries()) {
     await shows(page, "health", "Every shard has all its copies.");
@@ -72,13 +72,13 @@ it("has a name for every control, and a heading for every part", async (context)
   expect(controls.length).toBeGreaterThan(20);
   const nameless = controls.filter(({ name }) => String(name?.value ?? "").trim() === "");
   expect(nameless.map(({ role }) => String(role?.value))).toEqual([]);
-  // The keyboard reaches them, and what it reaches can be seen.
+  // They are reachable by keyboard, and the focus is visible.
   await first.page.keyboard.press("Tab");
   const focused = first.page.locator(":focus-visible");
   expect(await focused.textContent()).toContain("Skip to health");
 });
 
-it("fits a phone, also with long news in its bar", async (context) => {
+it("fits a phone, even with a long message in its bar", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const viewport = { width: 360, height: 740 };
   const { page } = await openDashboard(browser, scene.cluster.place(0).httpPort, { viewport });
@@ -114,7 +114,7 @@ it("does not wait for a change of the overview after a failed request", async (c
 it("asks for a token where one is needed, and keeps it for the tab", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const page = await browser.newPage();
-  // A master that knows its callers, in front of the one that takes everybody.
+  // Simulates a master that requires authentication, in front of the one that does not.
   await page.route("**/_dashboard/*", async (route) => {
     const { authorization, ...headers } = route.request().headers();
     // The master behind it has no such token.
@@ -136,7 +136,7 @@ it("asks for a token where one is needed, and keeps it for the tab", async (cont
   await page.close();
 }, 120_000);
 
-it("goes on through a drain, a lost node and other leaders without being loaded again", async (context) => {
+it("keeps updating through a drain, a lost node and leader changes without a reload", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const { cluster, admin } = scene;
   await admin.drain("n1", "new disk");
@@ -161,7 +161,7 @@ it("goes on through a drain, a lost node and other leaders without being loaded 
   for (const { page } of others) {
     await shows(page, "health", `Master ${leaderId ?? ""} does not answer`);
   }
-  // With the second of three the quorum is gone.
+  // Losing a second master of three loses the quorum.
   const second = cluster.master((leader + 1) % 3);
   const third = pages[(leader + 2) % 3];
   second.signal("SIGSTOP");
@@ -173,7 +173,7 @@ it("goes on through a drain, a lost node and other leaders without being loaded 
     await shows(page, "masters", /has been the leader since/);
     await page.getByText(/Live from/).waitFor();
   }
-  // A browser itself complains where nobody listens; nothing of ours may.
+  // The browser logs failed connections. Our code must log no errors.
   const complaints = pages.flatMap((one) => one.complaints);
   expect(complaints.filter((text) => !/^Failed to load resource: net::ERR_/.test(text))).toEqual(
     [],

@@ -41,7 +41,7 @@ type Heading = "ok" | "attention" | "act now";
 interface State {
   readonly name: string;
   readonly change: Change;
-  /** The least that the heading must say in this state. */
+  /** The minimum heading for this state. */
   readonly heading: Heading;
 }
 

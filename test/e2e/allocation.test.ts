@@ -1,6 +1,6 @@
 /**
- * Where copies are and when they move, on a real master and real reference data nodes: nodes that
- * restart, a node that is emptied, a zone that is lost and comes back.
+ * Placement and movement of copies, with a real master and reference data nodes: node restarts, a
+ * drain, and a zone that is lost and returns.
  */
 import { join } from "node:path";
 
@@ -22,7 +22,7 @@ import { eventually, freePorts, type ManagedProcess } from "../support/processes
 
 const closing: (() => Promise<void>)[] = [];
 
-/** Has something ended after the test, before what was begun earlier. */
+/** Registers a cleanup that runs after the test, in reverse order of registration. */
 function alsoClose(end: () => Promise<void>): void {
   closing.push(end);
 }
@@ -107,7 +107,7 @@ function placesOf(state: ClusterStateResponse__Output): Record<string, string[]>
   );
 }
 
-/** How many copies are on a node, those included that move away or have not come yet. */
+/** Number of copies on a node, including those that are leaving or arriving. */
 function countOn(state: ClusterStateResponse__Output, nodeId: string): number {
   return shardsOf(state)
     .flatMap(({ copies }) => copies)
@@ -124,7 +124,7 @@ async function writeDocuments(started: Started): Promise<Map<string, string[]>> 
   for (const { key, shard_id: shard, allocation } of shardsOf(await started.asked.state())) {
     const client = new DocumentClient(started.ports.get(allocation?.node_id ?? "") ?? 0);
     const ids = [0, 1, 2].map((n) => `doc-${String(shard)}-${String(n)}`);
-    // A node that has not heard yet that its copy is the primary refuses; then one asks again.
+    // A node rejects writes until it knows that its copy is the primary, so the client retries.
     for (const id of ids) {
       await eventually(`${key} takes ${id}`, () => client.put(indexOf(key), shard, id));
     }
@@ -173,7 +173,7 @@ describe.runIf(runsSlowScenarios)("data nodes that restart", () => {
     const written = await writeDocuments(started);
     for (const [at, nodeId] of [...started.nodes.keys()].entries()) {
       const node = nodeOf(started, nodeId);
-      // A machine that is gone all of a sudden, and a process that says good-bye.
+      // Alternates between a crash and a graceful stop.
       await (at % 2 === 0 ? node.kill() : node.stop());
       await eventually(`${nodeId} is missed`, async () =>
         healthyCount(await asked.state()) === 3 ? true : undefined,
@@ -212,8 +212,8 @@ interface Sample {
 }
 
 /**
- * Compares what a drain says with the state until it ends, or until `isEnough`; each answer is
- * beside the state that was read right after it.
+ * Compares a drain's progress with the state until it ends, or until `isEnough`. Each response is
+ * paired with the state that was read right after it.
  */
 async function sampleDrain(
   { asked, admin }: Started,
@@ -238,7 +238,7 @@ async function sampleDrain(
 
 // Faster: unit/placement/explain/drain-progress, dashboard/dashboard, e2e/cli
 describe.runIf(runsSlowScenarios)("a drain", () => {
-  it("empties one of six nodes in order of risk, tells how far it is, and outlives its client", async () => {
+  it("empties one of six nodes in order of risk, reports progress, and outlives its client", async () => {
     const args = ["--recovery-ms", "1200", "--copy-bytes", "1mb"];
     const started = await start(Array.from({ length: 6 }, () => args));
     const { asked, admin } = started;
@@ -256,7 +256,7 @@ describe.runIf(runsSlowScenarios)("a drain", () => {
 
     await admin.drain("n3");
     const first = await sampleDrain(started, "n3", ({ trueLeft }) => trueLeft <= atStart - 2);
-    // Whoever looked on is gone; the drain goes on until somebody looks again, and to its end.
+    // The watcher has exited. The drain continues without it, and finishes under a new watcher.
     const whenGone = first.at(-1)?.trueLeft ?? 0;
     await eventually("it goes on by itself", async () =>
       countOn(await asked.state(), "n3") < whenGone ? true : undefined,
@@ -298,7 +298,7 @@ describe.runIf(runsSlowScenarios)("a drain", () => {
 });
 
 describe("a zone of three, with forced awareness", () => {
-  it("is lost without a shard and without a copy too many on the others, and comes back", async () => {
+  it("fails and returns without a lost shard or an extra copy in the other zones", async () => {
     const zones = ["a", "b", "c", "a", "b", "c"];
     const started = await start(zones.map((zone) => ["--zone", zone]));
     const { asked, admin } = started;
@@ -327,7 +327,7 @@ describe("a zone of three, with forced awareness", () => {
     const moves = await admin.movesSince(baseline);
     const count = (event: string, nodeId?: string): number =>
       moves.filter((one) => one.event === event && (nodeId ?? one.to_node) === one.to_node).length;
-    // Whoever comes back first takes copies of the other one's share, and gives them back: no more.
+    // The first node to return may borrow copies of the other's share; nothing else moves.
     const borrowed = Math.max(0, ...["n3", "n6"].map((nodeId) => count("assigned", nodeId) - 3));
     expect(count("relocating")).toBeLessThanOrEqual(borrowed + 1);
     for (const { key, copies } of shardsOf(back)) {
@@ -361,7 +361,7 @@ describe("a fleet of 200 data nodes", () => {
       { logger: createJsonLog(() => undefined, "error") },
     );
     alsoClose(() => fleet.stop());
-    // Copies go to nodes that have said what they hold.
+    // Copies go only to nodes that have reported their copies.
     await eventually(
       "200 nodes are ready",
       async () => ((await admin.readyCount()) === 200 ? true : undefined),
@@ -369,7 +369,7 @@ describe("a fleet of 200 data nodes", () => {
     );
     await asked.createIndex("docs", { shards: 200, replicas: 1, delayedTimeoutMs: 1_000 });
     const ids = fleet.nodes.map(({ nodeId }) => nodeId);
-    // A node that was away for a moment got less at first; balance makes up for it.
+    // A briefly absent node got fewer copies at first. Balancing corrects that.
     await eventually(
       "each node has its two copies, but for one",
       async () => {
@@ -424,7 +424,7 @@ function isNoLongerDelayed(copy: Copy): boolean {
   return Date.now() - sinceMs > 3_000;
 }
 
-/** Waits until all copies are started, the same number on each node: then none moves by itself. */
+/** Waits until all copies are started and evenly spread, so that none moves automatically. */
 function even({ asked, nodes }: Started): Promise<ClusterStateResponse__Output> {
   return eventually(
     "each node has its share",

@@ -1,6 +1,6 @@
 /**
- * The commands of docs/backup.md on three real masters and two reference data nodes that take
- * documents all the while: a backup, the loss of all masters, and the way back.
+ * The commands of docs/backup.md on three real masters and two reference data nodes under
+ * continuous writes: a backup, the loss of all masters, and the restore.
  */
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -29,7 +29,7 @@ let load: MixedLoad | undefined;
 let backups = "";
 let name = "";
 
-/** Stand for what only an installed machine has; systemctl says what it was asked. */
+/** Stubs for the commands of an installed machine. systemctl prints its arguments. */
 const machine = `
 systemctl() { echo "systemctl $*"; }
 runuser() { [ "$1 $2 $3" = "-u quidditch --" ]; shift 3; "$@"; }
@@ -64,7 +64,7 @@ class MixedLoad {
     const written = this.written[shard] as string[];
     for (let n = 0; !this.#isOver; n += 1) {
       const id = `d${String(n)}`;
-      // Only the primary takes it.
+      // Only the primary accepts it.
       const tries = clients.map((one) => one.put("books", shard, id));
       await Promise.any(tries).then(
         () => written.push(id),
@@ -86,7 +86,7 @@ class MixedLoad {
   }
 }
 
-/** How the page's commands run on the machine of the first master. */
+/** Settings for running the page's commands on the first master's machine. */
 function here(backup = name): BlockRun {
   const { dataDir, nodeId } = cluster.place(0);
   return {
@@ -165,7 +165,7 @@ afterAll(async () => {
 });
 
 describe(page, { timeout: 120_000 }, () => {
-  it("makes a backup under load, and says what is in it", async () => {
+  it("creates a backup under load, and reports its contents", async () => {
     const timer = await runBlock("docs/backup.md", "quidditch-backup.timer", { before: machine });
     expect(timer.stdout).toContain("systemctl start quidditch-backup.service");
     await runBlock("docs/backup.md", "--keep 48", here(""));
@@ -178,7 +178,7 @@ describe(page, { timeout: 120_000 }, () => {
     expect(looked.stdout).toContain('"template/');
   });
 
-  it("does not restore over data, beside a living master, or what is damaged", async () => {
+  it("refuses to restore over data, beside a running master, or from a damaged backup", async () => {
     await expect(restore()).rejects.toThrow(/is not empty .*Nothing was changed/);
     await cluster.master(0).kill();
     rmSync(cluster.place(0).dataDir, { recursive: true });
@@ -192,7 +192,7 @@ describe(page, { timeout: 120_000 }, () => {
     await expect(restore("damaged.backup")).rejects.toThrow(/damaged\.backup.* \d+/);
   });
 
-  it("begins again when all masters are lost, with every document, and makes a copy", async () => {
+  it("restores every document after all masters are lost, and creates a copy", async () => {
     for (const at of [1, 2]) {
       await cluster.master(at).kill();
       rmSync(cluster.place(at).dataDir, { recursive: true });

@@ -31,9 +31,9 @@ import { adminProgram, eventually, freePorts } from "../support/processes.js";
 import { FakeLog, GrpcHarness } from "../support/api/grpc-harness.js";
 import { Certificates } from "../support/security/tls/certificates.js";
 
-/** How long something may take on a machine that has much else to do. */
+/** Time limit for an operation on a busy machine. */
 const patienceMs = 60_000;
-/** What shells show for a program that Ctrl-C ended. */
+/** The status that shells show for a program ended by Ctrl-C. */
 const interruptedExit = 130;
 
 let cluster: ProcessCluster;
@@ -44,7 +44,7 @@ const seen = new Set<Command | undefined>();
 
 interface Run {
   readonly exit: number;
-  /** What it printed, results first. */
+  /** Its output, results first. */
   readonly text: string;
   readonly stdout: string;
 }
@@ -75,13 +75,13 @@ function specOf(line: string): Command | undefined {
   return ofGroup.find((spec) => spec.name === name) ?? ofGroup.find((spec) => spec.name === "");
 }
 
-/** Commands that need an answer of the leader, or of whoever knows it. */
+/** Commands that need a response from the leader, or from a member that knows the leader. */
 const asking = liveCommands
   .map(({ line }) => line)
   .filter((line) => specOf(line)?.flags.includes("endpoint"))
   .filter((line) => !/^(api|debug|backup restore)/.test(line));
 
-/** Runs a line for its JSON; where it is refused there may be none. */
+/** Runs a command for its JSON. A rejected command may print none. */
 async function expectJson(line: string, exit: number): Promise<void> {
   const { exit: jsonExit, stdout } = await run(line, ["--json"]);
   expect([line, jsonExit]).toEqual([line, exit]);
@@ -131,7 +131,7 @@ afterAll(async () => {
 }, patienceMs);
 
 describe("each command", () => {
-  it("says what came of it, to people and to programs", { timeout: 2 * patienceMs }, async () => {
+  it("reports its result as text and as JSON", { timeout: 2 * patienceMs }, async () => {
     for (const { line, says, exit = exitCode.clean, json = line } of liveCommands) {
       const told = await run(line);
       expect([line, told.exit, says.test(told.text) || told.text]).toEqual([line, exit, true]);
@@ -140,7 +140,7 @@ describe("each command", () => {
     }
   });
 
-  it("has the other forms of its JSON", async () => {
+  it("prints the other variants of its JSON", async () => {
     expect((await run("member list", ["-o", "name"])).stdout).toMatch(/^(m\d\n){4}m\d$/);
     expect((await run("member list", ["-o", "yaml"])).stdout).toMatch(/^---\nmembers:/);
     expect((await run("member list", ["-o", "wide"])).stdout).toMatch(/^MEMBER_ID +NODE_ID/);
@@ -177,7 +177,7 @@ describe("the pages", () => {
   });
 });
 
-/** What a command says that is interrupted once it has said anything. */
+/** Interrupts a command after its first output, and returns all its output. */
 async function interrupted(line: string): Promise<{ code: number | null; stderr: string }> {
   const waiting = startAdmin([...wordsOf(line), ...wordsOf("--endpoint {grpc}")]);
   const hasSpoken = (): true | undefined =>
@@ -189,32 +189,36 @@ async function interrupted(line: string): Promise<{ code: number | null; stderr:
 }
 
 describe("a command that waits", () => {
-  it("says at Ctrl-C what goes on without it", { timeout: 2 * patienceMs }, async () => {
-    // A copy on each node: none can leave.
-    await run("index create everywhere --replicas 2");
-    const notes: readonly (readonly [line: string, note: string])[] = [
-      ["member promote m4", "the change is complete or continues automatically"],
-      [
-        "node drain n3 --wait",
-        "the drain continues. To see its progress: quidditch-admin node intents n3",
-      ],
-      ["node replace n2 n7 --wait", "To cancel it: quidditch-admin node undrain n2"],
-      ["events --follow", "nothing was changed"],
-    ];
-    await Promise.all(
-      notes.map(async ([line, note]) => {
-        const stderr = expect.stringContaining(note) as string;
-        expect(await interrupted(line)).toEqual({ code: interruptedExit, stderr });
-      }),
-    );
-    expect((await run("node undrain n3")).text).toBe("cancelled for n3: drain");
-    expect((await run("node undrain n2")).text).toBe("cancelled for n2: replace");
-    // While the voters change, others may not.
-    const isOut = async (): Promise<true | undefined> =>
-      (await run("member remove m4")).text.startsWith("removed m4 ") || undefined;
-    await eventually("m4 is out", isOut, patienceMs);
-    await expectJson("member remove m5", exitCode.clean);
-  });
+  it(
+    "reports at Ctrl-C which operation continues without it",
+    { timeout: 2 * patienceMs },
+    async () => {
+      // A copy on each node: none can leave.
+      await run("index create everywhere --replicas 2");
+      const notes: readonly (readonly [line: string, note: string])[] = [
+        ["member promote m4", "the change is complete or continues automatically"],
+        [
+          "node drain n3 --wait",
+          "the drain continues. To see its progress: quidditch-admin node intents n3",
+        ],
+        ["node replace n2 n7 --wait", "To cancel it: quidditch-admin node undrain n2"],
+        ["events --follow", "nothing was changed"],
+      ];
+      await Promise.all(
+        notes.map(async ([line, note]) => {
+          const stderr = expect.stringContaining(note) as string;
+          expect(await interrupted(line)).toEqual({ code: interruptedExit, stderr });
+        }),
+      );
+      expect((await run("node undrain n3")).text).toBe("cancelled for n3: drain");
+      expect((await run("node undrain n2")).text).toBe("cancelled for n2: replace");
+      // While the voters change, others may not.
+      const isOut = async (): Promise<true | undefined> =>
+        (await run("member remove m4")).text.startsWith("removed m4 ") || undefined;
+      await eventually("m4 is out", isOut, patienceMs);
+      await expectJson("member remove m5", exitCode.clean);
+    },
+  );
 
   it(
     "shows the time and colours at a terminal, and nowhere else",
@@ -242,7 +246,7 @@ describe("a command that waits", () => {
   );
 });
 
-it("says when its output cannot be written, unless nobody reads it", async () => {
+it("reports that its output cannot be written, unless the reader has gone", async () => {
   const into = (place: string): Promise<unknown> =>
     promisify(execFile)("bash", [
       "-c",
@@ -255,7 +259,7 @@ it("says when its output cannot be written, unless nobody reads it", async () =>
   await expect(into("| true")).rejects.toMatchObject({ code: exitCode.temporary, stderr: "" });
 });
 
-/** What somebody sees who runs a command by hand. */
+/** Returns the output of a command that runs in a terminal. */
 async function atTerminal(line: string, variables: Record<string, string> = {}): Promise<string> {
   const args = ["-qc", `${adminProgram} ${line}`, "/dev/null"];
   const env = { PATH: "/usr/bin:/bin", TERM: "xterm-256color", ...variables };
@@ -264,8 +268,8 @@ async function atTerminal(line: string, variables: Record<string, string> = {}):
   return (await script).stdout;
 }
 
-describe("what is wrong", () => {
-  it.each(unknownNames)("is named with what helps: %s", async (line, says) => {
+describe("an error", () => {
+  it.each(unknownNames)("is reported with a remedy: %s", async (line, says) => {
     const { exit, text } = await run(line);
     expect({ exit, text }).toEqual({
       exit: refusedExit,
@@ -273,7 +277,7 @@ describe("what is wrong", () => {
     });
   });
 
-  it("is a word or flag too many, in one line with the name of the help", async () => {
+  it("for an extra argument or flag is one line that names the help command", async () => {
     for (const { group, name } of commands) {
       const call = `${group} ${name}`.trim();
       const { exit, text } = await run(`${call} --no-such-flag`);
@@ -284,7 +288,7 @@ describe("what is wrong", () => {
     }
   });
 
-  it("is a token whose role does not suffice", { timeout: patienceMs }, async () => {
+  it("is reported for a token with an insufficient role", { timeout: patienceMs }, async () => {
     const certificates = new Certificates();
     onTestFinished(() => {
       certificates.remove();
@@ -318,42 +322,48 @@ describe("what is wrong", () => {
     }
   });
 
-  it("is a cluster without a leader: nothing is changed", { timeout: 2 * patienceMs }, async () => {
-    await Promise.all([cluster.master(1).kill(), cluster.master(2).kill()]);
-    const leaderless = async (): Promise<string | undefined> => {
-      const { exit, text } = await run("status");
-      return exit === unhealthyExit && text.includes("leader   none") ? text : undefined;
-    };
-    const status = await eventually("nobody leads", leaderless, patienceMs);
-    expect(status).toContain("There is no leader: 1 of 3 voting masters answers, and 2 are needed");
-    // An upgrade that is finished stays so, and `import` asks the Go master first.
-    const others = /^(status|cluster|events|upgrade|import)/;
-    const refusing = asking.filter((line) => !others.test(line));
-    expect(refusing.length).toBeGreaterThan(40);
-    const saysSo = /no leader was reached:|nothing was changed|is not known/;
-    const runs = refusing.map(async (line) => {
-      const { exit, text } = await run(line, ["--timeout", "1s"]);
-      return [line, exit, saysSo.test(text) || text] as const;
-    });
-    for (const one of await Promise.all(runs)) {
-      expect(one).toEqual([one[0], exitCode.temporary, true]);
-    }
-    expect(await interrupted("upgrade check --wait 10m")).toEqual({
-      code: interruptedExit,
-      stderr: expect.stringMatching(
-        /^not yet: there is no leader[^]*nothing was changed/,
-      ) as string,
-    });
-    const level = await run("debug log-level warn --for 1m");
-    expect(level.text).toMatch(/^log level of m1: warn/);
-  });
+  it(
+    "is reported for a cluster without a leader, and nothing is changed",
+    { timeout: 2 * patienceMs },
+    async () => {
+      await Promise.all([cluster.master(1).kill(), cluster.master(2).kill()]);
+      const leaderless = async (): Promise<string | undefined> => {
+        const { exit, text } = await run("status");
+        return exit === unhealthyExit && text.includes("leader   none") ? text : undefined;
+      };
+      const status = await eventually("nobody leads", leaderless, patienceMs);
+      expect(status).toContain(
+        "There is no leader: 1 of 3 voting masters answers, and 2 are needed",
+      );
+      // A finished upgrade stays finished, and `import` contacts the Go master first.
+      const others = /^(status|cluster|events|upgrade|import)/;
+      const refusing = asking.filter((line) => !others.test(line));
+      expect(refusing.length).toBeGreaterThan(40);
+      const saysSo = /no leader was reached:|nothing was changed|is not known/;
+      const runs = refusing.map(async (line) => {
+        const { exit, text } = await run(line, ["--timeout", "1s"]);
+        return [line, exit, saysSo.test(text) || text] as const;
+      });
+      for (const one of await Promise.all(runs)) {
+        expect(one).toEqual([one[0], exitCode.temporary, true]);
+      }
+      expect(await interrupted("upgrade check --wait 10m")).toEqual({
+        code: interruptedExit,
+        stderr: expect.stringMatching(
+          /^not yet: there is no leader[^]*nothing was changed/,
+        ) as string,
+      });
+      const level = await run("debug log-level warn --for 1m");
+      expect(level.text).toMatch(/^log level of m1: warn/);
+    },
+  );
 
   it(
-    "is most masters' data: the page about members has the way out",
+    "that destroys most masters' data has a remedy in docs/members.md",
     { timeout: patienceMs },
     async () => {
       const { stdout } = await runBlock("docs/members.md", "cluster revive", {
-        // The user of this test stands for the service's.
+        // The test's user acts as the service's user.
         before: 'runuser() { shift 3; "$@"; }',
         replaced: { "/var/lib/quidditch/master": cluster.place(1).dataDir },
       });
@@ -368,7 +378,7 @@ describe("what is wrong", () => {
   );
 });
 
-it("no command is left out: a new one needs a line in live-commands.ts", () => {
+it("every command is covered: a new one needs a line in live-commands.ts", () => {
   const missing = commands.filter((spec) => !seen.has(spec));
   expect(missing.map(({ group, name }) => `${group} ${name}`)).toEqual([]);
 });

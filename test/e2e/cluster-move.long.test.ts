@@ -23,7 +23,7 @@ import {
   masterProgram,
 } from "../support/processes.js";
 
-/** For a machine that is busy: one step takes a few seconds otherwise. */
+/** Time limit for a busy machine. A step normally takes a few seconds. */
 const patienceMs = 60_000;
 
 const closing: (() => Promise<void> | void)[] = [];
@@ -32,12 +32,12 @@ afterEach(async () => {
   for (const close of closing.splice(0).reverse()) await close();
 });
 
-/** What one command of the admin program prints. */
+/** Returns the output of one admin command. */
 function admin(address: string, ...words: readonly string[]): Promise<string> {
   return adminWith(() => undefined, address, words);
 }
 
-/** The same; `onText` hears of each piece as it comes. */
+/** Like `admin`, but `onText` receives each chunk of output as it arrives. */
 function adminWith(
   onText: (text: string) => void,
   address: string,
@@ -53,7 +53,7 @@ function adminWith(
   });
 }
 
-/** Creates one index after the other wherever a master takes it. */
+/** Creates one index after the other, on any master that accepts it. */
 class MoveLoad {
   readonly created: string[] = [];
   /** When a write was acknowledged, by the clock that masters write into their logs. */
@@ -106,7 +106,7 @@ class MoveLoad {
   }
 }
 
-/** What a master logged of its part in a move; the keys of times end in Ms. */
+/** A master's log line about its part in a move. Keys of durations end in Ms. */
 type Part = Readonly<Record<string, unknown>> & { readonly time: string };
 
 function partsOf(masters: readonly ManagedProcess[], event: string): Part[] {
@@ -115,7 +115,7 @@ function partsOf(masters: readonly ManagedProcess[], event: string): Part[] {
   return ours.map((line) => JSON.parse(line) as Part);
 }
 
-/** How long writes waited in a move, and the parts of it that masters logged. */
+/** Returns the write outage of a move, and the parts of it that masters logged. */
 async function gapOf(
   load: MoveLoad,
   part: Part | undefined,
@@ -160,7 +160,7 @@ class MovedDataNodes {
     }
   }
 
-  /** Reads what was written, where a master says that it is. */
+  /** Reads the written data from the location that a master reports. */
   async read(master: MasterClient, index: string): Promise<string[]> {
     const { routing_table: table } = await master.state();
     const found: string[] = [];
@@ -179,7 +179,7 @@ class MovedDataNodes {
   }
 }
 
-/** Where all shards are that are placed, by index. */
+/** Locations of all assigned shards, by index. */
 function placesOf({ routing_table: table }: ClusterStateResponse__Output): string {
   const all = Object.entries(table?.indices ?? {}).flatMap(([index, { shards }]) =>
     Object.values(shards).map(
@@ -190,7 +190,7 @@ function placesOf({ routing_table: table }: ClusterStateResponse__Output): strin
 }
 
 it.skipIf(noApiServer !== undefined)(
-  noApiServer ?? "goes there and back, and nobody waits for a second",
+  noApiServer ?? "moves there and back, and no call waits a full second",
   async () => {
     const api = await RealServer.start();
     closing.push(() => api.close());

@@ -1,6 +1,6 @@
 /**
- * What people and tools do to data directories: parts deleted, cut, or exchanged. A real daemon
- * ends with 79 and one line that says what to do; it never goes on with less than it had.
+ * Data directories whose parts were deleted, truncated or swapped. A real daemon exits with status
+ * 79 and one line that says what to do. It never continues with less data than it had.
  */
 import { mkdirSync, readdirSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -21,7 +21,7 @@ async function namesAt(client: MasterClient): Promise<string[]> {
   return indices.map((index) => index.index_name).sort();
 }
 
-/** Puts an empty folder, or an empty file, in the place of what is there. */
+/** Replaces a path with an empty folder or an empty file. */
 function replace(path: string, by: "file" | "folder"): void {
   rmSync(path, { recursive: true });
   if (by === "file") writeFileSync(path, "");
@@ -44,7 +44,7 @@ describe("a data directory", () => {
     writeFileSync(join(cluster.directory, "master.yml"), settings);
     start();
     await eventually("it serves", () => namesAt(client), 60_000);
-    // The log begins behind the first of two snapshots.
+    // The log starts after the first of two snapshots.
     const snapshots = (): string[] =>
       readdirSync(paths.snapshots).filter((name) => name.endsWith(".snap"));
     for (let n = 0; snapshots().length < 2; n += 1) await client.createIndex(`index-${String(n)}`);

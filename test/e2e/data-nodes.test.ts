@@ -147,7 +147,7 @@ describe("reference data nodes", () => {
     const made = await start(4);
     const { asked } = made;
     await asked.createIndex("docs", { shards: 10, replicas: 1, delayedTimeoutMs: 2000 });
-    // At the first GREEN already: placing a new index takes no moves.
+    // Already true at the first GREEN, because placing a new index needs no moves.
     const green = await reached(asked, "GREEN");
     expect(isBalanced(green, "docs"), JSON.stringify(placed(green, "docs"))).toBe(true);
 
@@ -245,7 +245,7 @@ describe("nodes like the existing Go data node", () => {
     );
   }, 60_000);
 
-  it("keep unknown shards that a fresh cluster meets, which lists them and orders nothing", async () => {
+  it("keep shards unknown to a new cluster, which lists them and sends no orders", async () => {
     const first = await start(1, ["--mode", "go"]);
     await first.asked.createIndex("old", { shards: 3, replicas: 0 });
     await reached(first.asked, "GREEN");
@@ -275,7 +275,7 @@ describe("nodes like the existing Go data node", () => {
     expect(orders).toBeNull();
   }, 120_000);
 
-  it("take an index of a deleted one's name again once its files are removed", async () => {
+  it("accept an index with a deleted index's name once the old files are removed", async () => {
     const { made, asked, nodes } = await start(1, ["--mode", "go"]);
     const node = nodes[0];
     if (node === undefined) throw new Error("no node");
@@ -287,7 +287,7 @@ describe("nodes like the existing Go data node", () => {
     await expect(create()).rejects.toThrow(/no data node can take .* remove the folder again/);
     await node.kill();
     node.start();
-    // The state names the node as a holder of the deleted index, so it may be told to delete it.
+    // The state lists the node as a holder of the deleted index, so it may get a delete order.
     await eventually("the old shard is deleted after the restart", () => {
       const isBack = node.log().match(/"event":"shards-loaded"/g)?.length === 2;
       return isBack && ordersIn(node).includes('"event":"delete-shard"') ? true : undefined;

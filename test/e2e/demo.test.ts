@@ -28,7 +28,7 @@ interface Hit {
 
 describe("the demo", () => {
   it(
-    "keeps every acknowledged document when a node is killed and erased in a load",
+    "keeps every acknowledged document when a node is killed and erased under load",
     async (context) => {
       needClients(context, "python");
       const plan = await planWithFreePorts(3, 3);

@@ -47,7 +47,7 @@ async function withIndices(count: number): Promise<{ made: ProcessCluster; asked
   return { made, asked };
 }
 
-/** A file system of its own, so small that it fills; undefined where this user may not mount. */
+/** Mounts a file system that is small enough to fill; undefined if this user cannot mount. */
 function smallDisk(megabytes: number): string | undefined {
   const path = mkdtempSync(join(tmpdir(), "quidditch-small-"));
   const options = ["-t", "tmpfs", "-o", `size=${String(megabytes)}m`, "tmpfs", path];
@@ -59,7 +59,7 @@ function smallDisk(megabytes: number): string | undefined {
   return mounted ? path : undefined;
 }
 
-/** Fills a disk until so much is free; deleting the returned file makes room again. */
+/** Fills a disk until `freeBytes` are left. Deleting the returned file frees the space. */
 function fill(directory: string, freeBytes = 0): string {
   const file = join(directory, "filler");
   const descriptor = openSync(file, "a");
@@ -81,7 +81,7 @@ function fill(directory: string, freeBytes = 0): string {
 const smallMarks = "disk_low_bytes: 32MiB\nraft:\n  wal_segment_size: 16MiB\n";
 
 describe("a full disk", () => {
-  it("refuses writes by name until there is room, and loses nothing", async (context) => {
+  it("rejects writes with a specific error until space is free, and loses nothing", async (context) => {
     const disk = smallDisk(160);
     if (disk === undefined) return skipOptional(context, "needs a user who may mount a tmpfs");
     const made = await ProcessCluster.create(1, disk);
@@ -116,7 +116,7 @@ describe("a full disk", () => {
     const read = await asked.state("CONSISTENCY_LINEARIZABLE", 2000);
     expect(read.indices).toHaveLength(acknowledged.length);
 
-    // Without room even for what a start needs, it ends with the code that asks for another one.
+    // Without enough space to start, it exits with the status that requests a restart.
     await made.master(0).stop();
     const ended = made.master(0).log().length;
     fill(disk);
@@ -137,7 +137,7 @@ describe("a full disk", () => {
     });
   }, 120_000);
 
-  it("of one member leaves its clients a way to the leader", async (context) => {
+  it("on one member still lets its clients reach the leader", async (context) => {
     const disk = smallDisk(400);
     if (disk === undefined) return skipOptional(context, "needs a user who may mount a tmpfs");
     const made = await ProcessCluster.create(3, disk);
@@ -152,7 +152,7 @@ describe("a full disk", () => {
     const node = { node_id: "n1", node_type: "NODE_TYPE_DATA", grpc_port: 1 } as const;
     const health = `http://127.0.0.1:${String(made.place(2).httpPort)}/_health`;
     let count = 0;
-    // While a busy machine delays what its peers say, it takes entries again.
+    // If a busy machine delays its peers' messages, it accepts entries again.
     const through = await eventually(
       "an index is made through it that it does not take",
       async () => {
@@ -177,8 +177,8 @@ describe("a full disk", () => {
   }, 120_000);
 });
 
-describe("a member whose log ends in bytes that no power cut leaves", () => {
-  it("sets its data aside, comes back as another one, and votes", async () => {
+describe("a member whose log ends in damage that a power cut cannot cause", () => {
+  it("sets its data aside, rejoins with a new identity, and votes", async () => {
     const made = await ProcessCluster.create(3);
     cluster = made;
     made.startAll();
@@ -209,7 +209,7 @@ describe("a member whose log ends in bytes that no power cut leaves", () => {
         return logs.split('"event":"members-changing"').length > 2 ? true : undefined;
       });
       for (let n = 0; n < 3; n += 1) await other.createIndex(`settles-${String(n)}`);
-      // From here on what is acknowledged needs its vote.
+      // From here on, every acknowledged write needs its vote.
       await made.master(1).kill();
       await eventually("it and one other are a quorum", async () => {
         await other.createIndex("with-its-vote").catch((thrown: unknown) => {
@@ -224,8 +224,8 @@ describe("a member whose log ends in bytes that no power cut leaves", () => {
 });
 
 // Faster: unit/cluster/recovery/revival, e2e/cli
-describe.runIf(runsSlowScenarios)("a cluster of which most logs end in such bytes", () => {
-  it("begins again from the member that an operator names, and all come back", async () => {
+describe.runIf(runsSlowScenarios)("a cluster in which most logs end in such damage", () => {
+  it("restarts from the member that an operator names, and all members rejoin", async () => {
     const made = await ProcessCluster.create(3);
     cluster = made;
     made.startAll();
@@ -280,7 +280,7 @@ describe.runIf(runsSlowScenarios)("a cluster of which most logs end in such byte
 });
 
 describe("a data directory", () => {
-  it("is refused with 79 and one line when a byte in the middle of the log is flipped", async () => {
+  it("causes exit status 79 and one line if a byte in the middle of the log is flipped", async () => {
     const { made } = await withIndices(20);
     await made.master(0).kill();
     const { file, end } = logEnd(dataPaths(made.place(0).dataDir));
@@ -311,7 +311,7 @@ describe("a data directory", () => {
     await asked.createIndex("after");
   }, 60_000);
 
-  it("is refused to a second daemon", async () => {
+  it("cannot be opened by a second daemon", async () => {
     const { made, asked } = await withIndices(1);
     const other = await ProcessCluster.create(1);
     const place = other.place(0);
@@ -330,7 +330,7 @@ describe("a data directory", () => {
     await asked.createIndex("undisturbed");
   }, 60_000);
 
-  it("is refused when the log it once had is cut short", async () => {
+  it("is rejected if its log was truncated", async () => {
     const { made } = await withIndices(20);
     await made.master(0).stop();
     const { file, end } = logEnd(dataPaths(made.place(0).dataDir));

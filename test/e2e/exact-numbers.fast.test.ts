@@ -1,4 +1,4 @@
-/** Numbers of a request body on their way through a real master: log, snapshot and backup. */
+/** Numbers from a request body in a real master's log, snapshot and backup. */
 import { existsSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 

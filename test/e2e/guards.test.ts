@@ -1,7 +1,7 @@
 /**
- * Real daemons and what they keep to themselves: secrets stay out of all that they say, and a
- * change that has to be written down is not made without. The local socket needs no certificate.
- * The commands about tokens in docs/security.md run as they are printed.
+ * Safeguards of real daemons: no output contains secrets, and a change that must be audited is
+ * rejected if it cannot be recorded. The local socket needs no certificate. The commands about
+ * tokens in docs/security.md run as they are printed.
  */
 import { execFile, spawnSync } from "node:child_process";
 import { existsSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
@@ -30,7 +30,7 @@ import { knock } from "../support/security/tls/knock.js";
 
 const tokenCommands = blockText("docs/security.md", "quidditch-admin token create");
 
-/** How long a start may take on a machine that has much else to do. */
+/** Time limit for a start on a busy machine. */
 const startMsMax = 60_000;
 
 let cluster: ProcessCluster | undefined;
@@ -46,7 +46,7 @@ async function serving(yaml: string): Promise<{
   readonly made: ProcessCluster;
   /** Runs a command on its local socket. */
   readonly admin: (...args: string[]) => ReturnType<typeof runAdmin>;
-  /** Runs a line of the documentation, by somebody on its machine; gives what it printed. */
+  /** Runs a line of the documentation on the master's machine, and returns its output. */
   readonly typed: (line: string) => Promise<string>;
 }> {
   const config = join(scratchDirectory(), "master.yml");
@@ -61,7 +61,7 @@ async function serving(yaml: string): Promise<{
   const isReady = (): true | undefined => master.log().includes('"event":"started"') || undefined;
   await eventually("it is ready", isReady, startMsMax);
   const env = { PATH: "/usr/bin:/bin", ADMIN: adminProgram, MASTER: endpoint };
-  // The socket of a service is where the program looks by itself; this one is in another place.
+  // By default the program uses the service's socket. This socket has another path.
   const shell = 'quidditch-admin() { "$ADMIN" "$@" --endpoint "$MASTER"; }';
   const typed = async (line: string): Promise<string> =>
     (await promisify(execFile)("bash", ["-euc", `${shell}\n${line}`], { env })).stdout;
@@ -89,7 +89,7 @@ async function toldOverGrpc(address: string): Promise<string> {
   }
 }
 
-it("Key/lease information leak: a master tells no secret, whatever it is asked", async () => {
+it("Key/lease information leak: a master reveals no secret for any request", async () => {
   const certificates = new Certificates();
   const audit = join(scratchDirectory(), "audit.log");
   const key = readFileSync(certificates.path("m1", "key"), "utf8");
@@ -172,7 +172,7 @@ it.each(["optional", "required"] as const)(
   120_000,
 );
 
-it("refuses changes while its audit log is on a full disk, if it is required, and says so", async () => {
+it("rejects changes with a reason while its required audit log is on a full disk", async () => {
   const path = join(scratchDirectory(), "audit.log");
   symlinkSync("/dev/full", path);
   const { admin } = await serving(`audit: {file: ${path}, required: true}\n`);

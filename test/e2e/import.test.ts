@@ -1,8 +1,8 @@
 /**
- * A Go master is replaced as docs/go-master.md says, while its data nodes run on: every document
- * is still found. See test/support/import/old-cluster.ts for what is real and what stands in.
- * Against the real programs: GO_NODES=FOLDER npm test -- test/e2e/import.test.ts; with
- * RECORD_GO_MASTER=1 it also records the Go master's answers anew.
+ * A Go master is replaced as docs/go-master.md says, while its data nodes run on: every document is
+ * still found. See test/support/import/old-cluster.ts for the real and the simulated parts. Against
+ * the real programs: GO_NODES=FOLDER npm test -- test/e2e/import.test.ts; with RECORD_GO_MASTER=1
+ * it also records the Go master's responses again.
  */
 import { execFile } from "node:child_process";
 import { renameSync } from "node:fs";
@@ -36,7 +36,7 @@ interface Report {
 }
 
 it(
-  "the data nodes of a Go master go on with all documents under our masters",
+  "the data nodes of a Go master keep running with all documents under our masters",
   { timeout: 600_000 },
   async () => {
     const cluster = await ProcessCluster.create(goNodes === undefined ? 1 : 3);
@@ -64,7 +64,7 @@ it(
     const outcomes = ({ indices }: Report): Record<string, string> =>
       Object.fromEntries(indices.map((index) => [index.index_name, index.outcome]));
 
-    // One data node is down: what has no other copy waits for it.
+    // One data node is down, so shards without another copy wait for it.
     const table = (await old.state()).routing_table?.indices ?? {};
     const away = table["Old"]?.shards[0]?.allocation?.node_id ?? "";
     await old.kill(away);
@@ -87,11 +87,11 @@ it(
       `these nodes: ${away}`,
     );
 
-    // It comes back with an index renamed, and another one was made meanwhile.
+    // The node returns with one index renamed, and another index was created meanwhile.
     renameSync(join(old.folderOf(away), "Old"), join(old.folderOf(away), "old"));
     old.start(away);
     await old.addLate();
-    // The node answers some questions before others, so the command is repeated, as it says itself.
+    // The node serves some calls earlier than others, so the command is repeated, as it advises.
     const isDone = async (): Promise<Report | undefined> => {
       const report = await importNow();
       const refused = report.indices.filter((one) => one.outcome === "refused");
@@ -112,7 +112,7 @@ it(
       runBlock("docs/go-master.md", "index adopt", adopt),
     );
 
-    // What can be here is here, so that nothing is left to say but what comes next.
+    // All importable data is present, so the output only names the next step.
     const two = `quidditch-admin() { ${admin} --index books --index films; }`;
     const done = { replaced: from, before: two, timeoutMs: patienceMs };
     const { stdout, stderr } = await runBlock("docs/go-master.md", "--from go-master:9301\n", done);

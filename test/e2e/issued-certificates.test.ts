@@ -1,7 +1,7 @@
 /**
- * Programs that are not ours connect with certificates that `quidditch-admin tls issue` makes:
- * curl, Prometheus, and the gRPC clients of Python and Go. Each runs where it is installed; the Go
- * one where GO names the program, because it has to be compiled.
+ * Third-party programs connect with certificates from `quidditch-admin tls issue`: curl,
+ * Prometheus, and the gRPC clients of Python and Go. Each runs if it is installed. The Go client
+ * must be compiled, so it runs only if GO names the compiler.
  */
 import { execFile, spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
@@ -61,7 +61,7 @@ function folder(name: string): string {
   return join(cluster.directory, "tls", name);
 }
 
-/** Authority, certificate and key of somebody. */
+/** CA, certificate and key of a caller. */
 function files(name: string): [string, string, string] {
   return [
     join(folder(name), "ca.crt"),

@@ -19,7 +19,7 @@ import { scratchDirectory } from "../support/storage/scratch.js";
 
 const demoProgram = fileURLToPath(new URL("../../dist/tooling/demo/main.js", import.meta.url));
 
-/** How a program ended, and all that it wrote. */
+/** Returns the exit status and all output of a program. */
 function run(program: string, args: readonly string[]): Promise<{ code: unknown; text: string }> {
   return new Promise((resolve) => {
     const done = (error: ExecFileException | null, out: string, err: string): void => {
@@ -29,7 +29,7 @@ function run(program: string, args: readonly string[]): Promise<{ code: unknown;
   });
 }
 
-/** A cluster whose masters are told by a file where the API server is. */
+/** Starts a cluster whose masters read the API server's address from a file. */
 async function startedOn(server: RealServer): Promise<ProcessCluster> {
   const cluster = await ProcessCluster.create(3);
   onTestFinished(() => cluster.close());
@@ -62,13 +62,13 @@ function describeDaemons(): void {
     const { code, text } = await run(process.execPath, args);
     expect(text).toContain("all 5 shards are started with all their copies");
     expect(code).toBe(0);
-    // It may be green, and end, before the last master has said a word.
+    // It may become green and exit before the last master has logged anything.
     const logs = ["m1", "m2", "m3"].map((id) => readFileSync(join(directory, `${id}.log`), "utf8"));
     expect(logs.join("")).toContain("control plane: kubernetes");
     expect(existsSync(join(directory, "m1"))).toBe(false);
   }, 180_000);
 
-  it("a cluster outlives its leader and its log", async () => {
+  it("a cluster survives the loss of its leader and its log", async () => {
     const server = await RealServer.start();
     onTestFinished(() => server.close());
     const cluster = await startedOn(server);
@@ -119,7 +119,7 @@ function describeDaemons(): void {
 describe("daemons on a real Kubernetes API server", () => {
   if (noApiServer === undefined) describeDaemons();
   else {
-    it("are started where there is one", (context) => {
+    it("are started if such a server is available", (context) => {
       context.skip(noApiServer);
     });
   }

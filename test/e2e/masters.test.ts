@@ -15,7 +15,7 @@ import { eventually, masterProgram, type ManagedProcess } from "../support/proce
 
 afterEach(closeMasters);
 
-/** The cluster's uuid each time that a master took part, as its log says. */
+/** The cluster uuid of each join in a master's log. */
 function clustersJoined(master: ManagedProcess): string[] {
   return [...master.log().matchAll(/"event":"joined","clusterUuid":"([^"]*)"/g)].map(
     ([, uuid]) => uuid ?? "",
@@ -30,8 +30,8 @@ function codeOf(call: Promise<unknown>): Promise<number> {
   );
 }
 
-describe("stopping in good order", () => {
-  it("hands leadership over without an error for those who write elsewhere", async () => {
+describe("a graceful stop", () => {
+  it("transfers leadership without an error for clients of other members", async () => {
     const made = await prepare();
     made.startAll();
     const leader = await leaderOf(made);
@@ -58,7 +58,7 @@ describe("stopping in good order", () => {
     expect(exit).toEqual({ code: 0, signal: null });
     expect(failures).toEqual([]);
     expect(made.master(leader).log()).not.toContain("stop-overdue");
-    // Nothing went wrong, and no line may look as if something had.
+    // Nothing failed, so no log line may suggest a failure.
     const lines = made.masters.flatMap((master) => master.log().split("\n"));
     const alarms = /"peer-refused-hello"|"level":"warn".*"peer-disconnected"|"level":"error"/;
     expect(lines.filter((line) => alarms.test(line))).toEqual([]);
@@ -92,7 +92,7 @@ describe("forming a cluster", () => {
     });
   }, 60_000);
 
-  it("ends in good order when it is told to stop before there is a cluster", async () => {
+  it("exits cleanly if it is stopped before a cluster has formed", async () => {
     const made = await prepare();
     const waiting = [made.master(0), made.master(1)];
     for (const master of waiting) {
@@ -159,7 +159,7 @@ describe("forming a cluster", () => {
       made.master(0).start();
       const wiped: readonly ManagedProcess[] = [made.master(1), made.master(2)];
       for (const master of wiped) expect((await master.exit()).code).toBe(79);
-      // By its disk: what it has applied may be less without a majority to tell what is committed.
+      // Checks its disk, because without a majority it may not have applied all committed entries.
       await eventually("the survivor takes part again", () =>
         clustersJoined(made.master(0)).length === 2 ? true : undefined,
       );
@@ -171,7 +171,7 @@ describe("forming a cluster", () => {
 });
 
 describe("without a quorum", () => {
-  it("is not healthy to the health command, and says why", async () => {
+  it("the health command reports an unhealthy master, with the reason", async () => {
     const made = await prepare();
     const { httpPort } = made.place(0);
     const ask = (): Promise<{ readonly code: number; readonly said: string }> =>
@@ -197,7 +197,7 @@ describe("without a quorum", () => {
     expect(await says("ready\n")).toBe(0);
   }, 60_000);
 
-  it("answers old clients with the last state, marked stale, and nothing else", async () => {
+  it("old clients get only the last state, marked stale", async () => {
     const made = await prepare();
     made.startAll();
     const leader = await leaderOf(made);

@@ -1,6 +1,6 @@
 /**
- * Members that come, go and are replaced while the cluster works: real daemons, changed with the
- * admin program as an operator does. Each test says which promise it keeps.
+ * Members that join, leave and are replaced in a running cluster of real daemons, using the admin
+ * program. Each test names the guarantee that it checks.
  */
 import { readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -16,7 +16,7 @@ import { memberStatus } from "../support/member-status.js";
 import { ProcessCluster, type MasterPlace } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
 
-/** As these daemons are configured, which is the default. */
+/** The default, which these daemons use. */
 const electionTimeoutMs = 1_000;
 
 let cluster: ProcessCluster | undefined;
@@ -99,10 +99,10 @@ function voters({ members }: Listed): string[] {
     .sort();
 }
 
-/** Between two writes of a writer, so that they leave the machine time for what is tested. */
+/** Pause between a writer's writes, which leaves processor time for the code under test. */
 const writerPauseMs = 10;
 
-/** Writers that create indices one after the other until they are told to stop. */
+/** Writers that create indices one after the other until they are stopped. */
 class IndexLoad {
   readonly acknowledged: string[] = [];
   readonly failures: unknown[] = [];
@@ -159,7 +159,7 @@ async function expectHeld(place: MasterPlace, names: readonly string[]): Promise
 }
 
 describe("a cluster grows and shrinks", () => {
-  it("takes in a fourth through a follower, moves leadership without an error, loses its leader", async () => {
+  it("adds a fourth member via a follower, transfers leadership cleanly, loses its leader", async () => {
     const { made, leader, followers } = await started();
     const follower = made.place(followers[0]);
     const place = await newcomer(made, "m4");
@@ -238,7 +238,7 @@ describe("a master that waits to be added", () => {
 
 // Faster: unit/cluster/replica/members, npm run chaos
 describe.runIf(runsSlowScenarios)("a member is replaced", () => {
-  it("under load without a failed write although it leads, and cannot come back", async () => {
+  it("under load with no failed write although it is the leader, and cannot rejoin", async () => {
     const { made, leader, followers } = await started();
     const stay = followers.map((i) => made.place(i));
     const load = new IndexLoad(stay, 4);
@@ -267,7 +267,7 @@ describe.runIf(runsSlowScenarios)("a member is replaced", () => {
   }, 60_000);
 });
 
-/** Newest file below a folder whose name ends so. */
+/** Newest file with this suffix below a folder. */
 function fileIn(folder: string, suffix: string): string {
   const name = readdirSync(folder)
     .filter((one) => one.endsWith(suffix))
@@ -278,7 +278,7 @@ function fileIn(folder: string, suffix: string): string {
 }
 
 describe("the admin program", () => {
-  it("names the way out when it can do nothing", async () => {
+  it("names the remedy if it cannot act", async () => {
     expect(await runAdmin()).toMatchObject({ code: exitCode.usage, stdout: "" });
     const wrong = await runAdmin("member", "remove");
     expect(wrong.code).toBe(exitCode.usage);
@@ -292,7 +292,7 @@ describe("the admin program", () => {
     expect(version.stdout).toMatch(/^quidditch-admin \d+\.\d+\.\d+ \(node v\d+/);
   });
 
-  it("looks at a data directory while the daemon runs and when it is damaged", async () => {
+  it("inspects a data directory while the daemon runs and when it is damaged", async () => {
     const { made, followers } = await started();
     const [at] = followers;
     const { dataDir } = made.place(at);
@@ -324,7 +324,7 @@ describe("the admin program", () => {
 });
 
 describe("without a leader", () => {
-  it("an operator sees what a member knows by itself, and that nobody leads", async () => {
+  it("an operator sees a member's local view, and that there is no leader", async () => {
     cluster = await ProcessCluster.create(3);
     const made = cluster;
     made.startAll();
@@ -337,7 +337,7 @@ describe("without a leader", () => {
     for (const at of [1, 2]) await made.master(at).kill();
     const { stdout, stderr } = await eventually("nobody does", () => lists(75), 40_000);
     expect(stdout).toMatch(/^View of m1, possibly outdated:\n.*3 voters, no leader$/m);
-    // It had heard of whoever led, and of nobody else.
+    // It had contact only with the former leader.
     expect(stdout).toMatch(/^m[23] .* voter .* ago$/m);
     expect(stderr).toMatch(/no leader was reached/);
   }, 120_000);

@@ -82,7 +82,7 @@ async function areAt(all: readonly Place[], ports: readonly number[]): Promise<v
   );
 }
 
-it("masters that exchanged their addresses find each other again and have lost nothing", async () => {
+it("masters that swap addresses reconnect and lose nothing", async () => {
   const all = await places();
   const ports = await freePorts(3);
   for (const [at, place] of all.entries()) start(place, ports[at] ?? 0, ports);

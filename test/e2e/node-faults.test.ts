@@ -165,7 +165,7 @@ describe("a flipped bit", patience, () => {
     }
   });
 
-  it("in the write-ahead log of the last in-sync copy is named, not served", async () => {
+  it("in the write-ahead log of the last in-sync copy is reported, not served", async () => {
     await create("last", 1).then(() => fill("last"));
     const damaged = await holderOf(cluster, "last", "r");
     const intact = await holderOf(cluster, "last", "p");
@@ -182,7 +182,7 @@ describe("a flipped bit", patience, () => {
     await requireAll("last");
   });
 
-  it("in a database is repaired from the replica, or named if there is none", async () => {
+  it("in a database is repaired from the replica, or reported if there is none", async () => {
     await create("lone", 0).then(() => fill("lone"));
     await create("paired", 1).then(() => fill("paired"));
     const node = await holderOf(cluster, "lone", "p");

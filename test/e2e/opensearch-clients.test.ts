@@ -1,6 +1,7 @@
 /**
- * Programs that speak to OpenSearch, against real masters and data nodes: its clients for four
- * languages with all their calls for the cluster, each to the next master, elasticvue, cerebro, and Prometheus's exporter.
+ * OpenSearch programs against real masters and data nodes: its clients for four languages with all
+ * their cluster calls, each sent to the next master, elasticvue, cerebro, and the Prometheus
+ * exporter.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { join } from "node:path";

@@ -51,7 +51,7 @@ describe("docs/rest.md", () => {
 });
 
 describe("docs/settings.md", () => {
-  it("sets settings and takes them back", async () => {
+  it("sets and resets settings", async () => {
     const { stdout } = await runBlock("docs/settings.md", "settings unset", admin);
     expect(stdout).not.toBe("");
     const { body } = await fetchJson(`/logs/_settings?flat_settings=true`);

@@ -1,6 +1,6 @@
 /**
- * Real daemons whose surroundings fail them: a log that takes nothing, a reader that has gone, a
- * terminal that closes. They go on serving and say what they lost.
+ * Real daemons in a failing environment: a log that accepts no writes, a log reader that has
+ * exited, and a closed terminal. They keep serving and report what they lost.
  */
 import { spawnSync } from "node:child_process";
 import { closeSync, constants, openSync, writeFileSync, writeSync } from "node:fs";
@@ -84,10 +84,10 @@ describe("a master acknowledges writes", () => {
     expect(await made.master(0).stop()).toEqual({ code: 0, signal: null });
   }, 30_000);
 
-  it("while nobody reads the full pipe of its log, and counts the lost lines", async () => {
+  it("while the pipe of its log is full and unread, and counts the lost lines", async () => {
     const path = join(scratchDirectory(), "pipe");
     expect(spawnSync("mkfifo", [path]).status).toBe(0);
-    // Opened for both, the pipe has a reader: this test, which reads nothing.
+    // Opened for reading and writing, so the pipe has a reader that reads nothing.
     const made = await serving(opened(path, "r+"));
     fillPipe(path);
     const operator = new AllocationClient(made.grpcAddress(0));
@@ -102,8 +102,8 @@ describe("a master acknowledges writes", () => {
   }, 30_000);
 });
 
-describe("a master goes on", () => {
-  it("when its terminal closes or somebody asks for the configuration again", async () => {
+describe("a master keeps running", () => {
+  it("when its terminal closes or it receives a reload signal", async () => {
     const config = join(scratchDirectory(), "master.yml");
     writeFileSync(config, "disk_low_bytes: 256MB\n");
     const made = await serving("pipe", ["--config", config]);

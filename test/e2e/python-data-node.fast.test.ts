@@ -1,6 +1,6 @@
 /**
- * A data node that shares no code with us (python/data_node.py), written from docs/data-nodes.md
- * and proto/ alone: what that page says is enough to keep documents.
+ * A data node that shares no code with ours (python/data_node.py), written only from
+ * docs/data-nodes.md and proto/. It shows that the page is sufficient to store documents.
  */
 import { Client, credentials } from "@grpc/grpc-js";
 import { join } from "node:path";
@@ -97,7 +97,7 @@ function primary(copyCount: number): Promise<Place> {
   });
 }
 
-/** Writes a document to the primary, once that has heard that it is one. */
+/** Writes a document to the primary, once that node knows that it is the primary. */
 async function write(name: string, source = name): Promise<void> {
   await eventually(`a write of ${name}`, async () => {
     const { copy, node } = await primary(1);
@@ -132,7 +132,7 @@ describe("a data node written from the documentation", () => {
     const earliest = await primary(2);
     await Promise.all(["a", "b", "c", "d"].map((name) => write(name)));
 
-    // A primary that is back before anybody missed it goes on in the same term.
+    // A primary that returns before its absence is detected keeps its term.
     await earliest.node.process.kill();
     earliest.node.process.start();
     await write("a", "A");
@@ -153,7 +153,7 @@ describe("a data node written from the documentation", () => {
     expect(third.node).toBe(first.node);
     expect(await contents(third)).toBe("A,b,c,d,e,f");
 
-    // What the node obeys is on its disk: no master runs when it starts again.
+    // The node must read its epoch from disk, because no master runs when it restarts.
     const { cluster_uuid: uuid = "", epoch = 0 } = await third.node.stats();
     expect(epoch).toBeGreaterThan(0);
     await cluster.master(0).kill();

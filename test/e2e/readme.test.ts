@@ -1,7 +1,7 @@
 /**
- * The README and the tutorial on a fresh clone, word for word, as somebody types them. Packages
- * come from npm's cache where it has them. Commands with fixed ports run with their own network
- * and process IDs.
+ * Runs the README and the tutorial on a fresh clone, exactly as a reader would type them. Packages
+ * come from npm's cache where it has them. Commands with fixed ports run with their own network and
+ * process IDs.
  */
 import { execFile, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
@@ -21,7 +21,7 @@ const run = promisify(execFile);
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), "quidditch-readme-"));
 const clone = join(folder, "quidditch-master");
-/** What installs and builds may take on a machine with much other work. */
+/** Time limit for installing and building on a busy machine. */
 const patienceMs = 600_000;
 
 /** Ends every process in it together with the shell. */
@@ -31,7 +31,7 @@ const prepare = "ip link set lo up && mount -t tmpfs tmpfs /run";
 /** Found again in every process that was started with it. */
 const mark = `README_TEST=${randomUUID()}`;
 const inherited = Object.entries(globalThis.process.env).filter(
-  // npm and vitest tell their children that they run below them, which nobody's terminal does.
+  // npm and vitest set variables for their children that a user's terminal does not have.
   ([name]) =>
     !/^(npm_(?!config_(cache|registry)$)|VITEST|TEST$|NODE_(?!EXTRA_CA_CERTS$)|INIT_CWD)/.test(
       name,
@@ -53,20 +53,20 @@ function leftOver(): readonly string[] {
         const isOurs = readFileSync(`/proc/${pid}/environ`, "utf8").split("\0").includes(mark);
         return isOurs ? [readFileSync(`/proc/${pid}/cmdline`, "utf8").replaceAll("\0", " ")] : [];
       } catch {
-        // It has ended, or is somebody else's.
+        // The process has exited, or belongs to another user.
         return [];
       }
     });
 }
 
-/** A command in a terminal of its own. */
+/** A command in a separate terminal. */
 class TerminalSession {
   readonly #script;
   readonly ended: Promise<number | null>;
   #text = "";
 
   constructor(commands: string) {
-    // A window in which every line of the demo has room.
+    // A window that is large enough for every line of the demo.
     const typed = `stty rows 60 cols 200\n${commands}`;
     this.#script = spawn("script", ["-qefc", typed, "/dev/null"], { cwd: clone, env });
     this.#script.stdout.on("data", (chunk: Buffer) => (this.#text += chunk.toString()));
@@ -102,7 +102,7 @@ afterAll(() => {
 
 describe("the README, on a fresh clone", () => {
   it(
-    "installs, builds, and serves documents until Ctrl-C, which leaves nothing",
+    "installs, builds, serves documents until Ctrl-C, and leaves nothing behind",
     async () => {
       const session = new TerminalSession(blockText("README.md", "npm start"));
       try {
@@ -133,7 +133,7 @@ describe("the README, on a fresh clone", () => {
       } finally {
         session.type(controlC);
       }
-      // A shell says 130 of what Ctrl-C ended.
+      // A shell reports status 130 after Ctrl-C.
       expect([0, 130]).toContain(await session.ended);
       const isOver = (): true | undefined => (leftOver().length === 0 ? true : undefined);
       await eventually("nothing is left of it", isOver, 60_000);

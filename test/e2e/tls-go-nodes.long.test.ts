@@ -1,7 +1,7 @@
 /**
- * Go nodes know no TLS and one master each. They stay while the masters are switched to TLS, get
- * new certificates and are switched back, with `tls.grpc.mode: optional`. The reference node's Go
- * mode stands for them; GO_NODES names the folder of the real ones, `go-data` and
+ * Go nodes do not support TLS, and each knows one master. They stay while the masters are switched
+ * to TLS, get new certificates and are switched back, with `tls.grpc.mode: optional`. The reference
+ * node's Go mode stands for them; GO_NODES names the folder of the real ones, `go-data` and
  * `go-coordination`, and then documents are written through two of these meanwhile.
  *
  * CI checks the same behaviour faster: e2e/tls, security/permission-table,
@@ -20,7 +20,7 @@ import { eventually, freePorts, ManagedProcess } from "../support/processes.js";
 import { SteadyLoad } from "../support/steady-load.js";
 
 const { GO_NODES: goNodes } = globalThis.process.env;
-/** How long a start may take on a machine that has much else to do. */
+/** Time limit for a start on a busy machine. */
 const patienceMs = 60_000;
 const clusterName = "quidditch-cluster";
 
@@ -29,7 +29,7 @@ afterEach(async () => {
   for (const end of ends.splice(0).reverse()) await end();
 });
 
-/** Members and HTTP with TLS, the API for those who have none, too. */
+/** The TLS phase. In "optional", members and HTTP use TLS, and the API also accepts plain text. */
 type Phase = "off" | "optional" | "required";
 
 class Switched {
@@ -45,7 +45,7 @@ class Switched {
     this.#authority = CertificateAuthority.create(join(cluster.directory, "ca"), clusterName, now);
   }
 
-  /** Makes each master's certificate, or renews it in its place. */
+  /** Creates or renews each master's certificate. */
   certify(): void {
     for (const { name } of this.cluster.masters) {
       this.#authority.issue({ role: "master", name, hosts: ["127.0.0.1"], days: 2 });
@@ -71,8 +71,8 @@ class Switched {
   }
 
   /**
-   * One master after the other, as an operator does it: the next one goes when those who know only
-   * this one work again.
+   * Restarts the masters one at a time, like an operator. Before the next restart, it waits until
+   * the clients that know only this master work again.
    */
   async restartAll(phase: Phase, documents: CoordinatedWriter | undefined): Promise<void> {
     for (const at of this.cluster.masters.keys()) {
@@ -83,7 +83,7 @@ class Switched {
     }
   }
 
-  /** Everybody reads new files while it runs. */
+  /** All processes reload the new files while they run. */
   async rotate(): Promise<void> {
     this.certify();
     for (const master of this.cluster.masters) {
@@ -110,7 +110,7 @@ function startGo(cluster: ProcessCluster, program: string, name: string, config:
   node.start();
 }
 
-/** Writes documents through coordination nodes; what one cannot do, the other one is asked. */
+/** Writes documents through coordination nodes. If one fails, tries the other. */
 class CoordinatedWriter {
   readonly written: string[] = [];
   readonly failures: string[] = [];
@@ -128,7 +128,7 @@ class CoordinatedWriter {
     await this.#over;
   }
 
-  /** How many of the written documents are found. */
+  /** Number of written documents that are found. */
   async foundCount(): Promise<number> {
     const found = this.written.map((id) => this.#ask("GET", id));
     return (await Promise.all(found)).filter((isFound) => isFound).length;
@@ -184,7 +184,7 @@ async function copyOf(client: MasterClient): Promise<string | undefined> {
 }
 
 it(
-  "Go nodes stay while masters are switched to TLS, get new certificates, and are switched back",
+  "Go nodes stay registered while masters enable TLS, rotate certificates, and disable TLS",
   { timeout: 900_000 },
   async () => {
     const cluster = await ProcessCluster.create(3);
@@ -233,7 +233,7 @@ it(
     const termBefore = await termOf(cluster);
 
     await switched.restartAll("optional", documents);
-    // With the real nodes there is time for all there is; test/e2e/tls.test.ts has this part, too.
+    // With the real nodes, all phases run. test/e2e/tls.test.ts also covers this one.
     if (goNodes !== undefined) await switched.restartAll("required", documents);
     await switched.rotate();
     if (goNodes !== undefined) await switched.restartAll("optional", documents);

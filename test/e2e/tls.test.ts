@@ -28,7 +28,7 @@ const commands = blockText("docs/security.md", "quidditch-admin tls init").repla
 );
 const certificatesEnd = commands.indexOf("cat > tls.yml");
 
-/** How long a start may take on a machine that has much else to do. */
+/** Time limit for a start on a busy machine. */
 const patienceMs = 60_000;
 
 /** A machine is the folder $ROOT/NAME; the test restarts its master when it reads the name. */
@@ -72,7 +72,7 @@ function startsOf(master: Master): number {
   return master.log().split('"event":"started"').length - 1;
 }
 
-/** As systemd does: it waits until the master says that it is ready. */
+/** Like systemd, waits until the master reports that it is ready. */
 async function begin(made: ProcessCluster, master: Master, startsCount = 0): Promise<void> {
   master.start(["--config", configFile(made, master.name)]);
   const isReady = (): true | undefined => (startsOf(master) > startsCount ? true : undefined);

@@ -1,6 +1,6 @@
 /**
- * The commands of docs/upgrade.md, word for word, against three real masters under load. What
- * installs a new release there restarts the master here.
+ * The commands of docs/upgrade.md, word for word, against three real masters under load. The step
+ * that installs a new release only restarts the master here.
  *
  * CI checks the same behaviour faster: packaging/machines.sh, `npm run upgrade`.
  */
@@ -12,7 +12,7 @@ import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, type ManagedProcess } from "../support/processes.js";
 import { SteadyLoad } from "../support/steady-load.js";
 
-/** Of one loop; it takes seconds where nothing else runs. */
+/** Time limit for one loop, which takes seconds on an idle machine. */
 const timeoutMs = 150_000;
 
 let cluster: ProcessCluster;
@@ -32,7 +32,7 @@ afterAll(async () => {
   await cluster.close();
 });
 
-/** Starts a master again as often as it ends, as a service manager does; returns the names. */
+/** Restarts a master after each exit, like a service manager, and returns the names. */
 function restartAll(): { readonly names: readonly string[]; readonly stop: () => void } {
   const names: string[] = [];
   let isOver = false;
@@ -67,7 +67,7 @@ function ssh(): string {
   ].join("\n");
 }
 
-it("exchanges all masters with the loop of the page, the leader last", async () => {
+it("upgrades all masters with the documented loop, the leader last", async () => {
   const client = new MasterClient(cluster.grpcAddress(0));
   const last = await client.leaderId(3000);
   client.close();
@@ -82,7 +82,7 @@ it("exchanges all masters with the loop of the page, the leader last", async () 
   expect(load?.failures).toEqual([]);
 }, 180_000);
 
-it("names the services to Docker in the same way, and finishes", async () => {
+it("does the same with Docker Compose, and finishes the upgrade", async () => {
   const before = `${admin()}\ndocker() { echo "docker $*"; }`;
   const { stdout } = await runBlock("docs/upgrade.md", "docker compose", { before, timeoutMs });
   expect(stdout.match(/^docker compose up --detach --no-deps m[123]$/gm)).toHaveLength(3);

@@ -7,7 +7,7 @@
 import ts from "typescript";
 
 export interface Sentence {
-  /** Where its paragraph begins. */
+  /** First line of its paragraph. */
   readonly line: number;
   readonly text: string;
   /** Better words for an unclear form; undefined without one. */

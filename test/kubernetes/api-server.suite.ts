@@ -1,6 +1,6 @@
 /**
- * What masters expect of the Kubernetes API server. The model of it and the real one are held to
- * the same expectations, so that what is tested on the model is true.
+ * The behaviour that masters expect of the Kubernetes API server. The model and the real server
+ * must pass the same tests, so that results from the model are valid.
  */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type {
@@ -62,7 +62,7 @@ function describeWrites(call: Call, statusOf: StatusOf): void {
     expect((await call("GET", `${logs}/create`)).body.spec).toEqual({ position: 1, data: "1" });
   });
 
-  it("replaces an object only over the version that the writer names", async () => {
+  it("replaces an object only if the writer names its current version", async () => {
     const first = versionOf(await call("POST", logs, log("swap", 1)));
     const second = await call("PUT", `${logs}/swap`, log("swap", 2, first));
     expect(second).toMatchObject({ status: 200, body: { metadata: { generation: 2 } } });
@@ -72,7 +72,7 @@ function describeWrites(call: Call, statusOf: StatusOf): void {
     expect((await call("GET", `${logs}/swap`)).body.spec).toMatchObject({ position: 2 });
   });
 
-  it("accepts an object of the log unchanged, emptied or for a later position only", async () => {
+  it("accepts a log object only if it is unchanged, emptied or for a later position", async () => {
     const path = `${logs}/older`;
     const old = versionOf(await call("POST", logs, log("older", 5)));
     const version = versionOf(await call("PUT", path, log("older", 6, old)));
@@ -84,7 +84,7 @@ function describeWrites(call: Call, statusOf: StatusOf): void {
     expect(await statusOf("PUT", path, changed({ position: 6, data: "" }))).toBe(200);
   });
 
-  it("accepts a snapshot unchanged or for a later position only", async () => {
+  it("accepts a snapshot only if it is unchanged or for a later position", async () => {
     const path = `${custom}/quidditchsnapshots`;
     const spec = { position: 5, chunks: 2, writer: "1", data: "x" };
     const created = await call("POST", path, snapshot("kept", spec));
@@ -106,7 +106,7 @@ function describeWrites(call: Call, statusOf: StatusOf): void {
     expect(await statusOf("PUT", path, index("unchanged", metadata, { shards: 2 }))).toBe(422);
   });
 
-  it("knows no object that was never created, but creates a Lease by any write", async () => {
+  it("does not find an object that was never created, but creates a Lease on any write", async () => {
     expect(await statusOf("GET", `${logs}/absent`)).toBe(404);
     expect(await statusOf("PUT", `${logs}/absent`, log("absent", 1, "7"))).toBe(404);
     expect(await statusOf("PATCH", `${logs}/absent`, { spec: { position: 1 } })).toBe(404);
@@ -114,7 +114,7 @@ function describeWrites(call: Call, statusOf: StatusOf): void {
     expect(await statusOf("PUT", `${leases}/by-put`, lease("by-put", "7"))).toBe(409);
   });
 
-  it("refuses what breaks the schema, and drops what it does not name", async () => {
+  it("rejects schema violations, and drops unknown fields", async () => {
     const odd = (spec: object): object => ({ ...log("odd", 1), spec });
     expect(await statusOf("POST", logs, odd({ position: "one", data: "" }))).toBe(422);
     expect(await statusOf("POST", logs, odd({ position: 0, data: "" }))).toBe(422);
@@ -138,14 +138,14 @@ function describeWrites(call: Call, statusOf: StatusOf): void {
     expect(await statusOf("POST", logs, sized(1_400_000))).toBe(201);
   });
 
-  it("says what time it is, in whole seconds", async () => {
+  it("reports the time in whole seconds", async () => {
     const { dateMs = Number.NaN } = await call("GET", `${logs}/absent`);
     expect(dateMs % 1000).toBe(0);
   });
 }
 
 function describeStatus(call: Call): void {
-  it("keeps spec and status apart, each with a path of its own", async () => {
+  it("updates spec and status separately, each through its own path", async () => {
     const created = await call("POST", indices, { ...index("apart"), status: { state: "ERROR" } });
     expect(created.body).toMatchObject({ spec: { replicas: 1, deletionPolicy: "Delete" } });
     expect(created.body.status).toBeUndefined();
@@ -169,7 +169,7 @@ function describeStatus(call: Call): void {
     });
   });
 
-  it("merges patches: null removes, what is not named stays", async () => {
+  it("merges patches: null removes a field, and omitted fields stay", async () => {
     await call("POST", indices, index("merge", { labels: { a: "1", b: "2" } }));
     const status = { state: "ACTIVE", message: "well" };
     await call("PATCH", `${indices}/merge/status`, { status, spec: { replicas: 9 } });
@@ -182,7 +182,7 @@ function describeStatus(call: Call): void {
     expect((await call("PATCH", `${indices}/merge`, stale)).status).toBe(409);
   });
 
-  it("makes no new version of a write that changes nothing", async () => {
+  it("keeps the version if a write changes nothing", async () => {
     const created = await call("POST", indices, index("same"));
     const again = await call("PATCH", `${indices}/same`, { spec: { replicas: 1 } });
     expect(again).toMatchObject({ status: 200 });
@@ -191,7 +191,7 @@ function describeStatus(call: Call): void {
 }
 
 function describeDeletions(call: Call, statusOf: StatusOf): void {
-  it("deletes what its precondition names, once", async () => {
+  it("deletes an object once, and only if the precondition matches", async () => {
     const { body } = await call("POST", logs, log("gone", 1));
     const { uid, resourceVersion } = body.metadata ?? {};
     const path = `${logs}/gone`;
@@ -202,7 +202,7 @@ function describeDeletions(call: Call, statusOf: StatusOf): void {
     expect(await statusOf("GET", path)).toBe(404);
   });
 
-  it("keeps what has finalizers until the last one is gone", async () => {
+  it("keeps an object until its last finalizer is removed", async () => {
     const path = `${indices}/held`;
     await call("POST", indices, index("held", { finalizers: ["quidditch.io/index"] }));
     const marked = await call("DELETE", path);
@@ -218,7 +218,7 @@ function describeDeletions(call: Call, statusOf: StatusOf): void {
 }
 
 function describeLists(call: Call): void {
-  it("lists by pages, all of them of one version", async () => {
+  it("lists in pages that all have the same version", async () => {
     for (const at of [1, 2, 3, 4, 5]) await call("POST", leases, lease(`page-${String(at)}`));
     const names: (string | undefined)[] = [];
     const versions = new Set<string | undefined>();
@@ -246,7 +246,7 @@ function describeLists(call: Call): void {
   });
 }
 
-/** Writes down what a watch tells. */
+/** Records the events of a watch. */
 class Heard {
   readonly objects: string[] = [];
   readonly ends: (number | string)[] = [];
@@ -262,7 +262,7 @@ class Heard {
 }
 
 function describeWatches(call: Call, fixture: () => ApiServerFixture): void {
-  it("tells a watch every change after its version, in order", async () => {
+  it("sends a watch every change after its version, in order", async () => {
     const { body } = await call("GET", `${logs}?limit=1`);
     const from = body.metadata?.resourceVersion ?? "";
     const first = versionOf(await call("POST", logs, log("watched", 1)));
@@ -277,13 +277,13 @@ function describeWatches(call: Call, fixture: () => ApiServerFixture): void {
     expect(heard.ends).toEqual(["stopped"]);
   });
 
-  it("goes on with no watch and no list whose version is forgotten", async () => {
+  it("does not continue a watch or a list from a compacted version", async () => {
     const from = versionOf(await call("POST", logs, log("forgotten", 1)));
     const page = await call("GET", `${logs}?limit=1`);
     await call("POST", logs, log("forgotten-too", 1));
     await fixture().compact();
     const heard = new Heard();
-    // 429 is what a server says that has just been started: not yet.
+    // A server that has just started responds with 429 until it is ready.
     for (let why: number | string | undefined = 429; why === 429; why = heard.ends.at(-1)) {
       const endsCount = heard.ends.length;
       fixture().api.watch(logs, from, heard);

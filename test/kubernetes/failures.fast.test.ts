@@ -1,7 +1,7 @@
 /**
- * What can happen to masters in Kubernetes mode, in virtual time on the model of the API server.
- * Each test has clients that write at every master meanwhile; real-failures.long.test.ts does the
- * same with real processes.
+ * Failures of masters in Kubernetes mode, in virtual time on the model of the API server. Each test
+ * has clients that write at every master meanwhile; real-failures.long.test.ts does the same with
+ * real processes.
  */
 import { afterEach, describe, expect, it } from "vitest";
 import { MasterError } from "../../src/base/errors.js";
@@ -27,8 +27,8 @@ afterEach(async () => {
   await open?.close();
 });
 
-describe("in Kubernetes mode no acknowledged write is lost, and none is made twice,", () => {
-  it("when the API server ends and starts again", async () => {
+describe("in Kubernetes mode no acknowledged write is lost, and none is applied twice,", () => {
+  it("when the API server restarts", async () => {
     const { world, ...rest } = await begun();
     world.server.stop();
     await world.pass(4000);
@@ -39,7 +39,7 @@ describe("in Kubernetes mode no acknowledged write is lost, and none is made twi
     expect([...rest.writers.counts.keys()]).toEqual(["done"]);
   });
 
-  it("when etcd stands still with writes in flight", async () => {
+  it("when etcd pauses with writes in flight", async () => {
     const { world, writers } = await begun();
     world.server.stall();
     await world.pass(4000);
@@ -63,7 +63,7 @@ describe("in Kubernetes mode no acknowledged write is lost, and none is made twi
     await writers.finish();
   });
 
-  it("when a master stands still for 15 s", async () => {
+  it("when a master pauses for 15 s", async () => {
     const { world, masters, writers } = await begun();
     const old = await masters.leader();
     masters.pause(old);
@@ -74,7 +74,7 @@ describe("in Kubernetes mode no acknowledged write is lost, and none is made twi
     expect(writers.doneCount).toBeGreaterThan(100);
   });
 
-  it("when a master is killed with a write in flight, and starts with nothing", async () => {
+  it("when a master is killed with a write in flight, and restarts empty", async () => {
     const { world, masters, writers } = await begun();
     const old = await masters.leader();
     masters.kill(old);
@@ -84,7 +84,7 @@ describe("in Kubernetes mode no acknowledged write is lost, and none is made twi
     await writers.finish();
   });
 
-  it("when a master is so far behind that its part of the log was written over", async () => {
+  it("when a master is so far behind that its part of the log was overwritten", async () => {
     const { world, masters, writers } = await begun(8);
     const [, , last = 2] = masters.places;
     masters.cut(last);
@@ -94,7 +94,7 @@ describe("in Kubernetes mode no acknowledged write is lost, and none is made twi
     await writers.finish();
   });
 
-  it("when etcd is compacted while a master does not hear", async () => {
+  it("when etcd is compacted while a master receives no updates", async () => {
     const { world, masters, writers } = await begun();
     masters.cut(0);
     await world.pass(2000);
@@ -105,7 +105,7 @@ describe("in Kubernetes mode no acknowledged write is lost, and none is made twi
     await writers.finish();
   });
 
-  it("when all objects are written back unchanged while a master does not hear", async () => {
+  it("when all objects are rewritten unchanged while a master receives no updates", async () => {
     const { world, masters, writers } = await begun(16);
     await writers.pause();
     await masters.agreement();
@@ -121,7 +121,7 @@ describe("in Kubernetes mode no acknowledged write is lost, and none is made twi
     await writers.finish();
   });
 
-  it("when requests and answers are lost, late or repeated", async () => {
+  it("when requests and responses are lost, late or repeated", async () => {
     const { world, masters, writers } = await begun(16);
     for (const { faults } of world.clients) {
       Object.assign(faults, { requestLossRate: 0.03, answerLossRate: 0.03, repeatRate: 0.1 });
@@ -136,7 +136,7 @@ describe("in Kubernetes mode no acknowledged write is lost, and none is made twi
     expect(masters.fatal).toEqual([]);
   });
 
-  it("when the database is full: writes are refused, reads go on, and then writes, too", async () => {
+  it("when the database is full: writes fail, reads continue, and writes later resume", async () => {
     const { world, masters, writers } = await begun();
     await writers.pause();
     world.server.isFull = true;
@@ -153,7 +153,7 @@ describe("in Kubernetes mode no acknowledged write is lost, and none is made twi
     await writers.finish();
   });
 
-  it("when everybody writes without a pause: each master gets its share", async () => {
+  it("when all masters write continuously: each gets its share", async () => {
     const masters = await start();
     await masters.leader();
     const done = masters.places.map(() => 0);
@@ -173,7 +173,7 @@ describe("in Kubernetes mode no acknowledged write is lost, and none is made twi
 });
 
 describe("a master in Kubernetes mode", () => {
-  it("that was deposed cannot decide anything: its epoch is over", async () => {
+  it("that was deposed cannot decide anything, because its epoch has ended", async () => {
     const masters = await start();
     const old = await masters.leader();
     const { epoch } = masters.plane(old).leader();
@@ -191,7 +191,7 @@ describe("a master in Kubernetes mode", () => {
     expect(next.local().state.indices.has("late")).toBe(false);
   });
 
-  it("that gives up says that nothing was written only when that is so", async () => {
+  it("that gives up reports that nothing was written only if that is true", async () => {
     const masters = await start();
     await masters.leader();
     const refused: string[] = [];
@@ -199,7 +199,7 @@ describe("a master in Kubernetes mode", () => {
       Object.assign(client.faults, { latencyMinMs: 50, repeatRate: 0.5 });
     }
     for (let no = 0; no < 60; no += 1) {
-      // Else a master would hear of its own write before the answer to its repetition.
+      // Otherwise a master would see its own write in the watch before the retry returns.
       for (const client of masters.world.clients) client.silenceWatches();
       const name = `brief-${String(no)}`;
       const options = { origin: "test", budgetMs: 40 + no * 5 };
@@ -211,7 +211,7 @@ describe("a master in Kubernetes mode", () => {
     expect(refused.filter((name) => state.indices.has(name))).toEqual([]);
   });
 
-  it("stays away for as long as the server asks", async () => {
+  it("waits as long as the server requests before it retries", async () => {
     const masters = await start();
     await masters.leader();
     const { server, clock } = masters.world;
@@ -240,7 +240,7 @@ describe("a master in Kubernetes mode", () => {
     }
   });
 
-  it("notices that its watch is dead, and a linearizable read never needs it", async () => {
+  it("detects a dead watch, and serves linearizable reads without it", async () => {
     const masters = await start();
     await masters.leader();
     masters.world.clients[2]?.silenceWatches();
@@ -253,7 +253,7 @@ describe("a master in Kubernetes mode", () => {
     expect(masters.world.clock.monotonicMs() - before).toBeLessThan(10_000);
   });
 
-  it("refuses what is too large before the server does", async () => {
+  it("rejects oversized writes before the server does", async () => {
     const masters = await start();
     await masters.leader();
     const before = masters.world.server.version;
@@ -265,10 +265,10 @@ describe("a master in Kubernetes mode", () => {
   });
 });
 
-describe("masters that find their log damaged stop to write, say so, and keep their state,", () => {
+describe("masters that find their log damaged stop writing, report it, and keep their state,", () => {
   it.each([
     [
-      "when a place of the log was deleted",
+      "when an object of the log was deleted",
       ({ world, name }: Cluster): void => {
         const path = "/apis/quidditch.io/v1/namespaces/default/quidditchlogs";
         const { items = [] } = world.server.answer("GET", path).body;

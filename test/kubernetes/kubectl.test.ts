@@ -1,6 +1,6 @@
 /**
- * Indices by kubectl, as its user sees them: real masters with the rights of the chart's account, a
- * real API server, and what kubectl prints.
+ * Manages indices with kubectl and checks its output, using a real API server and real masters with
+ * the rights of the chart's account.
  */
 import { execFile, execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -21,7 +21,7 @@ const manifests = fileURLToPath(
   new URL("../../config/kubernetes/rendered/kubernetes.yaml", import.meta.url),
 );
 
-/** Why this cannot run here, or undefined. */
+/** The reason that this cannot run here, or undefined. */
 const why = noApiServer ?? (hasKubectl() ? undefined : "skipped: no kubectl");
 
 function hasKubectl(): boolean {
@@ -45,7 +45,7 @@ function describeKubectl(): void {
   const processes: ManagedProcess[] = [];
   let server: RealServer;
 
-  /** What kubectl prints, errors included; ages are written as `AGE`. */
+  /** Returns the output of kubectl, including errors. Ages are replaced by `AGE`. */
   function kubectl(command: string, input = ""): Promise<string> {
     return new Promise((resolve) => {
       const path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -109,7 +109,7 @@ function describeKubectl(): void {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  describe("an index by kubectl", () => {
+  describe("an index managed with kubectl", () => {
     const file = JSON.stringify({
       apiVersion: "quidditch.io/v1",
       kind: "QuidditchIndex",
@@ -132,7 +132,7 @@ function describeKubectl(): void {
       expect(await kubectl("diff -f -", file)).toBe("");
     });
 
-    it("gets another number of replicas", async () => {
+    it("gets a different number of replicas", async () => {
       const scaled = await kubectl("scale qidx/products --replicas=0");
       expect(scaled).toBe("quidditchindex.quidditch.io/products scaled\n");
       await until("active", "3/3");
@@ -160,7 +160,7 @@ function describeKubectl(): void {
       await until("state", "ACTIVE");
     });
 
-    it("has its story in kubectl describe", async () => {
+    it("shows its events in kubectl describe", async () => {
       const described = await kubectl("describe qidx products");
       const events = described.slice(described.indexOf("Events:")).split("\n").slice(3, -1);
       expect(events.map((line) => line.replace("AGE  quidditch-master  ", "").trim())).toEqual([

@@ -61,7 +61,7 @@ function create(client: ModelClient, name: string): Promise<number | string> {
 }
 
 describe("a connection to the model", () => {
-  it("holds back what is cut off, and delivers it when healed, however late", async () => {
+  it("holds requests during a partition, and delivers them when it heals, however late", async () => {
     const { time, server, client } = open();
     client.cut();
     const answer = create(client, "late");
@@ -73,7 +73,7 @@ describe("a connection to the model", () => {
     expect(server.version).toBe(101);
   });
 
-  it("loses requests and answers, and repeats requests, as its rates say", async () => {
+  it("loses requests and responses, and repeats requests, at the configured rates", async () => {
     const { time, server, client } = open();
     client.faults.requestLossRate = 1;
     const lost = create(client, "lost");
@@ -92,7 +92,7 @@ describe("a connection to the model", () => {
     expect(server.version).toBe(121);
   });
 
-  it("breaks when the server ends; then nobody answers until it is started", async () => {
+  it("breaks when the server stops, and gets no response until the server restarts", async () => {
     const { time, server, client } = open();
     const ends: (number | string)[] = [];
     client.watch(path, "100", { onObject: () => undefined, onEnd: (why) => ends.push(why) });
@@ -114,7 +114,7 @@ describe("a connection to the model", () => {
     expect(server.version).toBe(101);
   });
 
-  it("is told to stay away by 429, and for how long", async () => {
+  it("receives status 429 with the time to wait", async () => {
     const { time, server, client } = open();
     server.throttledCount = 1;
     const answer = client.call("GET", path, { timeoutMs: 1000 });
@@ -122,7 +122,7 @@ describe("a connection to the model", () => {
     expect(await answer).toMatchObject({ status: 429, retryAfterMs: 1000 });
   });
 
-  it("does the same again under the same seed", async () => {
+  it("behaves identically with the same seed", async () => {
     const run = async (seed: number): Promise<string> => {
       const { time, server, client } = open(seed);
       Object.assign(client.faults, { requestLossRate: 0.2, lateRate: 0.3, lateMaxMs: 3000 });
@@ -136,7 +136,7 @@ describe("a connection to the model", () => {
 });
 
 describe("the model of the API server", () => {
-  it("goes on from a backup: versions come back, unless they are raised", () => {
+  it("continues from a backup, and reuses versions unless they are raised", () => {
     const { server } = open();
     const lease = (name: string): string =>
       JSON.stringify({ apiVersion: "coordination.k8s.io/v1", kind: "Lease", metadata: { name } });
@@ -151,7 +151,7 @@ describe("the model of the API server", () => {
     expect(server.version).toBe(backup.version + 1_000_000);
   });
 
-  it("has nothing of a kind or a namespace that was deleted", () => {
+  it("has no objects of a deleted kind or namespace", () => {
     const { server } = open();
     const logs = "/apis/quidditch.io/v1/namespaces/default/quidditchlogs";
     server.removeDefinition("quidditchlogs");

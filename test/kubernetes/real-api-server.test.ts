@@ -15,7 +15,7 @@ if (noApiServer === undefined) {
       until: realUntil,
       compact: async () => {
         await server.compact();
-        // The API server has a cache of its own, which remembers longer than etcd.
+        // The API server has its own cache, which keeps versions longer than etcd.
         await server.kill("api");
         await server.restart("api");
       },
@@ -26,7 +26,7 @@ if (noApiServer === undefined) {
     };
   });
 } else {
-  it("the real API server keeps what the model promises", (context) => {
+  it("the real API server behaves like the model", (context) => {
     context.skip(noApiServer);
   });
 }

@@ -1,6 +1,6 @@
 /**
- * What can happen to masters in Kubernetes mode, with a real API server and a real etcd. Clients
- * write at every master meanwhile. failures.fast.test.ts has more of it, in virtual time.
+ * Failures of masters in Kubernetes mode, with a real API server and a real etcd. Clients write at
+ * every master meanwhile. failures.fast.test.ts has more of it, in virtual time.
  *
  * CI checks the same behaviour faster: kubernetes/failures, contract/kubernetes-control-plane,
  * e2e/kubernetes.
@@ -50,7 +50,7 @@ function describeFailures(): void {
     await world.pass(500);
     return writers;
   };
-  /** A cluster with one index that nobody writes to. */
+  /** A cluster with one index and no writers. */
   const kept = async (): Promise<void> => {
     masters = await KubernetesCluster.start(world, { size: 3, ringSize: 64 });
     await masters.leader();
@@ -66,7 +66,7 @@ function describeFailures(): void {
     }
   };
 
-  describe("with a real API server no acknowledged write is lost, and none is made twice,", () => {
+  describe("with a real API server no acknowledged write is lost, and none is applied twice,", () => {
     it("when it is killed and started again", async () => {
       const writers = await begun();
       await server.kill("api");
@@ -75,7 +75,7 @@ function describeFailures(): void {
       await writers.finish();
     }, 90_000);
 
-    it("when etcd stands still with writes in flight", async () => {
+    it("when etcd pauses with writes in flight", async () => {
       const writers = await begun();
       server.pause("etcd");
       await world.pass(4000);
@@ -84,7 +84,7 @@ function describeFailures(): void {
       await writers.finish();
     }, 90_000);
 
-    it("when the leader is cut off with a write in flight, and another one leads", async () => {
+    it("when the leader is cut off with a write in flight, and another master takes over", async () => {
       const writers = await begun();
       const old = await masters.leader();
       masters.cut(old);
@@ -94,7 +94,7 @@ function describeFailures(): void {
       await writers.finish();
     }, 90_000);
 
-    it("when etcd is compacted while a master does not hear", async () => {
+    it("when etcd is compacted while a master receives no updates", async () => {
       const writers = await begun();
       masters.cut(2);
       await world.pass(500);
@@ -106,7 +106,7 @@ function describeFailures(): void {
       await writers.finish();
     }, 90_000);
 
-    it("when etcd is full: writes are refused, reads go on, and then writes, too", async () => {
+    it("when etcd is full: writes fail, reads continue, and writes later resume", async () => {
       await kept();
       await server.fill();
       const full = masters.plane(0).propose(indexCreate("full"), { ...caller, budgetMs: 3000 });
@@ -120,8 +120,8 @@ function describeFailures(): void {
     }, 90_000);
   });
 
-  describe("masters that find their log damaged stop to write, say so, and keep their state,", () => {
-    it("when a place of the log was deleted", async () => {
+  describe("masters that find their log damaged stop writing, report it, and keep their state,", () => {
+    it("when an object of the log was deleted", async () => {
       await kept();
       const api = new KubeClient(server.access, systemClock);
       const { body } = await api.call("GET", logs, { timeoutMs: 5000 });

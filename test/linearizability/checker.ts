@@ -13,10 +13,10 @@ import { Placed } from "./placed.js";
 /** Steps of the model that a history of some ten thousand operations never needs. */
 const stepsMaxDefault = 5_000_000;
 
-/** What was found out. */
+/** The result of a check. */
 export type Verdict = "linearizable" | "not-linearizable" | "unknown";
 
-/** Why a history is not linearizable, or how far the search came. */
+/** The reason that a history is not linearizable, or the furthest point of the search. */
 export interface Counterexample<Input, Output> {
   /** The object, as the model's partition names it; empty when there is one object. */
   readonly partition: string;
@@ -24,9 +24,9 @@ export interface Counterexample<Input, Output> {
   readonly placed: readonly Operation<Input, Output>[];
   /** Keys of the states that the longest order leads to. */
   readonly stateKeys: readonly string[];
-  /** What had returned by then and cannot come next, wherever it is put. */
+  /** The operation that had returned by then but fits in no position. */
   readonly blocked: Operation<Input, Output>;
-  /** What else was under way and could have come next by time, but does not help. */
+  /** Other pending operations that could come next by time, but do not help. */
   readonly concurrent: readonly Operation<Input, Output>[];
 }
 
@@ -93,7 +93,7 @@ interface Entry {
   match: Entry | undefined;
 }
 
-/** One placed operation and how to take it back. */
+/** One placed operation and the data to undo it. */
 interface Frame<State> {
   readonly entry: Entry;
   readonly statesBefore: readonly State[];
@@ -139,14 +139,14 @@ class Search<State, Input, Output> {
     return this.#stepsCount;
   }
 
-  /** How far the search came at best. */
+  /** The furthest point that the search reached. */
   deepest(): Omit<Counterexample<Input, Output>, "partition"> {
     return assertDefined(this.#best, "a search that did not succeed was blocked somewhere");
   }
 
   /**
-   * Places what comes next by time until everything that returned is placed. What is unknown needs
-   * no place, so it is tried last, and only where it changes something.
+   * Places operations in time order until all that returned are placed. Operations with an unknown
+   * outcome are optional, so they are tried last, and only where they change the state.
    */
   run(): Verdict {
     let entry = this.#completedRing.next;
@@ -195,7 +195,7 @@ class Search<State, Input, Output> {
     const { input, output } = this.#operationOf(entry);
     const next = this.#stepAll(input, output);
     if (next === undefined) return false;
-    // Whatever happened, it shows in no answer: the same search goes on without it.
+    // The operation has no visible effect, so the search continues without it.
     if (entry.kind === "unknown" && next.key === this.#key) return false;
     this.#placed.set(entry.kind === "unknown", entry.ordinal);
     const configuration = this.#placed.key() + next.key;
@@ -274,7 +274,7 @@ class Search<State, Input, Output> {
     };
   }
 
-  /** At equal times calls come first: what touches, overlaps. */
+  /** At equal times, calls come first, so operations that touch count as overlapping. */
   #fillRings(): void {
     const events: { time: number; entry: (at: number) => void; isReturn: boolean }[] = [];
     for (const [ordinal, operation] of this.#completed.entries()) {
@@ -326,7 +326,7 @@ function unlink(entry: Entry): void {
   entry.next.previous = entry.previous;
 }
 
-/** Puts an entry back. Entries come back in the reverse order of their leaving. */
+/** Puts an entry back. Entries must be put back in the reverse order of their removal. */
 function relink(entry: Entry): void {
   entry.previous.next = entry;
   entry.next.previous = entry;

@@ -1,4 +1,6 @@
-/** Counterexamples as text for people: what fitted last, what cannot come next, what was under way. */
+/**
+ * Formats counterexamples: the last operation that fitted, the blocked one, and concurrent ones.
+ */
 import type { Counterexample } from "./checker.js";
 import { neverReturned, type Model, type Operation } from "./model.js";
 

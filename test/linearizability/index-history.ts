@@ -1,7 +1,7 @@
 /**
  * Histories of our own API as files, one operation a line, and the whole judgement on one: is every
- * name linearizable, and do all versions keep real time. Judges answers only; whether the members
- * agree afterwards is whoever ran the cluster's.
+ * name linearizable, and do all versions keep real time. Checks only responses. The caller must
+ * check that the members agree afterwards.
  */
 import { checkLinearizable } from "./checker.js";
 import { describeOperation, explain } from "./explain.js";
@@ -17,9 +17,9 @@ import { versionOrderProblem } from "./version-order.js";
 
 type IndexOperation = Operation<IndexInput, IndexOutput>;
 
-/** A read of many names at one version as it stands in a history. */
+/** A read of many names at one version, as recorded in a history. */
 export interface CatalogueRead {
-  /** The names that were asked for; absent = all. */
+  /** The requested names. If omitted, all names. */
   readonly names?: readonly string[];
   readonly client: number;
   readonly calledAt: number;
@@ -28,13 +28,13 @@ export interface CatalogueRead {
   readonly indices: Readonly<Record<string, IndexView>>;
 }
 
-/** What clients did and saw. Times are nanoseconds of one monotonic clock. */
+/** The clients' calls and results. Times are nanoseconds of one monotonic clock. */
 export interface IndexHistory {
   readonly operations: readonly IndexOperation[];
   readonly catalogueReads: readonly CatalogueRead[];
 }
 
-/** What was found, for people, and whether it is good. */
+/** The verdict, with a readable description. */
 export interface Judgement {
   readonly ok: boolean;
   readonly verdict: string;
@@ -103,7 +103,7 @@ export function judgeIndexHistory(history: IndexHistory, stepsMax?: number): Jud
   return { ok: false, verdict, lines: [`${verdict}: ${size}`, ...reasons] };
 }
 
-/** Every read of the catalogue as a read of each name that the history speaks of. */
+/** Expands every read of the catalogue into a read of each name in the history. */
 function flattened({ operations, catalogueReads }: IndexHistory): IndexOperation[] {
   const names = new Set(operations.map((operation) => operation.input.name));
   for (const read of catalogueReads) for (const name in read.indices) names.add(name);

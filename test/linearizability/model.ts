@@ -1,14 +1,14 @@
 /**
- * What a history and a sequential model are. A model says what one operation may do to one state
- * and answer; everything about concurrency is the checker's.
+ * Types for a history and a sequential model. A model defines the effect and the result of one
+ * operation on one state. The checker handles concurrency.
  */
 
-/** The return time of an operation whose outcome nobody learned: it may take effect any time. */
+/** Return time of an operation with an unknown outcome, which may take effect at any time. */
 export const neverReturned: number = Number.POSITIVE_INFINITY;
 
-/** One call as its client saw it. Times are of one clock that never goes back. */
+/** One call as its client saw it. Times come from one monotonic clock. */
 export interface Operation<Input, Output> {
-  /** Who called; only for people. */
+  /** The calling client. Used only in reports. */
   readonly client: number;
   readonly input: Input;
   /** Undefined when the outcome is unknown: it may have happened, may yet happen, or never. */
@@ -18,7 +18,7 @@ export interface Operation<Input, Output> {
   readonly returnedAt: number;
 }
 
-/** What operations do when they run one after another. Pure: no function changes what it is given. */
+/** The behaviour of operations that run sequentially. Pure: no function changes its arguments. */
 export interface Model<State, Input, Output> {
   readonly init: State;
   /**
@@ -35,6 +35,6 @@ export interface Model<State, Input, Output> {
   readonly key: (state: State) => string;
   /** Names the independent object that the operation is about; absent = there is one object. */
   readonly partition?: (input: Input) => string;
-  /** For people: the call with its answer. */
+  /** Describes a call and its result for reports. */
   readonly describe: (input: Input, output: Output | undefined) => string;
 }

@@ -10,7 +10,6 @@ import { assert } from "../../src/base/assert.js";
 const bitsPerWord = 15;
 const fullWord: number = 2 ** bitsPerWord - 1;
 
-/** See the file comment. */
 export class Placed {
   readonly #completed: Uint16Array;
   readonly #unknown: Uint16Array;

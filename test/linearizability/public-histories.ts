@@ -1,7 +1,7 @@
 /**
  * Histories that others publish, as operations: Jepsen's register logs of etcd, and the key-value
- * logs that porcupine keeps beside them. Lines stand in the order of their events, so their numbers
- * are the time. What is known of each file's verdict is here, too.
+ * logs that porcupine keeps beside them. Lines are in event order, so line numbers serve as times.
+ * The known verdict of each file is here, too.
  */
 import { assertDefined } from "../../src/base/assert.js";
 
@@ -14,7 +14,7 @@ const linearizableEtcdLogs: ReadonlySet<number> = new Set([
   ...[2, 5, 7, 18, 25, 31, 38, 45, 48, 49, 51, 53, 56, 67, 75, 76, 80, 87, 92, 98, 100, 101, 102],
 ]);
 const etcdLogLast = 102;
-/** An empty file that nobody judged. */
+/** An empty file without a published verdict. */
 const etcdLogWithoutVerdict = 95;
 
 /** The published verdict on a file by its name; undefined when there is none. */
@@ -30,10 +30,9 @@ export function publishedVerdict(fileName: string): boolean | undefined {
 }
 
 /**
- * Reads a Jepsen log of one register. A timed-out read taught nothing and is left out; other
- * timed-out calls stay open for ever.
- *
- * @throws Error at a line that is not understood.
+ * Reads a Jepsen log of one register. A timed-out read gives no information and is omitted. Other
+ * timed-out calls never return.
+ * @throws Error for a line that cannot be parsed.
  */
 export function parseJepsenLog(text: string): Operation<RegisterInput, RegisterOutput>[] {
   const open = new OpenCalls<RegisterInput, RegisterOutput>();

@@ -1,7 +1,7 @@
 /**
- * The half of linearizability that joins all names: the cluster has one version, so what was
- * answered before a call is never newer than what that call is answered. Needs no search. Judges
- * only answers that carry a version; which name's index looks how at which version is the model's.
+ * The part of linearizability that spans all names: the cluster has one version, so a response is
+ * never older than one that was received before its call. Needs no search. Checks only responses
+ * that carry a version. The model checks the state of each index.
  */
 import type { Operation } from "./model.js";
 import type { IndexInput, IndexOutput } from "./models/index-catalogue.js";
@@ -55,7 +55,7 @@ function realTimeProblem(operations: readonly IndexOperation[]): OrderProblem | 
   return undefined;
 }
 
-/** Each write is a version of its own, and each life of an index has a uuid of its own. */
+/** Checks that each write has a unique version, and each created index a unique uuid. */
 function identityProblem(operations: readonly IndexOperation[]): OrderProblem | undefined {
   const writerOf = new Map<number, IndexOperation>();
   const ownerOf = new Map<string, IndexOperation>();

@@ -19,7 +19,7 @@ export interface Request {
   readonly method: string;
   readonly path: string;
   readonly body: string | undefined;
-  /** Why the responses differ. Undefined if they must not. */
+  /** The reason that the responses differ. Undefined if they must not. */
   readonly differs: string | undefined;
 }
 

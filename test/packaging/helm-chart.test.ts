@@ -1,4 +1,4 @@
-/** The chart as Helm renders it: the kept renderings are what it says, and its values do their work. */
+/** The chart as Helm renders it: the stored renderings are current, and its values take effect. */
 import { execFileSync, spawnSync, type SpawnSyncReturns } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -36,7 +36,7 @@ function render(release: string, ...values: readonly string[]): readonly Manifes
   return manifestsOf(stdout);
 }
 
-it("renders what the repository keeps", () => {
+it("renders the manifests that are in the repository", () => {
   const folder = mkdtempSync(join(tmpdir(), "quidditch-chart-"));
   onTestFinished(() => {
     rmSync(folder, { recursive: true });
@@ -191,7 +191,7 @@ describe("values", () => {
     }
   });
 
-  it("of other parts of the search engine are taken and have no effect", () => {
+  it("for other parts of the search engine are accepted and have no effect", () => {
     const values = ["coordination.replicas=3", "data.storage.size=500Gi"];
     expect(render("q", ...values)).toEqual(render("q"));
   });
@@ -249,7 +249,7 @@ describe("values", () => {
     ["clusterName=Books", "/clusterName"],
     ["tls.mode=off", "/tls/mode"],
     ["controlPlain.mode=raft", "controlPlain"],
-  ])("that are wrong are refused by name: %s", (value, place) => {
+  ])("that are invalid are rejected by name: %s", (value, place) => {
     const { status, stderr } = helmTemplate("q", value);
     expect(status).not.toBe(0);
     expect(stderr).toContain(place);

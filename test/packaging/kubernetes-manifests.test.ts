@@ -1,4 +1,4 @@
-/** What config/kubernetes/ installs, as it is kept without Helm, beside the product that it runs. */
+/** Checks the manifests in config/kubernetes/ against the product, without Helm. */
 import { createHash } from "node:crypto";
 import { readFileSync, readdirSync } from "node:fs";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -20,7 +20,7 @@ import { VirtualClock } from "../support/virtual-clock.js";
 
 const dockerfile = readFileSync(projectPath("Dockerfile"), "utf8");
 
-/** What the API server of the present and the last releases knows, as far as this is needed. */
+/** The kinds needed here that current and recent API servers support. */
 const kinds = [
   "apps/v1 Deployment",
   "apps/v1 StatefulSet",
@@ -32,7 +32,7 @@ const kinds = [
   "v1 ServiceAccount",
 ];
 
-/** What the first pod's container finds in its environment: the image's variables, then its own. */
+/** Environment of the first pod's container: the image's variables, then its own. */
 function environmentOf(manifests: readonly Manifest[]): Record<string, string> {
   const { container, workload } = mastersOf(manifests);
   const fields: Readonly<Record<string, string>> = {
@@ -69,7 +69,7 @@ describe.each(["kubernetes.yaml", "raft.yaml"] as const)("%s", (file) => {
     for (const { apiVersion, kind } of manifests) expect(kinds).toContain(`${apiVersion} ${kind}`);
   });
 
-  it("selects the pods that it makes", () => {
+  it("selects the pods that it creates", () => {
     const selecting = manifests.filter((manifest) => selectedBy(manifest) !== undefined);
     expect(selecting.length).toBeGreaterThanOrEqual(3);
     for (const manifest of selecting) expect(labels).toMatchObject(selectedBy(manifest) ?? {});
@@ -91,7 +91,7 @@ describe.each(["kubernetes.yaml", "raft.yaml"] as const)("%s", (file) => {
     expect(pod.securityContext).toMatchObject({ runAsUser: Number(uid), runAsGroup: Number(gid) });
   });
 
-  it("asks for paths that the masters answer", async () => {
+  it("probes paths that the masters serve", async () => {
     const clock = new VirtualClock();
     const deps = testDeps(new FakeControlPlane(clock), clock);
     const server = createHttpServer({ host: "127.0.0.1", port: 0 }, deps);
@@ -108,7 +108,7 @@ describe.each(["kubernetes.yaml", "raft.yaml"] as const)("%s", (file) => {
     }
   });
 
-  it("leaves the time that a master needs to stop", () => {
+  it("gives a master enough time to stop", () => {
     const [, beforeS = ""] = pod.containers[0].lifecycle.preStop.exec.command;
     expect(pod.terminationGracePeriodSeconds).toBeGreaterThan(Number(beforeS) + 2);
   });
@@ -122,7 +122,7 @@ describe.each(["kubernetes.yaml", "raft.yaml"] as const)("%s", (file) => {
   });
 });
 
-/** The configuration that the daemon makes of its pod's environment. */
+/** The configuration that the daemon derives from its pod's environment. */
 function configOf(manifests: readonly Manifest[]): MasterConfig {
   const invocation = loadConfig({
     argv: [],
@@ -132,7 +132,7 @@ function configOf(manifests: readonly Manifest[]): MasterConfig {
     mayEnter: () => true,
   });
   if (invocation.kind !== "serve") throw new Error(`got ${invocation.kind}`);
-  // What plain text means is said until there is a certificate.
+  // The master warns about plain text until it has a certificate.
   expect(invocation.warnings.map(({ event }) => event)).toEqual(["config-doubtful"]);
   return invocation.config;
 }
@@ -149,7 +149,7 @@ describe("the masters' configuration", () => {
     });
   });
 
-  it("in raft.yaml makes all pods found one cluster", () => {
+  it("in raft.yaml lets all pods form one cluster", () => {
     const manifests = renderedManifests("raft.yaml");
     const { spec } = mastersOf(manifests).workload;
     const config = configOf(manifests);

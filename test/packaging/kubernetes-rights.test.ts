@@ -1,4 +1,7 @@
-/** The manifests before a real API server: it takes every object, and the masters' account may do its work. */
+/**
+ * The manifests on a real API server: it accepts every object, and the masters' account has the
+ * rights that it needs.
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { spawnSync } from "node:child_process";
 import { tmpdir } from "node:os";
@@ -47,7 +50,7 @@ const asked = [
   "apiextensions.k8s.io/customresourcedefinitions",
 ];
 
-/** What the masters do for people in both modes: src/kubernetes/objects. */
+/** Rights for the user-facing objects in both modes: src/kubernetes/objects. */
 const viewRights = [
   ...["quidditchindices", "quidditchnodes", "quidditchclusters"].flatMap((one) => [
     ...["list", "watch", "create", "patch"].map((verb) => `${verb} quidditch.io/${one}`),
@@ -57,21 +60,21 @@ const viewRights = [
   "create /events",
 ];
 
-/** What they do for the cluster's state in Kubernetes mode. */
+/** Rights for the cluster state in Kubernetes mode. */
 const stateRights = neededRights.map(
   ({ group, resource, verb, isNamed }) =>
     `${verb} ${group}/${resource}${isNamed ? `:${cluster}` : ""}`,
 );
 
-/** What Raft masters do to close an old log: src/kubernetes/moving/log-guard.ts. */
+/** Rights that Raft masters need to close an old log: src/kubernetes/moving/log-guard.ts. */
 const markRights = ["get", "update"].map((verb) => `${verb} coordination.k8s.io/leases:${cluster}`);
 
-/** Who may create a Lease of any name may create the cluster's. */
+/** The right to create any Lease includes the cluster's Lease. */
 const impliedRight = `create coordination.k8s.io/leases:${cluster}`;
 
 /**
- * Needed when the log is written over, for a snapshot, after 10 s, for a node that was removed, and
- * where somebody wrote into an object that only shows something. All others are used at once.
+ * Needed when the log is overwritten, for a snapshot, after 10 s, for a removed node, and after a
+ * user has edited an object that only displays state. All others are used at once.
  */
 const rareRights = [
   "update quidditch.io/quidditchlogs",
@@ -87,7 +90,7 @@ const auditPolicy = {
   rules: [{ level: "Metadata" }],
 };
 
-/** What an account asked of the API server, by the server's own log, in the words of the lists above. */
+/** An account's requests from the API server's log, in the format of the lists above. */
 function callsOf(log: string, account: string): readonly { right: string; code: number }[] {
   return log.split("\n").flatMap((line) => {
     if (!line.includes(`"system:serviceaccount:${namespace}:${account}"`)) return [];
@@ -111,7 +114,7 @@ interface AuditEvent {
   readonly responseStatus?: { readonly code?: number };
 }
 
-/** Where objects of each kind are created; a Service is one of `services`. */
+/** The collection in which objects of a kind are created, such as `services` for a Service. */
 function collectionOf({ apiVersion, kind }: Manifest): string {
   const root = apiVersion === "v1" ? "/api/v1" : `/apis/${apiVersion}`;
   return `${root}/namespaces/${namespace}/${kind.toLowerCase()}s`;
@@ -154,23 +157,26 @@ function suite(): void {
     return objects[0]?.metadata.name ?? "";
   }
 
-  it.each(["kubernetes.yaml", "raft.yaml"] as const)("takes every object of %s", async (file) => {
+  it.each(["kubernetes.yaml", "raft.yaml"] as const)("accepts every object of %s", async (file) => {
     for (const object of renderedManifests(file)) {
       await create(`${collectionOf(object)}?dryRun=All&fieldValidation=Strict`, object);
     }
   });
 
-  it.for(["k8s", "raft"])("takes masters in mode %s with a certificate", async (mode, context) => {
-    const values = [`controlPlane.mode=${mode}`, "tls.existingSecret=masters"];
-    const sets = values.flatMap((value) => ["--set", value]);
-    const args = ["template", "secured", chartFolder, "--kube-version", "1.33.0", ...sets];
-    const { error, status, stdout, stderr } = spawnSync(helm, args, { encoding: "utf8" });
-    if (error !== undefined) context.skip(noHelm);
-    expect(status, stderr).toBe(0);
-    for (const object of manifestsOf(stdout)) {
-      await create(`${collectionOf(object)}?dryRun=All&fieldValidation=Strict`, object);
-    }
-  });
+  it.for(["k8s", "raft"])(
+    "accepts masters in mode %s with a certificate",
+    async (mode, context) => {
+      const values = [`controlPlane.mode=${mode}`, "tls.existingSecret=masters"];
+      const sets = values.flatMap((value) => ["--set", value]);
+      const args = ["template", "secured", chartFolder, "--kube-version", "1.33.0", ...sets];
+      const { error, status, stdout, stderr } = spawnSync(helm, args, { encoding: "utf8" });
+      if (error !== undefined) context.skip(noHelm);
+      expect(status, stderr).toBe(0);
+      for (const object of manifestsOf(stdout)) {
+        await create(`${collectionOf(object)}?dryRun=All&fieldValidation=Strict`, object);
+      }
+    },
+  );
 
   it.each([
     ["kubernetes.yaml", [...viewRights, ...stateRights, impliedRight]],
@@ -204,7 +210,7 @@ function suite(): void {
     );
   });
 
-  it("is asked by Helm whether an upgrade needs a Job, or would stop the cluster", async (context) => {
+  it("lets Helm check whether an upgrade needs a Job, or would stop the cluster", async (context) => {
     if (spawnSync(helm, ["version"]).error !== undefined) context.skip(noHelm);
     const upgrade = (values: string, ...flags: readonly string[]): string => {
       const args = ["upgrade", "--install", "moving", chartFolder, "--namespace", namespace];
@@ -244,7 +250,7 @@ function suite(): void {
     expect(trial(`${raft},controlPlane.k8s.enabled=true`)).toContain("k8s.enabled=false");
   });
 
-  it("refuses nothing that a master does, and grants little else", async () => {
+  it("allows every request of a master, and grants little else", async () => {
     const folder = mkdtempSync(join(tmpdir(), "quidditch-rights-"));
     onTestFinished(() => {
       rmSync(folder, { recursive: true });
@@ -272,7 +278,7 @@ function suite(): void {
     return (status as { readonly token: string }).token;
   }
 
-  /** A master serves a cluster in which people make and delete indices in both ways. */
+  /** A master serves a cluster in which users create and delete indices in both ways. */
   async function workAsMaster(access: KubeAccess, folder: string): Promise<void> {
     const [grpcPort = 0, httpPort = 0, raftPort = 0, nodePort = 0] = await freePorts(4);
     const config = {
@@ -343,7 +349,7 @@ function suite(): void {
 if (noApiServer === undefined) {
   describe("a real API server", suite);
 } else {
-  it("a real API server takes the manifests", (context) => {
+  it("a real API server accepts the manifests", (context) => {
     context.skip(noApiServer);
   });
 }

@@ -23,7 +23,7 @@ const machine = { PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin
 const hidden = `mount -t tmpfs tmpfs ${root}`;
 const apart = ["--net", "--mount", "--pid", "--fork", "--mount-proc", "--kill-child"];
 
-/** npm looks for its global settings in the prefix, and finds no authorities there. */
+/** npm reads its global settings from the prefix, which has no CA certificates. */
 const { NODE_EXTRA_CA_CERTS: authorities = "" } = globalThis.process.env;
 
 let missing: string | undefined;
@@ -48,12 +48,12 @@ interface Packed {
   readonly files: readonly { readonly path: string }[];
 }
 
-it("has what runs, and nothing else", async () => {
+it("contains only the files needed to run", async () => {
   const { stdout } = await run("npm", ["pack", "--json", "--pack-destination", folder], {
     cwd: root,
     maxBuffer: 2 ** 24,
   });
-  // What `prepare` says comes first.
+  // The output of `prepare` comes first.
   const [packed] = JSON.parse(stdout.slice(stdout.search(/^\[$/m))) as readonly Packed[];
   const paths = (packed?.files ?? []).map(({ path }) => path);
   const outside = paths.filter((path) => !/^(dist|proto)\//.test(path));

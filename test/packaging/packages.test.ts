@@ -1,6 +1,6 @@
 /**
- * The Debian package and the tarball, made by the command of docs/install.md: what is in them, and
- * what their scripts do to a machine. `machines.sh` has them on real systemd machines.
+ * The Debian package and the tarball, built by the command of docs/install.md: their contents, and
+ * the effects of their scripts. `machines.sh` has them on real systemd machines.
  */
 import { execFile, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync } from "node:fs";
@@ -52,7 +52,7 @@ function filesBelow(below: string): string[] {
 
 const programs = ["admin", "devnode", "master", "node"];
 
-/** What the package has beside the program's own folder and the pages of the documentation. */
+/** Files of the package outside the program's folder and the documentation. */
 const placed = [
   "etc/quidditch/master.yml",
   "etc/quidditch/node.yml",
@@ -73,7 +73,7 @@ interface Components {
 }
 
 describe("the packages", () => {
-  it("have one owner and one time, so that they are the same when they are made again", async () => {
+  it("use one owner and one timestamp, so that they are reproducible", async () => {
     expect(readdirSync(packages).sort()).toEqual([tarball, ...(hasDpkg ? [debian] : [])].sort());
     const list = "tar --list --verbose --full-time --numeric-owner";
     const lists = [`${list} --gzip --file ${tarball}`];
@@ -100,7 +100,7 @@ describe("the packages", () => {
     );
   });
 
-  it("have of the build what runs, and the runtime", () => {
+  it("contain only the runnable part of the build, and the runtime", () => {
     const dist = filesBelow("usr/lib/quidditch-master/dist").map((path) =>
       path.replace("usr/lib/quidditch-master/dist/", ""),
     );
@@ -116,7 +116,7 @@ describe("the packages", () => {
     expect(dist.filter((path) => /^(demo|packaging)\//.test(path))).toEqual([]);
   });
 
-  it("have of other packages the code for this platform alone", () => {
+  it("contain only this platform's code from other packages", () => {
     const files = filesBelow("usr/lib/quidditch-master/node_modules");
     expect(files.filter((path) => !/\.(c|m)?js$|\.json$|\.proto$|\.node$/.test(path))).toEqual([]);
     expect(files.filter((path) => path.endsWith(".node"))).toEqual([
@@ -149,7 +149,7 @@ describe("the packages", () => {
     expect(components.filter(({ licenses }) => licenses.length === 0)).toEqual([]);
   });
 
-  it("need no newer libraries than they say", () => {
+  it("need no newer libraries than they declare", () => {
     const node = readFileSync(join(unpacked, "usr/lib/quidditch-master/dist/node"), "latin1");
     const newest = (symbol: string): string | undefined =>
       [...new Set(node.match(new RegExp(`\\b${symbol}_\\d+(\\.\\d+)+`, "g")))]
@@ -159,7 +159,7 @@ describe("the packages", () => {
     expect([newest("GLIBC"), newest("GLIBCXX")]).toEqual(["GLIBC_2.28", "GLIBCXX_3.4.21"]);
   });
 
-  it("have manual pages that man shows without complaint", async (context) => {
+  it("have manual pages that man shows without warnings", async (context) => {
     if (spawnSync("man", ["--version"]).status !== 0) skipOptional(context, "there is no man");
     for (const name of programs) {
       const page = join(unpacked, `usr/share/man/man1/quidditch-${name}.1.gz`);
@@ -179,7 +179,7 @@ describe("on a machine", () => {
     missing = await noOwnRoot(work, folder);
   });
 
-  /** Runs shell commands on a machine with this one's files; gives all that they print. */
+  /** Runs shell commands on a machine with this one's files, and returns all output. */
   async function onMachine(commands: string): Promise<string> {
     const [program, ...words] = ownRoot(work, folder);
     const shell = ["bash", "-euc", `exec 2>&1 < /dev/null\ncd ${packages}\n${commands}`];
@@ -187,7 +187,7 @@ describe("on a machine", () => {
     return stdout;
   }
 
-  it("the package takes the place of what was installed by hand", async (context) => {
+  it("the package replaces a manual installation", async (context) => {
     if (!hasDpkg) skipOptional(context, "there is no dpkg-deb");
     if (missing !== undefined) skipOptional(context, missing);
     const said = await onMachine(`
@@ -208,7 +208,7 @@ describe("on a machine", () => {
     expect(said).toMatch(/^disabled\nquidditch-node\nquidditch-node \d/m);
   }, 60_000);
 
-  it("the package keeps configuration and data until somebody deletes them", async (context) => {
+  it("the package keeps configuration and data until they are explicitly deleted", async (context) => {
     if (!hasDpkg) skipOptional(context, "there is no dpkg-deb");
     if (missing !== undefined) skipOptional(context, missing);
     const said = await onMachine(`
@@ -229,7 +229,7 @@ describe("on a machine", () => {
     expect(said).toContain("data is kept; to delete it: rm -r /var/lib/quidditch");
   }, 60_000);
 
-  it("the tarball installs the service, and what is left of an older release goes", async (context) => {
+  it("the tarball installs the service, and removes the leftovers of an older release", async (context) => {
     if (missing !== undefined) skipOptional(context, missing);
     const { stdout } = await runBlock("docs/install.md", "install.sh", {
       before: `cd ${packages}

@@ -1,6 +1,6 @@
 /**
- * "Nested or composite request bypasses RBAC": a request with several orders in it, or one that
- * does what others do as well, takes no less than each of them alone.
+ * "Nested or composite request bypasses RBAC": a request that contains several orders, or has the
+ * effect of other requests, requires at least the permissions of each of them.
  */
 import { status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
@@ -14,7 +14,7 @@ import { GrpcHarness } from "../support/api/grpc-harness.js";
 import { httpPermissions } from "../support/api/http-permissions.js";
 import { HttpWrites } from "../support/api/http-writes.js";
 
-/** What each route that changes something does, as calls of the gRPC API. */
+/** The equivalent gRPC calls for each route that changes something. */
 const callsOfRoutes: readonly (readonly [RegExp, string])[] = [
   [/^PUT \/:index$/, "CreateIndex"],
   [/^DELETE \/:index$/, "DeleteIndex"],
@@ -35,7 +35,7 @@ const callsOfRoutes: readonly (readonly [RegExp, string])[] = [
   [/ \/_cluster\/(decommission|routing)\//, "UpdateClusterSettings"],
 ];
 
-/** Calls that do what others do, several of them at once. */
+/** Calls that combine the effects of other calls. */
 const callsOfCalls: readonly (readonly [string, string])[] = [
   ["Reroute", "AllocateShard RetryFailed"],
   ["RebalanceShards", "Reroute"],
@@ -63,7 +63,7 @@ function may(role: AccessRole, permission: Permission): boolean {
   return isAllowed({ name: role, via: "token", roles: [role] }, permission);
 }
 
-/** Roles that may make a request, and not one of the calls that it stands for. */
+/** Roles that may send a request, but not all of its equivalent calls. */
 function widened(permission: Permission, calls: string): readonly AccessRole[] {
   const single = calls.split(" ").map(permissionOf);
   return accessRoles.filter(
@@ -74,17 +74,17 @@ function widened(permission: Permission, calls: string): readonly AccessRole[] {
 describe("Nested or composite request bypasses RBAC", () => {
   const routes = [...httpPermissions].filter(([, permission]) => changing.has(permission));
 
-  it.each(routes)("%s takes what its calls take", (route, permission) => {
+  it.each(routes)("%s requires at least the permissions of its calls", (route, permission) => {
     const [, calls = ""] = callsOfRoutes.find(([pattern]) => pattern.test(route)) ?? [];
     expect(calls, "say in the table above which calls do the same").not.toBe("");
     expect(widened(permission, calls)).toEqual([]);
   });
 
-  it.each(callsOfCalls)("%s takes what %s take", (call, calls) => {
+  it.each(callsOfCalls)("%s requires at least the permissions of %s", (call, calls) => {
     expect(widened(permissionOf(call), calls)).toEqual([]);
   });
 
-  it("orders about copies and settings are refused to who may only change indices", async () => {
+  it("a caller that may only change indices cannot change copies or settings", async () => {
     const harness = new GrpcHarness({ admission: new Admission({ plainRoles: ["coordination"] }) });
     await harness.start();
     const client = new AllocationOutcomeClient(harness.port);
@@ -107,7 +107,7 @@ describe("Nested or composite request bypasses RBAC", () => {
 describe("Nested or composite request bypasses RBAC: over HTTP", () => {
   let http: HttpWrites;
 
-  /** Everybody has the role that their token names. */
+  /** Each caller has the role that its token names. */
   const admission = new Admission({
     plainRoles: [],
     tokenOf: (secret) => {
@@ -145,14 +145,14 @@ describe("Nested or composite request bypasses RBAC: over HTTP", () => {
     ["PUT /made?wait_for_active_shards=0", parts, singles],
     ["PUT /_index_template/t", { index_patterns: ["t*"], template: parts }, singles],
     ["PUT /_component_template/c", { template: parts }, singles],
-  ])("%s with %j is for who may %j", async (request, body, alone) => {
+  ])("%s with %j requires the same permissions as %j", async (request, body, alone) => {
     for (const role of accessRoles) {
       const taken = await Promise.all(alone.map((one) => isTaken(role, one, {})));
       expect([role, await isTaken(role, request, body)]).toEqual([role, !taken.includes(false)]);
     }
   });
 
-  it("a list of actions deletes nothing that has to be named", async () => {
+  it("a list of actions deletes no index that must be named explicitly", async () => {
     const asAdmin = (request: string, body?: unknown): Promise<{ readonly status: number }> =>
       http.ask(request, body, { authorization: "Bearer qm_admin" });
     for (const name of ["a", "b"]) {

@@ -1,6 +1,6 @@
 /**
- * "Range widening": whoever names indices, or versions, gets what they name and nothing beside it,
- * whatever the name looks like.
+ * "Range widening": a request that names indices or versions gets exactly those, whatever form the
+ * name has.
  */
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -32,7 +32,7 @@ function addIndices(controlPlane: FakeControlPlane): void {
   }
 }
 
-/** What an expression says by the rules of OpenSearch; undefined = it is refused. */
+/** The indices that an expression selects in OpenSearch; undefined if it is rejected. */
 function meant(expression: string): readonly string[] | undefined {
   const parts = expression.replace(/,+$/, "").split(",");
   const [only = ""] = parts;
@@ -71,7 +71,7 @@ const part = fc.oneof(
 );
 const expressions = fc.array(part, { minLength: 1, maxLength: 4 }).map((parts) => parts.join(","));
 
-describe("Range widening: an expression of HTTP selects what it says", () => {
+describe("Range widening: an HTTP index expression selects exactly what it names", () => {
   const clock = new VirtualClock();
   const controlPlane = new FakeControlPlane(clock);
   addIndices(controlPlane);
@@ -99,21 +99,21 @@ describe("Range widening: an expression of HTTP selects what it says", () => {
       .map((one) => (one === alias ? aliased : one))
       .join(",");
 
-  it("to delete indices, where an alias is none", async () => {
+  it("to delete indices, where an alias selects nothing", async () => {
     await check(
       (expression) => new Slicer(clock).runAll(selectNamedIndices(expression, {}, state)),
       meant,
     );
   });
 
-  it("to change indices, where an alias is its indices", async () => {
+  it("to change indices, where an alias selects its indices", async () => {
     await check(
       (expression) => new Slicer(clock).runAll(selectIndices(expression, {}, state)),
       (expression) => meant(withoutAlias(expression)),
     );
   });
 
-  it("to read about them, where an alias is its indices", async () => {
+  it("to read indices, where an alias selects its indices", async () => {
     await check(
       (expression) => {
         const view = controlPlane.local();
@@ -131,7 +131,7 @@ describe("Range widening: an expression of HTTP selects what it says", () => {
   });
 });
 
-describe("Range widening: no name is not every name", () => {
+describe("Range widening: an empty name does not select all indices", () => {
   let http: HttpWrites;
 
   beforeEach(async () => {
@@ -156,7 +156,7 @@ describe("Range widening: no name is not every name", () => {
     ["DELETE /,", 400],
     ["DELETE /,?ignore_unavailable=true", 400],
     ["DELETE /-*", 200],
-  ])("%s changes nothing and answers %i", async (request, expected) => {
+  ])("%s changes nothing and returns %i", async (request, expected) => {
     const { state } = http.controlPlane;
     const bodies: Readonly<Record<string, object>> = {
       "PUT //_settings": { number_of_replicas: 3 },
@@ -180,7 +180,7 @@ describe("Range widening: over gRPC", () => {
     await harness.stop();
   });
 
-  it("an answer has the indices that were named, in one piece or in pages", async () => {
+  it("a response has only the named indices, with or without paging", async () => {
     const asked = fc.array(fc.constantFrom(...names, ...odd), { minLength: 1, maxLength: 5 });
     await fc.assert(
       fc.asyncProperty(asked, fc.boolean(), async (index_names, isPaged) => {

@@ -1,7 +1,8 @@
 /**
  * Classes of vulnerabilities that servers of gRPC and HTTP/2 have had, replayed against each
- * listener that speaks it here: the API on either server, and the members' port. Whoever misbehaves
- * loses its own call or connection; the next caller is answered, and memory does not grow.
+ * listener that speaks it here: the API on either server, and the members' port. A misbehaving
+ * client loses only its own call or connection. The next caller gets a response, and memory does
+ * not grow.
  */
 import { getHeapStatistics } from "node:v8";
 import { gzipSync } from "node:zlib";
@@ -45,7 +46,7 @@ const listeners: readonly (readonly [string, () => Promise<Running>])[] = [
 ];
 
 const kiB = 1024;
-/** All that compression can make fit into the window of a stream. */
+/** The largest payload that fits into a stream's window when compressed. */
 const bomb: Buffer = gzipSync(Buffer.alloc(60 * kiB * kiB), { level: 9 });
 const grpcFields: readonly Header[] = [
   ["content-type", "application/grpc"],
@@ -112,14 +113,14 @@ describe.each(listeners)("%s", (_, start) => {
     return codes.findLast(([id, code]) => id === streamId && code !== undefined)?.[1];
   }
 
-  /** Somebody else calls, and is answered: with OK, or that there is no such index. */
+  /** Checks that another client gets a response: OK, or that the index does not exist. */
   async function othersAreServed(): Promise<void> {
     const other = connect();
     other.send(head(1), data(1, message(Buffer.alloc(0))));
     expect(await statusOf(other, 1)).toMatch(/^[035]$/);
   }
 
-  /** Sends until all is sent or the server hangs up, then looks after the others and the memory. */
+  /** Sends until done or disconnected, then checks other clients and the memory. */
   async function survives(...parts: readonly Buffer[]): Promise<void> {
     const before = memoryBytes();
     const client = connect();
@@ -217,7 +218,7 @@ describe.each(listeners)("%s", (_, start) => {
   });
 
   describe("Unbounded body", () => {
-    it("a message that announces more than is taken", async () => {
+    it("a message that announces a size above the limit", async () => {
       const client = connect();
       const length = server.messageBytesMax + 1;
       client.send(head(1), data(1, message(Buffer.alloc(100), { length })));
@@ -225,7 +226,7 @@ describe.each(listeners)("%s", (_, start) => {
       await othersAreServed();
     });
 
-    it("a body without end", async () => {
+    it("an endless body", async () => {
       const part = data(1, Buffer.alloc(256 * kiB), false);
       await survives(head(1), ...Array<Buffer>(256).fill(part));
     });
@@ -276,7 +277,7 @@ describe.each(listeners)("%s", (_, start) => {
       for (const [n, path] of variants(server.path).entries()) {
         const id = 2 * n + 1;
         client.send(head(id, path), data(id, message(Buffer.alloc(0))));
-        // Undefined: the path is none of HTTP/2, and the call was reset.
+        // Undefined means that the path is invalid in HTTP/2, and the call was reset.
         expect(["12", undefined], path).toContain(await statusOf(client, id));
       }
     });
@@ -288,14 +289,14 @@ function memoryBytes(): number {
   return heap + external;
 }
 
-/** Resolves when the system has taken what was sent, or the server has hung up. */
+/** Resolves when the kernel has accepted the data, or the server has disconnected. */
 async function drained(client: RawClient): Promise<void> {
   while (client.socket.writableLength > 0 && !client.isClosed) {
     const { length } = client.frames;
     await new Promise((resolve) => {
       setImmediate(resolve);
     });
-    // A server that takes no more has said so by its windows.
+    // A server that accepts no more data signals that through its flow control windows.
     if (client.socket.writableLength > 4 * kiB * kiB && client.frames.length === length) return;
   }
 }

@@ -58,7 +58,7 @@ async function open(
 describe.each(kinds)("the listener %s", (kind) => {
   // They all have the same way in.
   const count = kind === "gRPC" ? 2000 : 200;
-  it(`TLS handshake never finishes: ${String(count)} that begin one are in nobody's way`, async () => {
+  it(`TLS handshake never finishes: ${String(count)} stalled handshakes block no other client`, async () => {
     const clock = new VirtualClock();
     const running = await listener(kind, clock);
     // Silent, and with the beginnings of a handshake, a request, and a plain connection of members.
@@ -89,13 +89,13 @@ describe.each(kinds)("the listener %s", (kind) => {
     await eventually("all are over", () => !silent.some(isOpen) || undefined);
   });
 
-  it("grpc-js returns unauthorised client cert: one of another authority is refused", async () => {
+  it("grpc-js returns unauthorised client cert: a certificate from another CA is rejected", async () => {
     const { port, protocol } = await listener(kind);
     expect(await knock(port, protocol, certificates.shown("stranger"))).toBe("refused");
     expect(await knock(port, protocol, certificates.shown("m2"))).toBe("served");
   });
 
-  it("TLS in Node: no session is resumed, which would skip the look at the certificate", async () => {
+  it("TLS in Node: no session is resumed, because that would skip the certificate check", async () => {
     const running = await listener(kind);
     const first = await open(running, "m2");
     let session = first.getSession();
@@ -116,7 +116,7 @@ describe.each(kinds)("the listener %s", (kind) => {
 
 describe("Peer role confusion", () => {
   it.each(["client", "node"] as const)(
-    "a %s is no member, with whatever session",
+    "a %s is not accepted as a member, with any session",
     async (holder) => {
       const api = await listener("gRPC");
       const allowed = await open(api, holder);

@@ -1,4 +1,4 @@
-/** Bodies of OpenSearch's REST and access tokens: read, or refused with what is wrong. */
+/** Bodies of OpenSearch's REST API and access tokens are parsed, or rejected with a reason. */
 import fc from "fast-check";
 import { describe, it } from "vitest";
 

@@ -44,7 +44,7 @@ describe("configuration", () => {
     });
   });
 
-  it("a few lines that would be a billion values", async () => {
+  it("a few lines that would expand to a billion values", async () => {
     const names = Array.from({ length: 30 }, (_, n) => `a${String(n)}`);
     const nested = (line: (name: string, before: string | undefined) => string): string =>
       names.map((name, n) => line(name, names[n - 1])).join("\n");
@@ -90,7 +90,7 @@ describe("certificates", () => {
     });
   });
 
-  it("whose bytes are well encoded and say something else", async () => {
+  it("with valid encoding and altered content", async () => {
     const paths = { ca: certificates.path("m1", "authority") };
     const { ca } = await readTexts(paths);
     const der = Buffer.from(ca.replace(/-----.*-----|\s/g, ""), "base64");
@@ -126,13 +126,13 @@ describe("the Kubernetes API", () => {
   });
 
   const object = { metadata: { name: "a", resourceVersion: "7" }, spec: { position: 1 } };
-  /** As those who get an object use it. */
+  /** Accesses an object as its consumers do. */
   const use = ({ metadata, items }: KubeBody): unknown => [
     metadata?.name?.startsWith("a"),
     (items ?? []).map((item) => item.metadata?.resourceVersion?.length),
   ];
 
-  it("answers", async () => {
+  it("responses", async () => {
     const bodies = disorderedJson(fc.constant({ ...object, items: [object] }));
     const texts = bodies.map((body) => Buffer.from(jsonText(body)));
     await judge({
@@ -167,7 +167,7 @@ describe("the Kubernetes API", () => {
     });
   });
 
-  it("indices that people ask for", async () => {
+  it("indices that users request", async () => {
     const { state } = StateFixture.withNodes(2);
     const spec = {
       shards: 1,

@@ -1,4 +1,4 @@
-/** Whatever bytes lie on the disk, or come as a snapshot or an entry of the log: read or refused. */
+/** Any bytes on disk, in a snapshot or in a log entry are either parsed or rejected. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
@@ -39,7 +39,7 @@ const founders = [{ memberId: 1, nodeId: "m1", address: "10.0.0.1:9300" }];
 const clusterUuid = "c";
 const pause = (): Promise<void> => Promise.resolve();
 
-/** Data that cannot be used: a member says so and ends, or takes it from somebody else. */
+/** True for unusable data. A member reports it and exits, or copies it from another member. */
 const isRefused = (thrown: unknown): boolean =>
   thrown instanceof FatalError || (thrown instanceof MasterError && thrown.code === "corrupt");
 
@@ -73,7 +73,7 @@ describe("snapshots", () => {
     });
   });
 
-  it("with other content and right checksums", async () => {
+  it("with altered content and valid checksums", async () => {
     const lines = [...(await linesOf(cluster))];
     const meta = metaOf(state, clusterUuid);
     const { directory, ...rest } = meta;

@@ -149,12 +149,12 @@ describe("gRPC", () => {
   });
 });
 
-describe("a server that a leader asks", () => {
+describe("a server that a leader calls", () => {
   const deadlineMs = 1_000;
   const same = (bytes: Buffer): Buffer => bytes;
   const method = { path: "/test.Bytes/One", requestSerialize: same, responseDeserialize: same };
 
-  it("answers in frames", async () => {
+  it("response frames", async () => {
     const ids = fc.constantFrom(1, 1, 1, 3, 5);
     const frames = fc.oneof(
       { weight: 3, arbitrary: ids.map((id) => answer(id, "an answer")) },
@@ -199,7 +199,7 @@ describe("members", () => {
     .array(anyMessage, { maxLength: 5 })
     .map((all) => service.Stream.requestSerialize({ messages: all.map(encodeMessage) }));
 
-  /** Where the bytes are none of protobuf, the server answers by itself. */
+  /** The server itself rejects bytes that are not valid protobuf. */
   const decoded = <T>(decode: (bytes: Buffer) => T, bytes: Buffer): T => {
     try {
       return decode(bytes);

@@ -1,7 +1,7 @@
 /**
- * "Method without authorization check": every gRPC method and HTTP route, asked by everybody there
- * is, at each listener in each mode. Methods come from the services and routes from the server, so
- * that a new one is in the table by itself. Each connection offers the session of an administrator,
+ * "Method without authorization check": every kind of caller tries every gRPC method and HTTP
+ * route, on each listener in each mode. Methods come from the services and routes from the server,
+ * so new ones are included automatically. Each connection offers the session of an administrator,
  * which would let it pass for one if sessions were resumed.
  */
 import { once } from "node:events";
@@ -33,7 +33,7 @@ import { Certificates, type Holder } from "../support/security/tls/certificates.
 import { started, type Running } from "../support/security/tls/started.js";
 import * as members from "../support/net/peers/members.js";
 
-/** As docs/security.md tells it; the product has its own table. */
+/** Permissions as documented in docs/security.md. The product has its own table. */
 const may: Readonly<Record<AccessRole, string>> = {
   admin: "open metrics read index node operate administer",
   operator: "open metrics read index operate",
@@ -61,7 +61,7 @@ for (const [name, secret] of secrets) {
 }
 secrets.set("revoked", newSecret());
 
-/** What becomes of a request: `allowed` = whatever else is wrong with it. */
+/** The outcome of a request: `allowed` = whatever else is wrong with it. */
 type Outcome = "allowed" | "denied" | "unauthenticated" | "no connection";
 type Files = { readonly ca: string; readonly cert?: string; readonly key?: string };
 
@@ -85,14 +85,14 @@ function filesOf(role: AccessRole | "client" | "master"): Files {
   return { ca: read("authority"), cert: read("certificate"), key: read("key") };
 }
 
-/** Somebody who asks. */
+/** One kind of caller. */
 interface Caller {
   readonly name: string;
   /** Undefined = plain text. */
   readonly shown: Files | undefined;
-  /** What it may do by its roles; undefined = it has no identity that counts. */
+  /** Permissions of its roles; undefined if it has no valid identity. */
   readonly permissions: string | undefined;
-  /** What it shows besides; one that does not count is worse than none. */
+  /** A token that it also sends. An invalid token is worse than none. */
   readonly token?: string | undefined;
 }
 
@@ -153,7 +153,7 @@ async function wrongCells(
   const session = mode === "off" ? undefined : await sessionOfAdmin(running);
   const wrong: string[] = [];
   for (const caller of [...callers, ...tokenCallers]) {
-    // HTTP has many routes; who has which role is seen at the other listeners as well.
+    // HTTP has many routes, and the other listeners already cover each caller's roles.
     if (kind === "HTTP" && !askingOverHttp.has(caller.name)) continue;
     const { token } = caller;
     const shown = caller.shown && { ...caller.shown, session };
@@ -225,7 +225,7 @@ async function opened(port: number, shown: Shown): Promise<Socket | undefined> {
   });
 }
 
-/** Whoever reads this message answers that it is none, and does nothing. */
+/** A server that decodes this message rejects it as invalid, and does nothing. */
 const unreadable = Buffer.from([0, 0, 0, 0, 3, 0xff, 0xff, 0xff]);
 const grpcCodes: Readonly<Record<string, Outcome>> = { 7: "denied", 16: "unauthenticated" };
 
@@ -263,7 +263,8 @@ async function overHttp({ port }: Running, shown: Shown): Promise<Ask> {
       const [method = "", route = ""] = name.split(" ");
       // The health of a missing index waits until the index exists.
       const path = `${route.replaceAll(/:\w+|\*/g, "none")}?timeout=0s`;
-      // Nothing is changed by a body that is no JSON. Node gives a DELETE no length by itself.
+      // A body that is not JSON changes nothing. Node does not set the length of a DELETE
+      // automatically.
       const body = method === "GET" ? "" : "{";
       const length = { "content-length": body.length };
       const headers = { "content-type": "application/json", ...length, ...shownToken(token) };
@@ -280,7 +281,7 @@ async function overHttp({ port }: Running, shown: Shown): Promise<Ask> {
       });
       asked.end(body);
     });
-  // A connection is refused before the server knows the route, so one request tells it for all.
+  // A connection is refused before the server knows the route, so one request covers all routes.
   const refused = "no connection";
   return (await ask("GET /")) === refused ? () => Promise.resolve(refused) : ask;
 }
@@ -310,7 +311,7 @@ describe("Method without authorization check", () => {
 });
 
 describe("Listener split loses a check", () => {
-  it.each(modes)("the members' port in mode %s takes masters alone", async (mode) => {
+  it.each(modes)("the members' port in mode %s accepts only masters", async (mode) => {
     const tls = await certificates.daemon(mode, { clock: systemClock, log: new FakeLog() });
     const running = await started("members", tls, (end) => ends.push(end));
     const paths = Object.values(wire.PeerService.service).map(({ path }) => path);

@@ -17,7 +17,7 @@ import { fileURLToPath } from "node:url";
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const program = "dist/quidditch-master";
 
-/** The daemon of `from`; what has to be built for it goes below `scratch`. */
+/** Returns the daemon of `from`. Any build output goes below `scratch`. */
 export function builtProgram(from: string, scratch: string): string {
   return join(builtCheckout(from, scratch), program);
 }

@@ -51,7 +51,7 @@ export class DocumentWriters {
     return [...this.#acknowledged.values()].reduce((sum, ids) => sum + ids.size, 0);
   }
 
-  /** Ends when no write is under way. */
+  /** Resolves when no write is in flight. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#done;

@@ -1,10 +1,9 @@
 /** Lets clients through, or holds them back for a moment in which the members can be compared. */
 
-/** See the file comment. */
 export class Gate {
   #opened: Promise<void> = Promise.resolve();
 
-  /** What clients wait for before each call. */
+  /** Clients await this before each call. */
   readonly ready = (): Promise<void> => this.#opened;
 
   /** Holds back every call that has not begun while `work` runs. */

@@ -59,7 +59,7 @@ async function main(args: readonly string[]): Promise<number> {
   return failedCount === 0 ? 0 : 1;
 }
 
-/** Upgrades a cluster of another build; whether nothing went wrong. */
+/** Upgrades a cluster of another build. Returns true if nothing failed. */
 async function rollFrom(
   from: string,
   { roll, steadyMs, say }: Pick<RollingOptions, "steadyMs" | "say"> & Pick<Options, "roll">,

@@ -1,4 +1,4 @@
-/** The stages of a rolling upgrade and of the way back, under load, and what is judged at the end. */
+/** The stages of a rolling upgrade and its rollback under load, and the final checks. */
 import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -25,15 +25,15 @@ import { eventually, masterProgram } from "../support/processes.js";
 /** Few entries a snapshot: members of both builds install each other's. */
 const settings = "raft:\n  snapshot_threshold: 300\n  wal_segment_size: 16MiB\n";
 const membersCount = 3;
-/** Enough to meet every restart; the members need the processor, too. */
+/** Enough loops to overlap every restart, while leaving processor time for the members. */
 const loopsCount = 4;
 const seed = 1;
 const patienceMs = 120_000;
 
-/** What a run is given. */
+/** Options of a run. */
 export interface RollingOptions {
   readonly oldProgram: string;
-  /** Between two changes. */
+  /** Pause between two changes. */
   readonly steadyMs: number;
   readonly say: (line: string) => void;
   readonly onExit: (undo: () => void) => void;
@@ -57,7 +57,7 @@ export async function rollThrough(options: RollingOptions): Promise<readonly str
   }
 }
 
-/** For whoever looks into a failure. */
+/** Keeps the logs for investigating a failure. */
 function keepLogs({ masters }: ProcessCluster, { say }: RollingOptions): void {
   const folder = mkdtempSync(join(tmpdir(), "quidditch-upgrade-logs-"));
   for (const { name, logFile } of masters) copyFileSync(logFile, join(folder, `${name}.log`));
@@ -116,7 +116,7 @@ class Rolling {
     return this.#judge();
   }
 
-  /** Settings that the old build takes and this one would refuse: they are kept all the same. */
+  /** Sets values that the old build accepts and this one would reject. They must be kept. */
   async #setOddly(): Promise<void> {
     const client = new MasterClient(this.#addresses[0] ?? "");
     const name = "odd";
@@ -146,8 +146,8 @@ class Rolling {
   }
 
   /**
-   * All members run this build for good, in the order that the admin program says: the old one is
-   * refused what they write from then on.
+   * Switches all members to this build permanently, in the order that the admin program gives. The
+   * old build is then rejected on their data.
    */
   async #finish(): Promise<void> {
     const { oldProgram, say } = this.#options;
@@ -184,11 +184,11 @@ class Rolling {
     await this.#allServe();
   }
 
-  /** Whether this build knows a newer feature version than the cluster has. */
+  /** True if this build supports a newer feature version than the cluster has. */
   async #isNewer(): Promise<boolean> {
     const { stdout } = await this.#admin("member", "list", "--json");
     const { upgrade } = JSON.parse(stdout) as { readonly upgrade?: Partial<Upgrade> };
-    // The first release says nothing of an upgrade.
+    // The first release reports no feature versions.
     const { feature_version: has = 1, newest_feature_version: newest = Infinity } = upgrade ?? {};
     return newest > has;
   }
@@ -202,7 +202,7 @@ class Rolling {
     return this.#cluster.places.findIndex(({ nodeId }) => nodeId === name);
   }
 
-  /** One member stops as soon as it may, and goes on as another build. */
+  /** Stops one member as soon as that is safe, and restarts it with another build. */
   async #exchange(at: number, program: string): Promise<void> {
     const master = this.#cluster.master(at);
     const may = await this.#admin("upgrade", "check", master.name, "--wait", "2m");
@@ -221,7 +221,7 @@ class Rolling {
     await wait(this.#options.steadyMs);
   }
 
-  /** The clients pause, so that the members come to the same position, where they are compared. */
+  /** Pauses the clients, so that the members reach the same position and can be compared. */
   async #agree(): Promise<void> {
     const hashes = await this.#gate.closedFor(() =>
       eventually(
@@ -240,8 +240,8 @@ class Rolling {
   }
 
   /**
-   * All members go on as another build, followers first. With each number of members that do, the
-   * leader is killed once and goes on as the other build, too.
+   * Switches all members to another build, followers first. After each switched member, the leader
+   * is killed once and also restarts with the other build.
    */
   async #roll(name: string, program: string): Promise<void> {
     const { say } = this.#options;
@@ -330,7 +330,7 @@ class Rolling {
       problems.push(...lost.map((text) => `lost, as m${String(at + 1)} shows: ${text}`));
     }
     for (const master of this.#cluster.masters) {
-      // The others say so of the old build that was started on data that is too new.
+      // The other members log this about the old build that was started on data that is too new.
       const found = logFindings(master.log()).filter((line) => !line.includes("member-outdated"));
       problems.push(...found.map((line) => `${master.name} logged ${line}`));
     }
@@ -346,7 +346,7 @@ class Rolling {
   }
 }
 
-/** What the last line of a log says. */
+/** The message of the last line of a log. */
 function lastMessage(log: string): string {
   const line = log.trimEnd().split("\n").at(-1) ?? "";
   return /"msg":"(.*)"/.exec(line)?.[1] ?? line;

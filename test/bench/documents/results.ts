@@ -24,7 +24,7 @@ export interface Results {
   /** Highest resident memory of one process during the loads. */
   readonly nodeMib: number;
   readonly masterMib: number;
-  /** Of all nodes together. */
+  /** Total of all nodes. */
   readonly diskMib: number;
 }
 

@@ -17,7 +17,7 @@ interface Load {
   readonly measure: (site: Site, isWarmUp: boolean) => Promise<Measured>;
   /** Maximum for the median on a machine that does nothing else. */
   readonly barMs?: number;
-  /** Minimum of how many times as long OpenSearch takes. */
+  /** Minimum ratio of OpenSearch's time to ours. */
   readonly ratioMin?: number;
 }
 

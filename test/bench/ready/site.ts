@@ -6,7 +6,7 @@ export interface ProcessorTime {
   readonly dataNodesMs: number;
 }
 
-/** Names a cluster and tells how to use and observe it. */
+/** The name of a cluster, and the means to use and observe it. */
 export interface Site {
   readonly name: string;
   /** Addresses of the REST API, which receive requests in turn. */

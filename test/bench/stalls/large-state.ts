@@ -9,7 +9,7 @@ import { listOf, recordOf, word } from "./shapes.js";
 
 export const indicesCount = 5_000;
 export const dataNodesCount = 10;
-/** Of each of the three kinds. */
+/** Number of templates of each of the three kinds. */
 export const templatesCount = 300;
 /** An index with the maximum number of fields, settings and aliases. */
 export const largeIndex = "large";

@@ -1,6 +1,6 @@
 /**
- * A real daemon that leads a large cluster by itself, with all its data nodes, each program on its
- * own; and what its main thread says of how long it kept others waiting.
+ * Starts a real daemon as the only master of a large cluster, with all its data nodes, in separate
+ * processes. Also reports the delays of the daemon's main thread.
  */
 import { fork, type ChildProcess } from "node:child_process";
 import { existsSync } from "node:fs";
@@ -22,42 +22,42 @@ const probeFile = new URL("./loop-probe.mjs", import.meta.url).href;
 const nodesProgram = fileURLToPath(new URL("./data-nodes.ts", import.meta.url));
 const writerProgram = fileURLToPath(new URL("./writer.ts", import.meta.url));
 const usersProgram = fileURLToPath(new URL("./users.ts", import.meta.url));
-/** Nodes say what they hold a few at a time, and a busy machine takes long for it. */
+/** Nodes report their copies a few at a time, which is slow on a busy machine. */
 const readyWithinMs = 90_000;
 const readyLookMs = 2_000;
 /**
- * Readers are on other machines in truth, and take only the time that is left here. Data nodes are
- * too, but answer at once there: what waits for them grows old in the master's memory.
+ * Real readers run on other machines, so here they get only spare processor time. Data nodes keep
+ * their priority, because pending calls to them would age in the master's heap.
  */
 const readersPriority = 19;
 /**
- * Readers ask nothing of the disk, and a disk that others share may hold up some writes of one
- * round and none of the next: where Linux has files in memory, the master's are there.
+ * Readers do not use the disk, and a shared disk may delay writes in some rounds only. So the
+ * master's files are in memory if Linux supports that.
  */
 const memoryDisk = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
 
-/** Of the main thread, since it was asked last. */
+/** Figures of the main thread since the previous report. */
 export interface LoopReport {
-  /** 99.9 % of what became due waited for no longer. */
+  /** The 99.9th percentile of the event loop delay. */
   readonly delayMs: number;
   readonly longestMs: number;
   /** Processor time of each turn. */
   readonly turnsMs: readonly number[];
 }
 
-/** Where it serves. */
+/** The running daemon and its clients. */
 export interface Daemon {
   readonly pid: number;
   readonly grpcAddress: string;
   readonly loop: () => Promise<LoopReport>;
-  /** Writes for as many ms as it is told, and tells how long each write took. */
+  /** Writes for the given number of ms, and reports the duration of each write. */
   readonly writer: ChildProcess;
-  /** Those who look, who have yet to begin. */
+  /** The readers, which have not started reading yet. */
   readonly users: ChildProcess;
 }
 
 /**
- * Starts everything and waits until each node has said what it holds. `probes`: modules that the
+ * Starts everything and waits until each node has reported its copies. `probes`: modules that the
  * daemon loads before its own code; `loop` needs that of the main loop, which wakes every ms.
  */
 export async function startDaemon(
@@ -109,7 +109,7 @@ export async function startDaemon(
 async function allReady(grpcAddress: string, nodesCount: number): Promise<void> {
   const client = new AllocationClient(grpcAddress);
   const isReady = async (): Promise<true | undefined> => {
-    // To list them all costs as much as to hear of some.
+    // Listing all nodes costs as much as handling several reports.
     await pause(readyLookMs);
     return (await client.readyCount()) === nodesCount ? true : undefined;
   };

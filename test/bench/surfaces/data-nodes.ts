@@ -1,8 +1,8 @@
 /**
- * A program with as many data nodes as it is asked for. Each listens at an address of its own,
- * holds the copies that the state gives it, obeys every order at once, and tells the leader of
- * copies that it recovered. They keep nothing on disk and answer as the protocol wants it, so that
- * the leader has to do with them all that it does with real ones.
+ * A program that runs the requested number of data nodes. Each listens on its own address, holds
+ * the copies that the state assigns to it, executes every order immediately, and reports recovered
+ * copies to the leader. They store nothing on disk but follow the protocol, so the leader does the
+ * same work as for real nodes.
  */
 import { Socket } from "node:net";
 
@@ -32,15 +32,15 @@ interface Node {
 /** By address, as the leader dials them. */
 const nodes = new Map<string, Node>();
 
-/** Where the leader serves; known once it has begun. */
+/** Client for the leader; set once the leader has started. */
 let master: InstanceType<typeof wire.MasterService> | undefined;
 
 async function run(): Promise<void> {
-  // The address that was dialled tells which node is meant.
+  // The dialled address identifies the node.
   const listen = serveDataNodes(handlers, ({ socket }) =>
     socket instanceof Socket ? nodes.get(socket.localAddress ?? "") : undefined,
   );
-  // Any free port here is free at addresses that nobody uses.
+  // A port that is free here is also free on the unused addresses.
   const port = await listen("127.0.0.1", 0);
   const state = surfacesState(Number(process.argv[2]), port);
   const byId = new Map<string, Node>();
@@ -134,7 +134,7 @@ const handlers: Pick<DataServiceHandlers, keyof DataCalls> = {
   Search: answering(() => ({})),
 };
 
-/** Once the order is answered: a copy is complete after the node agreed to make it. */
+/** Reports after the response to the order, because a copy starts only after it is accepted. */
 function tellStarted(
   { nodeId }: Node,
   indexName: string,
@@ -143,7 +143,7 @@ function tellStarted(
 ): void {
   const subject = { node_id: nodeId, index_name: indexName, shard_id: shard, ...signed(order) };
   setImmediate(() => {
-    // What the leader does not take it learns from the node's next report.
+    // If this call fails, the node's next report informs the leader.
     master?.ReportShardStarted(subject, () => undefined);
   });
 }

@@ -1,7 +1,7 @@
 /**
  * The cluster whose surfaces are measured: data nodes with 100 copies each, and an index that no
- * node may take, so that there is something to explain. The program of the data nodes makes the
- * same one, and so knows what each of them holds.
+ * node may hold, so that there is something to explain. The data nodes' program builds the same
+ * state to find each node's copies.
  */
 import { assert } from "../../../src/base/assert.js";
 import { PersistentMap } from "../../../src/base/persistent-map.js";
@@ -11,7 +11,7 @@ import { largeState } from "../large-cluster.js";
 const stuckIndexName = "nowhere";
 const stuckShardsCount = 20;
 
-/** The state; all nodes listen on this port, each at an address of its own. */
+/** Builds the state. All nodes listen on this port, each on its own address. */
 export function surfacesState(nodesCount: number, port: number): ClusterState {
   const shards50 = { shardsPerIndexCount: 50, replicasCount: 1, beginningCount: 0 };
   const state = largeState({ nodesCount, indicesCount: nodesCount, ...shards50 });
@@ -34,7 +34,7 @@ export function surfacesState(nodesCount: number, port: number): ClusterState {
   };
   return {
     ...state,
-    // The copies lie well enough: moves would only add to what is measured.
+    // The copies are balanced enough, and moves would distort the measurement.
     settings: { "cluster.routing.rebalance.enable": "none" },
     nodes: PersistentMap.from(nodes),
     indices: state.indices.set(stuckIndexName, stuck),

@@ -1,7 +1,6 @@
 /**
- * What those who look at a cluster cost those who change it: writes to a master with 1,000 data
- * nodes and 100,000 copies, by turns alone and while lists, tables, the whole state and the page
- * are read.
+ * Measures how readers slow down writers: writes to a master with 1,000 data nodes and 100,000
+ * copies, alternately alone and while lists, tables, the whole state and the dashboard are read.
  */
 import { ratio } from "../bars.js";
 import type { Run } from "../compare.js";
@@ -46,8 +45,8 @@ export async function benchSurfaces(run: Run): Promise<Part> {
     run.say(`  p99 ${formatMs(p99([quiet]))} ms alone, ${formatMs(p99([busy]))} ms in use`);
   }
   const { peakMib } = residentOf(daemon.pid);
-  // Six of a round's writes decide its p99, so those of all rounds are taken together. Both kinds of
-  // rounds alternate, so that a change of the machine meets both alike.
+  // Six of a round's writes decide its p99, so those of all rounds are taken together. The two
+  // kinds of rounds alternate, so that changes in machine load affect both equally.
   const times = p99(used) / p99(alone);
   const delayMs = median(used.map(({ loop }) => loop.delayMs));
   return {

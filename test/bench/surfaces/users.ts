@@ -1,7 +1,7 @@
 /**
- * A program with everybody who looks at a cluster, each as the tool of theirs does: the page's live
- * views, elasticvue, cerebro, Prometheus and its exporter, the lists of `quidditch-admin`, and a
- * script that reads everything over and over. It throws the answers away and counts them.
+ * A program that imitates all readers of a cluster: the dashboard's live views, elasticvue,
+ * cerebro, Prometheus and its exporter, the lists of `quidditch-admin`, and a script that reads
+ * everything repeatedly. It throws the answers away and counts them.
  */
 import { Agent, request } from "node:http";
 import { setTimeout as pause } from "node:timers/promises";
@@ -10,7 +10,7 @@ import { assertDefined } from "../../../src/base/assert.js";
 import { MasterClient } from "../../../src/cli/master-client.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 
-/** What a user of one kind got since it was asked last. */
+/** Responses for one kind of user since the previous report. */
 export interface Served {
   readonly answersCount: number;
   readonly bytes: number;
@@ -19,7 +19,7 @@ export interface Served {
   readonly refusals: readonly string[];
 }
 
-/** One look: its requests go out together. Between two looks a user pauses. */
+/** A tool sends the requests of one refresh together. A user pauses between refreshes. */
 interface Tool {
   readonly usersCount: number;
   readonly pauseMs: number;
@@ -141,13 +141,13 @@ async function use(name: string, { looks, pauseMs }: Tool, url: string): Promise
   }
 }
 
-/** The page's live view: each answer names what the next question waits for another one of. */
+/** The dashboard's live view: each request waits for a change from the previous response's tag. */
 async function follow(url: string): Promise<void> {
   let tag = "";
   while (isRunning) {
     const path = `/_dashboard/overview?after=${encodeURIComponent(tag)}`;
     const body = await look("dashboard: live", `${url}${path}`);
-    // What was refused is counted, and names none.
+    // A rejected request is counted, and has no tag.
     tag = /"tag":"([^"]*)"/.exec(Buffer.concat(body).toString())?.[1] ?? "";
   }
 }
@@ -179,7 +179,7 @@ async function administrate(address: string): Promise<void> {
   client.close();
 }
 
-/** One after the other, as people and their tools do, so that they do not ask in step. */
+/** Starts the users one after the other, so that their requests are not synchronized. */
 async function begin(httpUrl: string, grpcAddress: string): Promise<void> {
   isRunning = true;
   const users = [() => administrate(grpcAddress)];

@@ -1,13 +1,13 @@
 /**
- * A program that writes: makes indices and deletes them later, as clients of the API do. It is one
- * of its own, so that nothing but the master is in its way.
+ * A program that creates indices and deletes them later, like a client of the API. It is a separate
+ * process, so only the master can delay it.
  */
 import { setTimeout as pause } from "node:timers/promises";
 
 import { assertDefined } from "../../../src/base/assert.js";
 import { MasterClient } from "../../support/master-client.js";
 
-/** A write begins every so often, however long those before it take. */
+/** Writes start at this interval, even if earlier writes are still running. */
 const writeIntervalMs = 20;
 /** Indices that were written and are not deleted yet. */
 const indicesKeptCount = 20;
@@ -17,7 +17,7 @@ const client = new MasterClient(assertDefined(process.argv[2], "the address of a
 const indices: string[] = [];
 let count = 0;
 
-/** How long each write took, from the moment at which it was due. */
+/** Returns the latency of each write, measured from its scheduled time. */
 async function write(lastsMs: number): Promise<readonly number[]> {
   const writes: Promise<number>[] = [];
   const beganMs = performance.now();

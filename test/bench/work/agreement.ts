@@ -1,7 +1,7 @@
 /**
- * What members do for one write and one read, counted: three real members in this process over a
- * wire in memory. Time stands still, so there are no heartbeats but those that an operation needs,
- * and every run counts the same.
+ * Counts the work of members for one write and one read: three real members in this process, on an
+ * in-memory network. The clock is stopped, so only the heartbeats that an operation needs are sent,
+ * and every run has the same counts.
  */
 import { fileCalls } from "./file-calls.js";
 
@@ -14,7 +14,7 @@ import type { WorkCounts } from "./budgets.js";
 
 const { Stream } = wire.PeerService.service;
 const operationsCount = 50;
-/** So many turns of the event loop without a message or a write: nothing follows any more. */
+/** Event loop iterations without a message or a write after which the work counts as finished. */
 const quietTurnsCount = 20;
 
 interface Counts {
@@ -76,7 +76,7 @@ export async function countAgreement(): Promise<WorkCounts> {
   return result;
 }
 
-/** Waits for the answer and for all that follows it; time passes only when nothing else does. */
+/** Waits for the response and all follow-up work. The clock advances only when idle. */
 async function untilQuiet(
   cluster: SimCluster,
   answer: Promise<unknown>,

@@ -1,6 +1,6 @@
 /**
- * What long answers over HTTP allocate when somebody else has asked the same before: counted in a
- * server of its own that runs as the daemon of api.ts does.
+ * Counts the allocations of long HTTP responses to a repeated request, in a separate server that
+ * runs like the daemon of api.ts.
  */
 import { fork } from "node:child_process";
 import { fileURLToPath } from "node:url";

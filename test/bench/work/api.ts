@@ -1,9 +1,9 @@
 /**
- * What a master does for one call of the API, counted in a real daemon of its own: a cluster of
- * one, one caller, one call after the other. The daemon runs without optimizing compilers, which
- * would leave out some allocations, and others in the next run, and with so much room that nothing
- * is collected meanwhile. Its timers are held during the calls. Otherwise, a slow machine would
- * count more periodic work, such as the check for findings, which allocates as much as 50 writes.
+ * Counts a master's work for one API call, in a separate real daemon: a cluster of one, one caller,
+ * sequential calls. The daemon runs without optimizing compilers, which would remove different
+ * allocations in each run, and with a heap so large that no garbage is collected. Its timers are
+ * held during the calls. Otherwise, a slow machine would count more periodic work, such as the
+ * check for findings, which allocates as much as 50 writes.
  */
 import { fork, type ChildProcess } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -19,7 +19,7 @@ import type { WorkCounts } from "./budgets.js";
 
 const mainFile = fileURLToPath(new URL("../../../dist/main.js", import.meta.url));
 const probeFile = new URL("./probe.mjs", import.meta.url).href;
-/** What makes every run of a process allocate the same, and has it count that. */
+/** Flags that make allocations reproducible and countable. */
 export const countingFlags: readonly string[] = [
   ...["--no-opt", "--no-maglev", "--no-memory-reducer", "--initial-old-space-size=1024"],
   ...["--min-semi-space-size=512", "--max-semi-space-size=512", "--import", probeFile],

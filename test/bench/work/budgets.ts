@@ -1,14 +1,14 @@
 /**
- * How much work one call may cost, beside what it cost when that was measured last. More than a
- * budget fails the tests; whoever made a call cheaper, or dearer for a good reason, measures anew
- * with `npm run bench -- work --update`. Pure but for the file.
+ * The work budget of each call, and its last measured cost. Exceeding a budget fails the tests.
+ * After making a call faster, or slower for a good reason, run `npm run bench -- work --update`.
+ * Pure, except for the file access.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 
 import type { Verdict } from "../bars.js";
 
-/** Work by what it is, each for one call. */
+/** Work for one call, by kind. */
 export type WorkCounts = Readonly<Record<string, number>>;
 
 interface Budget {
@@ -21,8 +21,8 @@ export type Budgets = Readonly<Record<string, Budget>>;
 
 const file = fileURLToPath(new URL("./budgets.json", import.meta.url));
 /**
- * What may differ from run to run, by the end of a count's name; everything else is the same each
- * time. Less than what one more message, encoding or timer would add.
+ * Allowed variation between runs, by the suffix of a count's name. Other counts are exact. It is
+ * less than one more message, encoding or timer would add.
  */
 const slacks: readonly (readonly [string, (measured: number) => number])[] = [
   ["allocated bytes", (measured) => measured * 0.05],
@@ -34,7 +34,7 @@ export function readBudgets(): Budgets {
   return JSON.parse(readFileSync(file, "utf8")) as Budgets;
 }
 
-/** Takes what was counted as the new measure. */
+/** Saves the counts as the new budgets. */
 export function writeBudgets(counts: WorkCounts): void {
   writeFileSync(file, `${JSON.stringify(budgetsFor(counts), undefined, 2)}\n`);
 }
@@ -49,7 +49,7 @@ export function budgetsFor(counts: WorkCounts): Budgets {
   return Object.fromEntries(entries);
 }
 
-/** Where counts stand; one without a budget, or a budget without a count, is not met. */
+/** Compares counts with budgets. A count without a budget fails, and so does the reverse. */
 export function judgeWork(counts: WorkCounts, budgets: Budgets): readonly Verdict[] {
   const names = [...new Set([...Object.keys(budgets), ...Object.keys(counts)])];
   return names.map((name) => {

@@ -1,11 +1,11 @@
 /**
- * Counts what this process asks of its disks. It has to be imported before anything that takes a
- * function of node:fs aside; imports of names see the counting ones at once.
+ * Counts the disk calls of this process. Import it before any module that stores a function of
+ * node:fs. Named imports see the counting functions immediately.
  */
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 
-/** Calls so far; a file that is opened to write through counts its writes alone. */
+/** Calls so far. For a file opened in write-through mode, only the writes count. */
 export const fileCalls = { writes: 0, syncs: 0 };
 
 type Name = "write" | "writev" | "fdatasync" | "fsync";

@@ -1,4 +1,4 @@
-/** `npm run bench -- work`: what each call costs in messages, syncs, encodings and allocations. */
+/** `npm run bench -- work`: the cost of each call in messages, syncs, encodings and allocations. */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { fileURLToPath } from "node:url";
@@ -10,7 +10,6 @@ import { judgeWork, readBudgets, writeBudgets, type WorkCounts } from "./budgets
 const program = fileURLToPath(new URL("./count.ts", import.meta.url));
 const loader = fileURLToPath(new URL("../../support/ts-imports.mjs", import.meta.url));
 
-/** See the file comment. */
 export async function benchWork({ isUpdate, say }: Run): Promise<Part> {
   say("counting");
   const counts = await countWork();

@@ -1,4 +1,4 @@
-/** Who may call what, over both gRPC servers and every method that they have. */
+/** Access control for every method of both gRPC servers. */
 import { Client, Metadata, credentials, status } from "@grpc/grpc-js";
 import type { ServiceError } from "@grpc/grpc-js";
 import { afterEach, describe, expect, it } from "vitest";
@@ -29,7 +29,7 @@ async function started(
 
 const same = (bytes: Buffer): Buffer => bytes;
 
-/** How a call with these bytes as its message ends. */
+/** Returns the result of a call with these bytes as its message. */
 function endOf(client: Client, path: string, bytes: Buffer): Promise<ServiceError | null> {
   return new Promise((resolve) => {
     const options = { deadline: Date.now() + 20_000 };
@@ -37,11 +37,11 @@ function endOf(client: Client, path: string, bytes: Buffer): Promise<ServiceErro
   });
 }
 
-/** No message of any method: whoever reads it answers otherwise. */
+/** Invalid for every method, so a server that decodes it returns a different error. */
 const unreadable = Buffer.from([0xff, 0xff, 0xff]);
 
 describe("the server", () => {
-  it("refuses every method to who has no role, before it reads the request", async () => {
+  it("denies every method to a caller without a role, before reading the request", async () => {
     const { client } = await started(new Admission({ plainRoles: [] }));
     const guarded = [...grpcPermissions].filter(([, permission]) => permission !== "open");
     const codes = await Promise.all(
@@ -53,7 +53,7 @@ describe("the server", () => {
     expect(health).toBeNull();
   });
 
-  it("says who was refused what, and which role it takes", async () => {
+  it("names the caller, the method and the required role in a denial", async () => {
     const denied: Denied[] = [];
     const onDenied = (one: Denied): void => {
       denied.push(one);
@@ -70,7 +70,7 @@ describe("the server", () => {
     expect(denied[0]?.peer).toMatch(/127\.0\.0\.1:\d+$/);
   });
 
-  it("takes calls that a master without TLS passes on, and no others that say so", async () => {
+  it("accepts calls marked as forwarded only from a master without TLS", async () => {
     const marked = new Metadata();
     marked.set("quidditch-forwarded", "10.0.0.9:1234");
     const roles: readonly AccessRole[] = ["node"];

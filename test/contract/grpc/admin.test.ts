@@ -1,4 +1,4 @@
-/** AdminService over a real connection: what it passes on, answers, refuses and writes down. */
+/** AdminService over a real connection: forwarding, responses, rejections and logging. */
 import { credentials, Metadata, type ServiceError, status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
@@ -82,7 +82,7 @@ async function refused<M extends MethodName>(method: M, request: RequestOf<M>): 
 }
 
 describe("ListMembers", () => {
-  it("answers every field of every member", async () => {
+  it("returns every field of every member", async () => {
     const { members } = await call("ListMembers", {});
     expect(members).toEqual({
       cluster_uuid: "cluster-uuid",
@@ -118,7 +118,7 @@ describe("ListMembers", () => {
     });
   });
 
-  it("answers what the asked member knows by itself, without looking for a leader", async () => {
+  it("returns the member's local view without contacting a leader", async () => {
     const { members } = await call("ListMembers", { local: true });
     expect(members).toMatchObject({ seen_by: "m1", members: [{}, {}, {}] });
     expect(admin.listedCount).toBe(0);
@@ -127,14 +127,14 @@ describe("ListMembers", () => {
     await expect(refused).rejects.toMatchObject({ code: status.FAILED_PRECONDITION });
   });
 
-  it("leaves out the contact that there never was, and shows one of zero milliseconds", async () => {
+  it("omits the last contact if there was none, and shows one of zero milliseconds", async () => {
     admin.edit(102, { lastContactMs: 0 });
     const { members } = await call("ListMembers", {});
     expect(members?.members[1]).toMatchObject({ last_contact_ms: 0 });
     expect(members?.members[2]).not.toHaveProperty("last_contact_ms");
   });
 
-  it("rounds a contact that a clock measured in fractions", async () => {
+  it("rounds a fractional time since the last contact", async () => {
     admin.edit(102, { lastContactMs: 40.6 });
     const { members } = await call("ListMembers", {});
     expect(members?.members[1]).toMatchObject({ last_contact_ms: 41 });
@@ -149,7 +149,7 @@ describe("ListMembers", () => {
     expect(admin.operations).toEqual([{ kind: "transfer", memberId }]);
   });
 
-  it("gives the leader's search the caller's time, but not all of it", async () => {
+  it("uses only part of the caller's deadline to find the leader", async () => {
     await call("ListMembers", {}, 3_000);
     const leftMs = (admin.options[0]?.deadlineMs ?? 0) - harness.clock.monotonicMs();
     expect(leftMs).toBeGreaterThan(2_000);

@@ -1,4 +1,4 @@
-/** What AllocationAdmin answers from the leader's rules: drains, explanations, restarts, plans. */
+/** AllocationAdmin calls that use the leader's rules: drains, explanations, restarts, plans. */
 import { status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
@@ -43,7 +43,7 @@ describe("the progress of a drain", () => {
     expect(intents[0]?.progress?.next.map((copy) => copy.index_name)).toEqual(["a", "b"]);
   });
 
-  it("knows the pace once copies have gone since the leader noted how many there were", async () => {
+  it("reports the rate once copies have left since the leader recorded their count", async () => {
     scene.nodes("n1", "n2");
     for (const name of ["a", "b", "c", "d"]) scene.startedIndex(name, ["n1"]);
     await drain("n1");
@@ -56,7 +56,7 @@ describe("the progress of a drain", () => {
     expect(progress?.eta_seconds).toBeGreaterThan(0);
   });
 
-  it("says of a stuck copy what stands against it and what would let it go", async () => {
+  it("reports what blocks a stuck copy and what would unblock it", async () => {
     scene.nodes("n1");
     scene.startedIndex("a", ["n1"]);
     await drain("n1");
@@ -72,7 +72,7 @@ describe("the progress of a drain", () => {
 });
 
 describe("a watched drain", () => {
-  it("tells what changes, and ends when the node is empty", async () => {
+  it("reports changes, and ends when the node is empty", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("a", ["n1"]);
     await drain("n1");
@@ -87,7 +87,7 @@ describe("a watched drain", () => {
     expect(harness.controlPlane.state.intents.size).toBe(1);
   });
 
-  it("ends when the drain is taken back", async () => {
+  it("ends when the drain is cancelled", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("a", ["n1"]);
     await drain("n1");
@@ -99,7 +99,7 @@ describe("a watched drain", () => {
     expect(watched.events.at(-1)).toMatchObject({ event: "EVENT_ENDED", progress: null });
   });
 
-  it("goes on through a time without a leader", async () => {
+  it("continues through a period without a leader", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("a", ["n1"]);
     await drain("n1");
@@ -107,7 +107,7 @@ describe("a watched drain", () => {
     await watched.until(1);
     const { leaderView } = harness.controlPlane;
     harness.controlPlane.setLeader({ ...leaderView, isSelf: false, grpcAddress: "" });
-    // One look tries until its own time is over, pause by pause.
+    // One check retries, with pauses, until its own deadline.
     while (watched.events.length < 2) {
       harness.clock.advanceSync(100);
       await new Promise((resolve) => {
@@ -123,7 +123,7 @@ describe("a watched drain", () => {
     await watched.ended;
   });
 
-  it("changes nothing by ending", async () => {
+  it("changes nothing when the watch ends", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("a", ["n1"]);
     await drain("n1");
@@ -134,7 +134,7 @@ describe("a watched drain", () => {
     expect(harness.controlPlane.state.intents.size).toBe(1);
   });
 
-  it("is refused for a node that nobody drains", async () => {
+  it("is rejected for a node that is not being drained", async () => {
     scene.nodes("n1");
     const error = await client.watchDrain("n1").ended;
     expect(error?.code).toBe(status.ABORTED);
@@ -142,7 +142,7 @@ describe("a watched drain", () => {
     expect((await client.watchDrain("").ended)?.code).toBe(status.INVALID_ARGUMENT);
   });
 
-  it("ends with its member", async () => {
+  it("ends when its member stops", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("a", ["n1"]);
     await drain("n1");
@@ -154,7 +154,7 @@ describe("a watched drain", () => {
 });
 
 describe("an explanation", () => {
-  it("has every rule's answer about every node, and advice", async () => {
+  it("has the decision of every rule for every node, and advice", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     const answer = await client.ok("ExplainShard", { index_name: "logs" });
@@ -191,7 +191,7 @@ describe("an explanation", () => {
     ]);
   });
 
-  it("is of the first unassigned copy when none is named", async () => {
+  it("describes the first unassigned copy if none is named", async () => {
     scene.nodes("n1");
     scene.startedIndex("b", ["n1"]);
     const none = await client.refused("ExplainShard", {});
@@ -201,7 +201,7 @@ describe("an explanation", () => {
     expect((await client.ok("ExplainShard", {})).index_name).toBe("a");
   });
 
-  it("is of one copy when its slot is named, and lists as many nodes as asked for", async () => {
+  it("describes one copy if its slot is named, and lists the requested number of nodes", async () => {
     scene.nodes("n1", "n2", "n3");
     scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     const asked = { index_name: "logs", slot: 1, nodes_max: 1 };
@@ -278,7 +278,7 @@ describe("the owner of a move", () => {
 });
 
 describe("a plan", () => {
-  it("is shown, kept, and applied once its shards are as they were", async () => {
+  it("is shown, stored, and applied if its shards are unchanged", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
     const before = harness.controlPlane.state.version;
@@ -302,7 +302,7 @@ describe("a plan", () => {
     expect(again.text).toContain("[logs][0]");
   });
 
-  it("sets what it supposed of settings", async () => {
+  it("applies the settings that it assumed", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
     const key = "cluster.routing.allocation.enable";
@@ -313,7 +313,7 @@ describe("a plan", () => {
     expect(harness.controlPlane.state.settings[key]).toBe("primaries");
   });
 
-  it("takes the names of indices for names, whatever an object knows by them", async () => {
+  it("treats index names such as __proto__ as ordinary names", async () => {
     scene.nodes("n1");
     for (const index_name of ["constructor", "__proto__"]) {
       const index_settings = [{ index_name, key: "index.priority", value: "1" }];
@@ -325,7 +325,7 @@ describe("a plan", () => {
     }
   });
 
-  it("cannot be applied when it supposes nodes to come or go", async () => {
+  it("cannot be applied if it assumes that nodes join or leave", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     scene.assign("logs", 1, "n2");
@@ -337,7 +337,7 @@ describe("a plan", () => {
     expect(refused).toMatchObject({ code: status.ABORTED, errorCode: "wrong_state" });
   });
 
-  it("is forgotten after a while, and when there are many newer ones", async () => {
+  it("expires after a while, or when there are many newer plans", async () => {
     scene.nodes("n1", "n2");
     const make = async (value: string): Promise<string> => {
       const settings = [{ key: "team.note", value }];
@@ -354,7 +354,7 @@ describe("a plan", () => {
     expect((await client.refused("ApplyPlan", { plan_id: last })).text).toContain("no plan");
   });
 
-  it("is refused when what it supposes makes no sense", async () => {
+  it("is rejected if its assumptions are invalid", async () => {
     scene.nodes("n1");
     const refused = (hypothetical: object): ReturnType<AllocationOutcomeClient["refused"]> =>
       client.refused("PlanAllocation", { hypothetical });

@@ -28,7 +28,7 @@ function proposedKinds(): string[] {
 }
 
 describe("intents", () => {
-  it("are set with owner, reason and expiry, listed, and taken back", async () => {
+  it("are set with owner, reason and expiry, listed, and cancelled", async () => {
     scene.nodes("n1");
     const set = await client.ok("SetNodeIntent", {
       node_id: "n1",
@@ -58,7 +58,7 @@ describe("intents", () => {
     expect(again.cleared).toEqual([]);
   });
 
-  it("may be about a node that is not there", async () => {
+  it("can refer to an absent node", async () => {
     const intent = { node_id: "n9", kind: "NODE_INTENT_KIND_EXCLUDE", owner: "eve" } as const;
     expect((await client.ok("SetNodeIntent", intent)).is_registered).toBe(false);
     const listed = await client.ok("ListNodeIntents", { node_id: "n9" });
@@ -66,7 +66,7 @@ describe("intents", () => {
     expect((await client.ok("ListNodeIntents", { node_id: "n1" })).intents).toEqual([]);
   });
 
-  it("are taken back one kind at a time when the kind is named", async () => {
+  it("are cancelled only for one kind if the kind is named", async () => {
     for (const kind of ["NODE_INTENT_KIND_DRAIN", "NODE_INTENT_KIND_EXCLUDE"] as const) {
       await client.ok("SetNodeIntent", { node_id: "n1", kind, owner: "eve", reason: "old" });
     }
@@ -75,7 +75,7 @@ describe("intents", () => {
     expect(intents.map((one) => one.intent?.kind)).toEqual(["NODE_INTENT_KIND_EXCLUDE"]);
   });
 
-  it("are refused without a kind, a node, or a restart's end", async () => {
+  it("are rejected without a kind, a node, or the end time of a restart", async () => {
     const noKind = await client.refused("SetNodeIntent", { node_id: "n1", owner: "eve" });
     expect(noKind).toMatchObject({ code: status.INVALID_ARGUMENT });
     expect(noKind.text).toContain("kind is required");
@@ -91,7 +91,7 @@ describe("intents", () => {
 });
 
 describe("settings", () => {
-  it("show every known key with its default, and what is set besides", async () => {
+  it("list every known key with its default, and any other keys that are set", async () => {
     const before = await client.ok("GetClusterSettings", {});
     const keys = before.settings.map((one) => one.key);
     expect(keys).toEqual([...keys].sort());
@@ -119,7 +119,7 @@ describe("settings", () => {
     ]);
   });
 
-  it("go back to their defaults without a value", async () => {
+  it("return to their defaults if no value is given", async () => {
     const key = "cluster.routing.allocation.enable";
     await client.ok("UpdateClusterSettings", { changes: [{ key, value: "none" }] });
     const { settings } = await client.ok("UpdateClusterSettings", { changes: [{ key }] });
@@ -127,7 +127,7 @@ describe("settings", () => {
     expect(harness.controlPlane.state.settings[key]).toBeUndefined();
   });
 
-  it("are refused as a whole with the key, the value and what it takes", async () => {
+  it("are rejected as a whole, naming the key, the value and the allowed values", async () => {
     const changes = [
       { key: "cluster.routing.rebalance.enable", value: "none" },
       { key: "cluster.routing.allocation.enable", value: "sometimes" },
@@ -158,7 +158,7 @@ describe("indices", () => {
     expect(harness.controlPlane.state.indices.get("logs")?.state).toBe("open");
   });
 
-  it("are not touched when they are others than expected", async () => {
+  it("are not changed if they are not the expected indices", async () => {
     scene.commit(indexCreate("logs"));
     const unknown = await client.refused("CloseIndex", { index_name: "nope" });
     expect(unknown).toMatchObject({ code: status.NOT_FOUND, text: "index not found: nope" });
@@ -169,7 +169,7 @@ describe("indices", () => {
 });
 
 describe("history", () => {
-  it("tells what happened to a shard, newest first", async () => {
+  it("lists the events of a shard, newest first", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1", "n2"]);
     scene.lose("n1");
@@ -187,7 +187,7 @@ describe("history", () => {
     expect(short.is_truncated).toBe(true);
   });
 
-  it("tells page by page what happened since a version", async () => {
+  it("lists the events since a version, page by page", async () => {
     scene.nodes("n1");
     for (const name of ["a", "b", "c"]) scene.startedIndex(name, ["n1"]);
     const seen: string[] = [];
@@ -205,8 +205,8 @@ describe("history", () => {
   });
 });
 
-describe("copies on their way", () => {
-  it("are listed with where they come from and how far they are", async () => {
+describe("recovering copies", () => {
+  it("are listed with their source and progress", async () => {
     scene.nodes("n1", "n2", "n3");
     scene.startedIndex("logs", ["n1", "n2"]);
     scene.startedIndex("shop", ["n1"]);
@@ -235,7 +235,7 @@ function descending(a: number, b: number): number {
 }
 
 describe("data nodes", () => {
-  it("are listed with what the state and the leader know", async () => {
+  it("are listed with data from the state and from the leader", async () => {
     scene.nodes("n1", "n2");
     scene.commit({ ...nodeRegister("c1"), nodeType: "coordination" });
     scene.startedIndex("logs", ["n1", "n2"]);
@@ -276,7 +276,7 @@ describe("data nodes", () => {
     expect(versions).toEqual({ "1.0.0": 3 });
   });
 
-  it("come page by page", async () => {
+  it("are listed page by page", async () => {
     scene.nodes("n3", "n1", "n2");
     const first = await client.ok("ListDataNodes", { page_size: 2 });
     expect(first.nodes.map((one) => one.node_id)).toEqual(["n1", "n2"]);
@@ -288,7 +288,7 @@ describe("data nodes", () => {
 });
 
 describe("a node that is gone", () => {
-  it("is forgotten, but not while it lives, nor with the only copy of a shard", async () => {
+  it("can be forgotten, unless it is alive or has the only copy of a shard", async () => {
     scene.nodes("n1", "n2", "n3");
     scene.startedIndex("logs", ["n1", "n2"]);
     scene.startedIndex("books", ["n1"]);
@@ -315,7 +315,7 @@ describe("a node that is gone", () => {
     expect([...harness.controlPlane.state.nodes.keys()].sort()).toEqual(["n2", "n3"]);
   });
 
-  it("stays when it registers again in that moment", async () => {
+  it("is kept if it registers again at the same moment", async () => {
     harness.controlPlane.state = { ...harness.controlPlane.state, featureVersion: 6 };
     scene.nodes("n1");
     scene.lose("n1");
@@ -332,7 +332,7 @@ describe("a node that is gone", () => {
 });
 
 describe("orders about copies", () => {
-  it("move a copy, and say what the rules think of it", async () => {
+  it("move a copy, and return the decisions of the rules", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
     const move = { index_name: "logs", from_node: "n1", to_node: "n2" };
@@ -361,7 +361,7 @@ describe("orders about copies", () => {
     expect(proposedKinds()).toEqual([]);
   });
 
-  it("are all kept back when one is refused", async () => {
+  it("are all discarded if one is rejected", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
     scene.startedIndex("more", ["n1"]);
@@ -375,7 +375,7 @@ describe("orders about copies", () => {
     expect(proposedKinds()).toEqual([]);
   });
 
-  it("are refused with the rule that stands against them", async () => {
+  it("are rejected with the rule that forbids them", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1", "n2"]);
     const move = { index_name: "logs", from_node: "n1", to_node: "n2" };
@@ -386,7 +386,7 @@ describe("orders about copies", () => {
     expect(answers[0]?.text).toBe(against?.text);
   });
 
-  it("may name a shard once", async () => {
+  it("may name each shard only once", async () => {
     scene.nodes("n1", "n2", "n3");
     scene.startedIndex("logs", ["n1"]);
     const there = { index_name: "logs", from_node: "n1", to_node: "n2" };
@@ -397,7 +397,7 @@ describe("orders about copies", () => {
     expect(answers[1]?.text).toContain("another order in this request is for the same shard");
   });
 
-  it("give up a move by either of its ends", async () => {
+  it("cancel a move by its source or its target", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
     for (const node_id of ["n1", "n2"]) {
@@ -413,7 +413,7 @@ describe("orders about copies", () => {
     expect(answers[0]?.text).toContain("there is nothing to cancel");
   });
 
-  it("place a replica at once that waits after failures", async () => {
+  it("immediately place a replica that is waiting after failures", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     scene.assign("logs", 1, "n2");
@@ -426,7 +426,7 @@ describe("orders about copies", () => {
     expect(again.answers[0]?.text).toContain("no replica of the shard is unassigned");
   });
 
-  it("hand the primary's role to a replica", async () => {
+  it("promote a replica to primary", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1", "n2"]);
     const swap_primary = { index_name: "logs" };
@@ -462,7 +462,7 @@ describe("orders about copies", () => {
     },
   );
 
-  it("are judged for form first", async () => {
+  it("are checked for valid form first", async () => {
     const none = await client.refused("Reroute", {});
     expect(none.text).toContain("commands is empty");
     const odd = await client.refused("Reroute", { commands: [{}] });
@@ -491,7 +491,7 @@ describe("retrying", () => {
     return copy.state === "UNASSIGNED" ? copy.failedAttempts : -1;
   }
 
-  it("forgets the failures of the named shards, or of all", async () => {
+  it("clears the failures of the named shards, or of all shards", async () => {
     scene.nodes("n1", "n2");
     for (const name of ["a", "b", "c"]) failing(name);
     scene.startedIndex("fine", ["n1"]);

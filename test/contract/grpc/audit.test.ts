@@ -1,4 +1,4 @@
-/** Who gets a line in the audit log, on both gRPC servers and over HTTP: one for each change. */
+/** The audit log has one line for each change, on both gRPC servers and over HTTP. */
 import { status } from "@grpc/grpc-js";
 import { describe, expect, it, onTestFinished } from "vitest";
 
@@ -17,7 +17,7 @@ import { VirtualClock } from "../../support/virtual-clock.js";
 import { nodeRegister } from "../../support/state/commands.js";
 import type { CallContext } from "../../../src/api/grpc/call-context.js";
 
-/** Keeps what it is told; `refusal` is what changes are refused with. */
+/** Stores the records that it receives. Changes are rejected with `refusal`. */
 class FakeAudit implements Audit {
   readonly entries: AuditEntry[] = [];
   refusal: MasterError | undefined;
@@ -53,7 +53,7 @@ const node = { node_id: "n1", node_type: "NODE_TYPE_DATA", grpc_port: 9 } as con
 const index = { index_name: "logs", settings: { number_of_shards: 1 } };
 
 describe("the server", () => {
-  it("records each change, made, failed or denied, and no read", async () => {
+  it("records each successful, failed or denied change, and no reads", async () => {
     const { harness, audit } = await started(["coordination"]);
     const { version } = await harness.ok("CreateIndex", index);
     await harness.ok("GetClusterState", {});
@@ -73,14 +73,14 @@ describe("the server", () => {
     });
   });
 
-  it("records nodes that come and go, and not what they tell all the time", async () => {
+  it("records nodes that join and leave, but not their routine reports", async () => {
     const { harness, audit } = await started(["node"]);
     const { cluster_version: version } = await harness.ok("RegisterNode", node);
     await harness.ok("NodeHeartbeat", { node_id: "n1" });
     expect(audit.short).toEqual([`RegisterNode allowed ${String(version)}`]);
   });
 
-  it("refuses changes that have to be recorded and cannot be, and nothing else", async () => {
+  it("rejects only those changes that must be recorded but cannot be", async () => {
     const { harness, audit } = await started(["admin"]);
     audit.refusal = new MasterError("overloaded", "the audit log cannot be written");
     const refused = await harness.refused("CreateIndex", index);
@@ -122,7 +122,7 @@ it("treats a repeated MoveCluster as a poll only after a recorded success", asyn
   expect(audit.short.slice(3)).toEqual(["MoveCluster failed no_leader", "MoveCluster allowed"]);
 });
 
-it("has one line for a call that another master passed on", async () => {
+it("writes one line for a call that another master forwarded", async () => {
   const [leader, follower] = [await started(["admin"]), await started(["admin"])];
   leader.harness.controlPlane.accept(nodeRegister("n1"));
   follower.harness.controlPlane.setLeader({
@@ -140,7 +140,7 @@ it("has one line for a call that another master passed on", async () => {
   expect(leader.audit.entries[0]?.onBehalfOf).toMatch(/127\.0\.0\.1:\d+/);
 });
 
-it("records what is denied over HTTP", async () => {
+it("records denied HTTP requests", async () => {
   const { harness, audit } = await started(["metrics"]);
   const http = createHttpServer({ host: "127.0.0.1", port: 0 }, harness.deps);
   const port = await http.bind();

@@ -1,4 +1,6 @@
-/** ReadBackup sends as fast as its caller reads, and holds the state no longer than somebody does. */
+/**
+ * ReadBackup sends as fast as its caller reads, and holds the state only while the caller reads.
+ */
 import { credentials, status, type ServiceError } from "@grpc/grpc-js";
 import { afterEach, describe, expect, it } from "vitest";
 
@@ -12,7 +14,7 @@ import { GrpcHarness } from "../../support/api/grpc-harness.js";
 const pieceBytes = 256 * 1024;
 const piecesCount = 80;
 
-/** What the member is asked for: as many pieces as are taken, and whether it holds the state. */
+/** Fake backups that count the pieces read, and track if the state is still held. */
 class CountedBackups {
   madeCount = 0;
   heldCount = 0;
@@ -52,7 +54,7 @@ async function started(backups: CountedBackups): Promise<InstanceType<typeof wir
 }
 
 describe("ReadBackup", () => {
-  it("sends all pieces in their order, the first with what they are of", async () => {
+  it("sends all pieces in order, with the metadata in the first", async () => {
     const backups = new CountedBackups();
     const stream = (await started(backups)).ReadBackup({});
     const seen: number[] = [];
@@ -67,7 +69,7 @@ describe("ReadBackup", () => {
     expect(backups.heldCount).toBe(0);
   });
 
-  it("makes no more than is read, and lets go of a caller that reads nothing", async () => {
+  it("produces pieces only as they are read, and drops a caller that reads nothing", async () => {
     const backups = new CountedBackups();
     const asked = await started(backups);
     const streams = Array.from({ length: backupsMax }, () => asked.ReadBackup({}));

@@ -57,7 +57,7 @@ function show(
   scene.commit({ kind: "node.dangling", epoch, nodeId, dangling: listed ?? all });
 }
 
-/** As many dangling shards as the state lists, of a name that comes before all others. */
+/** The maximum number of dangling shards in the state, with a name that sorts first. */
 const fullList = Array.from({ length: limits.danglingShardsPerNodeMax }, (_, shard) => ({
   indexName: "archive",
   indexUuid: "",
@@ -65,7 +65,7 @@ const fullList = Array.from({ length: limits.danglingShardsPerNodeMax }, (_, sha
 }));
 
 describe("AdoptIndex", () => {
-  it("makes an index of the copies in the latest terms, and waits for their nodes", async () => {
+  it("creates an index from the copies with the latest terms, and waits for their nodes", async () => {
     show("n1", { "books/0": copy({ allocationId: "old", docsCount: 9 }) });
     show("n2", { "books/0": copy({ allocationId: "new", primaryTerm: 2 }), "books/1": copy() });
     const request = {
@@ -99,7 +99,7 @@ describe("AdoptIndex", () => {
     expect((await client.ok("AdoptIndex", request)).shards).toHaveLength(2);
   });
 
-  it("finds shards that the state has no room to list", async () => {
+  it("finds shards that exceed the limit of the list in the state", async () => {
     scene.commit(nodeRegister("g1", { capabilities: [] }));
     const nameless = copy({ indexUuid: "", allocationId: "", primaryTerm: 0 });
     show("g1", { "books/0": nameless, "books/2": nameless }, fullList);
@@ -176,7 +176,7 @@ describe("AdoptIndex", () => {
 describe("DiscardIndex", () => {
   const accepted = { accept_data_loss: true };
 
-  it("gives up the dangling shards of an index, of all nodes or the named ones", async () => {
+  it("discards the dangling shards of an index, on all nodes or the named ones", async () => {
     show("n1", { "books/0": copy(), "other/0": copy({ indexUuid: "o" }) });
     show("n2", { "books/1": copy() });
     const request = { index_name: "books", node_ids: ["n2"], dry_run: true };
@@ -189,7 +189,7 @@ describe("DiscardIndex", () => {
     expect(holders).toEqual({ n1: [0], n2: [1] });
   });
 
-  it("lets a late copy of an index go, and ExplainShard tells of it before", async () => {
+  it("discards a late copy of an index, which ExplainShard reports until then", async () => {
     scene.startedIndex("books", ["n1"]);
     const indexUuid = harness.controlPlane.state.indices.get("books")?.uuid ?? "";
     const held = { "books/0": copy({ indexUuid, docsCount: 4 }) };
@@ -235,7 +235,7 @@ describe("DiscardIndex", () => {
 });
 
 describe("a copy that came back late", () => {
-  it("takes the place of those in use when that is asked for", async () => {
+  it("replaces the copies in use on request", async () => {
     scene.startedIndex("books", ["n1", "n2"]);
     const indexUuid = harness.controlPlane.state.indices.get("books")?.uuid ?? "";
     const stale = { index_name: "books", shard_id: 0, node_id: "n3", accept_data_loss: true };

@@ -30,7 +30,7 @@ afterEach(async () => {
 });
 
 describe("docs/data-nodes.md", () => {
-  it("begins with a node that registers and answers", async () => {
+  it("starts with a node that registers and responds", async () => {
     const code = assertDefined(/```js\n(.*?)```/s.exec(page)?.[1], "the page has an example");
     const args = ["--input-type=module", "-", `127.0.0.1:${String(harness.port)}`, "mine"];
     const example = spawn(process.execPath, args, { cwd: root });
@@ -48,7 +48,7 @@ describe("docs/data-nodes.md", () => {
     expect(answer).toMatchObject({ ok: true, value: { nodeId: "mine" } });
   });
 
-  it("advises a name with an address for each master, which outlives one of them", async () => {
+  it("recommends a name with an address for each master, which survives the loss of one", async () => {
     expect(page).toContain("dns:///");
     const first = new GrpcHarness();
     await first.start();

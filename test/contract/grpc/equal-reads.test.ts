@@ -1,4 +1,4 @@
-/** Reads that ask for the same at the same time: each caller gets the answer, also a large one. */
+/** Identical concurrent reads: each caller gets the response, even a large one. */
 import { afterEach, beforeEach, expect, it } from "vitest";
 
 import {
@@ -49,7 +49,7 @@ function call(streamId: number): Buffer {
 it.each([
   ["small", 10],
   ["large", 20_000],
-])("all get an answer that is %s", async (size, indicesCount) => {
+])("all get a response that is %s", async (size, indicesCount) => {
   harness.controlPlane.state = largeState({ indices: indicesCount, shardsPerIndex: 1, nodes: 3 });
   const ids = Array.from({ length: callsCount }, (_, n) => 2 * n + 1);
   client.send(...ids.map(call));

@@ -1,4 +1,4 @@
-/** Calls that only the leader can answer, made to members that do not lead. */
+/** Calls that only the leader can serve, sent to followers. */
 import { Metadata, Server, ServerCredentials, status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
@@ -13,7 +13,7 @@ let leader: GrpcHarness;
 let follower: GrpcHarness;
 let client: AllocationOutcomeClient;
 
-/** Whom a member takes for the leader. */
+/** Sets the leader that a member follows. */
 function follow(member: GrpcHarness, grpcAddress: string): void {
   member.controlPlane.setLeader({
     ...member.controlPlane.leaderView,
@@ -45,8 +45,8 @@ afterEach(async () => {
 
 const exclusion = { node_id: "n1", kind: "NODE_INTENT_KIND_EXCLUDE", owner: "eve" } as const;
 
-describe("a member that does not lead", () => {
-  it("gives the leader's answer", async () => {
+describe("a member that is not the leader", () => {
+  it("returns the leader's response", async () => {
     const { nodes } = await client.ok("ListDataNodes", {});
     expect(nodes.map((one) => one.node_id)).toEqual(["n1"]);
     const { intent } = await client.ok("SetNodeIntent", exclusion);
@@ -55,13 +55,13 @@ describe("a member that does not lead", () => {
     expect(follower.controlPlane.state.intents.size).toBe(0);
   });
 
-  it("tells the leader who asked", async () => {
+  it("passes the caller's identity to the leader", async () => {
     await client.ok("SetNodeIntent", exclusion);
     const line = leader.deps.log.lines.find((one) => one.fields["event"] === "node-intent-set");
     expect(line?.fields["origin"]).toMatch(/^127\.0\.0\.1:\d+ by 127\.0\.0\.1:\d+$/);
   });
 
-  it("passes an order on once, and a refusal back with its code and words", async () => {
+  it("forwards an order once, and returns a rejection with its code and message", async () => {
     leader.controlPlane.accept(indexCreate("logs"));
     const cancel = { index_name: "logs", node_id: "n1" };
     const answer = await client.ok("Reroute", { commands: [{ cancel }] });
@@ -76,7 +76,7 @@ describe("a member that does not lead", () => {
     expect(form).toMatchObject({ code: status.INVALID_ARGUMENT, errorCode: "invalid_argument" });
   });
 
-  it("has the leader place a copy, by what only the leader knows", async () => {
+  it("lets the leader place a copy, using data that only the leader has", async () => {
     leader.controlPlane.accept(nodeRegister("n2"));
     leader.controlPlane.accept(indexCreate("logs"));
     leader.deps.leaderQueries.facts = { isReady: (nodeId) => nodeId === "n2" };
@@ -87,7 +87,7 @@ describe("a member that does not lead", () => {
     expect(follower.controlPlane.proposals).toEqual([]);
   });
 
-  it("does not pass on what was passed on to it", async () => {
+  it("does not forward a call that was already forwarded", async () => {
     const metadata = new Metadata();
     metadata.set("quidditch-forwarded", "10.0.0.7:5");
     const refused = await client.refused("ListDataNodes", {}, { metadata });
@@ -95,7 +95,7 @@ describe("a member that does not lead", () => {
     expect(leader.deps.leaderQueries.looksCount).toBe(0);
   });
 
-  it("ends in time when two members take each other for the leader", async () => {
+  it("ends the call in time if two members each consider the other the leader", async () => {
     follow(leader, addressOf(follower));
     const refused = await client.refused("ListDataNodes", {}, { deadlineMs: 900 });
     expect(refused).toMatchObject({ code: status.FAILED_PRECONDITION, errorCode: "no_leader" });
@@ -110,7 +110,7 @@ describe("a member that does not lead", () => {
     expect((await answer).nodes).toHaveLength(1);
   });
 
-  it("asks the next leader when the one it knew has gone", async () => {
+  it("tries the next leader if the known one is gone", async () => {
     const [port] = await freePorts(1);
     follow(follower, `127.0.0.1:${String(port)}`);
     const answer = client.ok("ListDataNodes", {});
@@ -120,7 +120,7 @@ describe("a member that does not lead", () => {
     expect((await answer).nodes).toHaveLength(1);
   });
 
-  it("answers by itself once it leads", async () => {
+  it("handles the call locally once it becomes the leader", async () => {
     follow(follower, "");
     const answer = client.ok("ListDataNodes", {});
     setImmediate(() => {
@@ -131,7 +131,7 @@ describe("a member that does not lead", () => {
     expect(leader.deps.leaderQueries.looksCount).toBe(0);
   });
 
-  it("says that an order's outcome is unknown when the leader does not answer", async () => {
+  it("reports an unknown outcome for an order if the leader does not respond", async () => {
     const [port] = await freePorts(1);
     follow(follower, `127.0.0.1:${String(port)}`);
     const cancel = { index_name: "logs", node_id: "n1" };
@@ -140,14 +140,14 @@ describe("a member that does not lead", () => {
     expect(refused.text).toContain(`the leader at 127.0.0.1:${String(port)} did not answer`);
   });
 
-  it("ends with the caller's time while the leader is silent", async () => {
+  it("ends the call at the caller's deadline if the leader does not respond", async () => {
     leader.controlPlane.hasLeader = false;
     const refused = await client.refused("ListDataNodes", {}, { deadlineMs: 700 });
-    // Either end of the pair may notice first that the time is over.
+    // Either member may notice the deadline first.
     expect([status.DEADLINE_EXCEEDED, status.FAILED_PRECONDITION]).toContain(refused.code);
   });
 
-  it("says so when the leader is too old to know the call", async () => {
+  it("reports that the leader is too old to support the call", async () => {
     const old = new Server();
     const port = await new Promise<number>((resolve, reject) => {
       old.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) => {
@@ -164,7 +164,7 @@ describe("a member that does not lead", () => {
     expect(refused.text).toContain("it runs an older release");
   });
 
-  it("passes nothing on while it stops", async () => {
+  it("forwards nothing while it stops", async () => {
     await follower.server.stop(0);
     const refused = await client.refused("ListDataNodes", {}, { deadlineMs: 2_000 });
     expect(refused.code).not.toBe(status.INTERNAL);
@@ -172,14 +172,14 @@ describe("a member that does not lead", () => {
   });
 });
 
-describe("a member whose disk takes no more entries", () => {
+describe("a member whose disk accepts no more entries", () => {
   const node = { node_id: "n2", node_type: "NODE_TYPE_DATA", grpc_port: 9303 } as const;
 
   beforeEach(() => {
     follower.controlPlane.fallsBehind = true;
   });
 
-  it("answers reads with the leader's state", async () => {
+  it("serves reads from the leader's state", async () => {
     leader.controlPlane.accept(indexCreate("logs"));
     const asked = { include_routing: true, include_nodes: true };
     const { routing_table: routing, nodes } = await follower.ok("GetClusterState", asked);
@@ -191,7 +191,7 @@ describe("a member whose disk takes no more entries", () => {
     expect(unknown).toMatchObject({ code: status.NOT_FOUND, text: "index not found: nope" });
   });
 
-  it("has the leader write, and a node is known by its own address", async () => {
+  it("forwards writes to the leader, and keeps a node's own address", async () => {
     const index = { index_name: "logs", settings: {}, wait_for_active_shards: 0 };
     await follower.ok("CreateIndex", index);
     expect(leader.controlPlane.state.indices.has("logs")).toBe(true);
@@ -207,7 +207,7 @@ describe("a member whose disk takes no more entries", () => {
     expect(follower.controlPlane.proposals).toEqual([]);
   });
 
-  it("tells what the leader refuses, and registers nodes as patiently", async () => {
+  it("returns the leader's rejections, and retries node registrations like the leader", async () => {
     const full = new MasterError("overloaded", "the disks of most members are nearly full");
     leader.controlPlane.failures.push(full, full);
     const refused = await follower.refused("CreateIndex", { index_name: "logs", settings: {} });
@@ -230,7 +230,7 @@ describe("the leader", () => {
     expect(leader.deps.leaderQueries.looksCount).toBe(3);
   });
 
-  it("answers only when a quorum confirms that it still leads", async () => {
+  it("responds only after a quorum confirms that it is still the leader", async () => {
     leader.controlPlane.hasLeader = false;
     const direct = new AllocationOutcomeClient(leader.port);
     onTestFinished(() => {
@@ -242,7 +242,7 @@ describe("the leader", () => {
     expect([status.DEADLINE_EXCEEDED, status.FAILED_PRECONDITION]).toContain((await answer).code);
   });
 
-  it("passes a failed proposal of an order back as it is", async () => {
+  it("returns the failed proposal of an order unchanged", async () => {
     const text = "another leader, outcome unknown";
     leader.controlPlane.failures.push(new MasterError("leader_lost", text));
     leader.controlPlane.accept(nodeRegister("n2", { bindAddr: "10.0.0.2" }));

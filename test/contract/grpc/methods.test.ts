@@ -1,4 +1,4 @@
-/** Every unary method over a real connection: what it accepts beside what it refuses. */
+/** Every unary method over a real connection, with valid and invalid requests. */
 import { Metadata, status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
@@ -41,7 +41,7 @@ async function startedIndex(name: string, shards = 1): Promise<void> {
 }
 
 describe("CreateIndex", () => {
-  it("has no replicas without a number, and the default only if the caller asks for it", async () => {
+  it("creates no replicas without a number, unless the caller requests the default", async () => {
     const requests = [
       { settings: {} },
       { settings: { number_of_replicas: 2 } },
@@ -58,7 +58,7 @@ describe("CreateIndex", () => {
     expect(counts).toEqual([0, 2, 1, 1]);
   });
 
-  it("commits and answers the committed version when nothing is awaited", async () => {
+  it("commits and returns the committed version if there is nothing to wait for", async () => {
     const response = await harness.ok("CreateIndex", {
       index_name: "logs",
       settings: { number_of_shards: 3, number_of_replicas: 1 },
@@ -75,7 +75,7 @@ describe("CreateIndex", () => {
     expect(record?.settings).toMatchObject({ numberOfShards: 3, delayedTimeoutMs: 60_000 });
   });
 
-  it("means one shard by zero and no replica by nothing", async () => {
+  it("treats zero shards as one, and a missing replica count as zero", async () => {
     await harness.ok("CreateIndex", { index_name: "logs", settings: {} });
     const settings = harness.controlPlane.state.indices.get("logs")?.settings;
     expect(settings).toMatchObject({ numberOfShards: 1, numberOfReplicas: 0 });
@@ -96,7 +96,7 @@ describe("CreateIndex", () => {
       /no data node can take its shards.*\[n1\].*remove the folder logs/,
     );
     expect(harness.controlPlane.state.indices.has("logs")).toBe(false);
-    // Another node can take it, be it away for the moment.
+    // Another node can hold it, even if that node is temporarily absent.
     harness.controlPlane.accept(nodeRegister("n2", { capabilities: [] }));
     harness.controlPlane.accept(nodeOffline("n2"));
     const created = await harness.ok("CreateIndex", { index_name: "logs", settings: {} });
@@ -105,7 +105,7 @@ describe("CreateIndex", () => {
     expect(created.warnings[0]).toContain("only 1 of 2 data nodes can take shards of index [logs]");
   });
 
-  it("warns of replicas that no data node can make", async () => {
+  it("warns about replicas that no data node can create", async () => {
     const settings = { number_of_replicas: 1 };
     const create = async (index_name: string): Promise<string[]> =>
       (await harness.ok("CreateIndex", { index_name, settings, wait_for_active_shards: 0 }))
@@ -124,7 +124,7 @@ describe("CreateIndex", () => {
     ["cluster.routing.allocation.enable", "none", 1],
     ["cluster.routing.allocation.enable", "new_primaries", 2],
     ["index.routing.allocation.enable", "none", 1],
-  ])("does not wait when %s=%s keeps back %i copies", async (key, value, copies) => {
+  ])("does not wait when %s=%s holds back %i copies", async (key, value, copies) => {
     harness.controlPlane.accept(nodeRegister("n1"));
     const isOfIndex = key.startsWith("index.");
     if (!isOfIndex) {
@@ -162,7 +162,7 @@ describe("CreateIndex", () => {
     watch.cancel();
   });
 
-  it("answers all the same when the shards are late", async () => {
+  it("still responds if the shards start late", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     const created = harness.ok("CreateIndex", { index_name: "logs", settings: {} });
     const watch = harness.watch({ from_version: 0 });
@@ -194,7 +194,7 @@ describe("CreateIndex", () => {
     expect(harness.controlPlane.proposals).toHaveLength(before);
   });
 
-  it("refuses a name that is taken", async () => {
+  it("rejects a name that already exists", async () => {
     harness.controlPlane.accept(indexCreate("logs"));
     expect(await harness.refused("CreateIndex", { index_name: "logs", settings: {} })).toEqual({
       code: status.ALREADY_EXISTS,
@@ -226,7 +226,7 @@ describe("DeleteIndex", () => {
 });
 
 describe("UpdateIndexSettings", () => {
-  it("changes what is given and keeps the rest", async () => {
+  it("changes the given settings and keeps the rest", async () => {
     harness.controlPlane.accept(indexCreate("logs", { custom: { a: "1", b: "2" } }));
     const before = harness.controlPlane.state.indices.get("logs")?.settings;
     await harness.ok("UpdateIndexSettings", {
@@ -243,7 +243,7 @@ describe("UpdateIndexSettings", () => {
     expect(harness.controlPlane.state.indices.get("logs")?.settings.numberOfReplicas).toBe(2);
   });
 
-  it("refuses another number of shards, no settings and a wrong expectation", async () => {
+  it("rejects a different number of shards, empty settings and a wrong expectation", async () => {
     harness.controlPlane.accept(indexCreate("logs"));
     const refused = (request: object): Promise<{ code: number }> =>
       harness.refused("UpdateIndexSettings", { index_name: "logs", ...request });
@@ -259,7 +259,7 @@ describe("UpdateIndexSettings", () => {
 });
 
 describe("AllocateShard", () => {
-  it("takes the preferred node, and then says where the copy is", async () => {
+  it("uses the preferred node, and then returns the location of the copy", async () => {
     for (const id of ["n1", "n2"]) harness.controlPlane.accept(nodeRegister(id));
     harness.controlPlane.accept(indexCreate("logs"));
     const request = { index_name: "logs", shard_id: 0, is_primary: true, preferred_node_id: "n2" };
@@ -273,7 +273,7 @@ describe("AllocateShard", () => {
     expect(harness.controlPlane.proposals).toHaveLength(1);
   });
 
-  it("takes the best node when the preferred one cannot have the copy", async () => {
+  it("uses the best node if the preferred one cannot hold the copy", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     harness.controlPlane.accept(nodeRegister("n2", { nodeType: "coordination" }));
     harness.controlPlane.accept(indexCreate("logs"));
@@ -285,7 +285,7 @@ describe("AllocateShard", () => {
     expect(response.node_id).toBe("n1");
   });
 
-  it("refuses what does not exist, and what no node can take", async () => {
+  it("rejects a shard that does not exist, or that no node can hold", async () => {
     harness.controlPlane.accept(indexCreate("logs"));
     const refused = (request: object): Promise<{ code: number; text: string }> =>
       harness.refused("AllocateShard", { index_name: "logs", is_primary: true, ...request });
@@ -297,7 +297,7 @@ describe("AllocateShard", () => {
     expect(await refused({})).toMatchObject({ code: status.ABORTED });
   });
 
-  it("starts over when the shard changed meanwhile", async () => {
+  it("retries if the shard changed meanwhile", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     harness.controlPlane.accept(indexCreate("logs"));
     harness.controlPlane.failures.push(new MasterError("version_conflict", "the shard changed"));
@@ -336,7 +336,7 @@ describe("a failure", () => {
     ["in another script", "索".repeat(1000)],
     ["of many escapes", "%".repeat(1000)],
     ["as long as a request allows", "x".repeat(1_000_000)],
-  ])("about a name %s fits into what clients take", async (_what, name) => {
+  ])("about a name %s fits the size limit of clients", async (_what, name) => {
     const other = new GrpcHarness();
     await other.start();
     const { error, trailer } = await other.call("GetIndexMetadata", { index_name: name });
@@ -350,7 +350,7 @@ describe("a failure", () => {
 });
 
 describe("ReportShardStarted and ReportShardFailed", () => {
-  it("refuse what is missing or not so", async () => {
+  it("reject missing or incorrect values", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     await startedIndex("logs");
     const uuid = harness.controlPlane.state.indices.get("logs")?.uuid ?? "";
@@ -423,7 +423,7 @@ describe("RegisterNode", () => {
     ]);
   });
 
-  it("refuses an id that is still alive elsewhere, an empty id and a port that is none", async () => {
+  it("rejects an id that is alive elsewhere, an empty id and an invalid port", async () => {
     const capabilities: string[] = [];
     const refused = (more: object): Promise<{ code: number }> =>
       harness.refused("RegisterNode", { ...request, capabilities, ...more });
@@ -441,7 +441,7 @@ describe("RegisterNode", () => {
     ["[::1]:9303", "has a port"],
     ["10.0.0", "neither an IP address nor the name of a host"],
     ["::1::", "neither an IP address nor the name of a host"],
-  ])("refuses the address %s, which nobody can dial", async (bind_addr, text) => {
+  ])("rejects the address %s, which cannot be dialled", async (bind_addr, text) => {
     const refused = await harness.refused("RegisterNode", {
       ...request,
       capabilities: [],
@@ -452,14 +452,14 @@ describe("RegisterNode", () => {
     expect(harness.controlPlane.state.nodes.size).toBe(0);
   });
 
-  it("takes the addresses of hosts by name and by number", async () => {
+  it("accepts host names and IP addresses", async () => {
     for (const bind_addr of ["node-1.example", "10.0.0.9", "::1", "[fe80::1]"]) {
       await harness.ok("RegisterNode", { ...request, capabilities: [], bind_addr });
     }
     expect(harness.controlPlane.state.nodes.get("n1")?.bindAddr).toBe("fe80::1");
   });
 
-  it("refuses a node without a type, and warns of capabilities that mean nothing", async () => {
+  it("rejects a node without a type, and warns about unknown capabilities", async () => {
     const { node_type, ...untyped } = request;
     const refused = await harness.refused("RegisterNode", { ...untyped, capabilities: [] });
     expect(refused).toMatchObject({ code: status.INVALID_ARGUMENT });
@@ -470,7 +470,7 @@ describe("RegisterNode", () => {
     expect(warnings[0]).toContain("capability [peer-recovery] is unknown to this master");
   });
 
-  it("takes a node with TLS once every master knows how to reach one", async () => {
+  it("accepts a node with TLS once every master supports such nodes", async () => {
     const { state } = harness.controlPlane;
     const secured = { ...request, capabilities: ["tls"] };
     harness.controlPlane.state = { ...state, featureVersion: 1 };
@@ -481,7 +481,7 @@ describe("RegisterNode", () => {
     expect(harness.controlPlane.state.nodes.get("n1")?.capabilities).toEqual(["tls"]);
   });
 
-  it("waits without a budget, and repeats what has an unknown outcome", async () => {
+  it("waits without a time limit, and retries after an unknown outcome", async () => {
     harness.controlPlane.failures.push(new MasterError("leader_lost", "who knows"));
     const registered = harness.call("RegisterNode", { ...request, capabilities: [] });
     const retried = new Promise<void>((resolve) => {
@@ -508,7 +508,7 @@ describe("UnregisterNode", () => {
     expect(unnamed.code).toBe(status.INVALID_ARGUMENT);
   });
 
-  it("leaves a node alone that another process is by now", async () => {
+  it("does not remove a node that another process has taken over", async () => {
     harness.controlPlane.accept(nodeRegister("n1", { processUuid: "second" }));
     const old = { node_id: "n1", process_uuid: "first" };
     expect(await harness.ok("UnregisterNode", old)).toEqual({ acknowledged: true });
@@ -519,7 +519,7 @@ describe("UnregisterNode", () => {
 });
 
 describe("NodeHeartbeat", () => {
-  it("reaches the leader's liveness and leaves the version alone", async () => {
+  it("updates the leader's liveness data and does not change the version", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     const { version } = harness.controlPlane.state;
     const stats = { total_shards: 3, cpu_usage_percent: Number.NaN };
@@ -538,7 +538,7 @@ describe("NodeHeartbeat", () => {
     expect(unnamed.code).toBe(status.INVALID_ARGUMENT);
   });
 
-  it("tells nobody to register again while no leader can say who is registered", async () => {
+  it("does not request a new registration while there is no leader", async () => {
     harness.controlPlane.hasLeader = false;
     const asked = harness.refused("NodeHeartbeat", { node_id: "n1" });
     await harness.controlPlane.someoneWaits();
@@ -549,7 +549,7 @@ describe("NodeHeartbeat", () => {
     });
   });
 
-  it("is passed on by a follower, once", async () => {
+  it("is forwarded once by a follower", async () => {
     const leader = new GrpcHarness();
     await leader.start();
     leader.controlPlane.accept(nodeRegister("n1"));
@@ -597,7 +597,7 @@ describe("errors", () => {
     expect(trailer.get("quidditch-leader")).toEqual(["127.0.0.1:9301"]);
   });
 
-  it("keeps what internal knows to itself, and logs it", async () => {
+  it("hides the details of an internal error from the caller, and logs them", async () => {
     harness.controlPlane.failures.push(new MasterError("internal", "secret", { path: "/secret" }));
     const { error, trailer } = await harness.call("DeleteIndex", { index_name: "logs" });
     expect(error?.code).toBe(status.INTERNAL);
@@ -606,7 +606,7 @@ describe("errors", () => {
     expect(harness.deps.log.lines.filter((line) => line.level === "error")).toHaveLength(1);
   });
 
-  it("survives texts that no header can carry", async () => {
+  it("handles messages that are invalid in a header", async () => {
     const text = `lone \ud800 surrogate, \n newline, ü and ${"x".repeat(10_000)}`;
     harness.controlPlane.failures.push(new MasterError("wrong_state", text, { name: "ü\n" }));
     const { error, trailer } = await harness.call("DeleteIndex", { index_name: "logs" });
@@ -624,7 +624,7 @@ describe("errors", () => {
 });
 
 describe("the time budget", () => {
-  it("is 8 s without a deadline and what the caller says with one", async () => {
+  it("is the caller's deadline, or 8 s without one", async () => {
     await harness.call("DeleteIndex", { index_name: "logs" });
     await harness.call("DeleteIndex", { index_name: "logs" }, { deadlineMs: 3_000 });
     await harness.call("DeleteIndex", { index_name: "logs" }, { deadlineMs: 3_600_000 });
@@ -634,7 +634,7 @@ describe("the time budget", () => {
     expect(budgets[2]).toBe(60_000);
   });
 
-  it("ends with the caller", async () => {
+  it("ends when the caller cancels", async () => {
     harness.controlPlane.hasLeader = false;
     const { error } = await harness.call(
       "DeleteIndex",

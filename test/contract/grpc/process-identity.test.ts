@@ -1,4 +1,4 @@
-/** What a process is answered that another one of the same node id has replaced. */
+/** Responses to a process that was replaced by another one with the same node id. */
 import { status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
@@ -67,7 +67,7 @@ describe("a process", () => {
     expect(await isAcknowledged()).toBe(true);
   });
 
-  it("is heard while it is the registered one, and told to stop when it is not", async () => {
+  it("has its heartbeats accepted while registered, and must stop once replaced", async () => {
     harness.controlPlane.accept(nodeRegister("n1", { processUuid: "second" }));
     const stats = { disk_total_bytes: 100, disk_used_bytes: 40 };
     for (const process of [{ process_uuid: "second" }, {}]) {
@@ -83,7 +83,7 @@ describe("a process", () => {
     expect(heartbeats[0]?.stats.disk).toEqual({ totalBytes: 100, usedBytes: 40 });
   });
 
-  it("says nothing of its disk with figures that make no sense", async () => {
+  it("has no disk usage if it reports invalid figures", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     for (const stats of [
       { disk_total_bytes: 0, disk_used_bytes: 0 },

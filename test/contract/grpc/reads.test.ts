@@ -1,4 +1,4 @@
-/** Reads over a real connection: what is in an answer, how new it is, and how large it may be. */
+/** Reads over a real connection: the content, freshness and size limits of responses. */
 import { status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
@@ -30,7 +30,7 @@ async function assign(name: string, shard: number): Promise<void> {
 }
 
 describe("GetClusterState", () => {
-  it("has what existing clients dereference, whatever the state", async () => {
+  it("always has the fields that existing clients dereference", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     harness.controlPlane.accept(indexCreate("logs", { numberOfShards: 2, numberOfReplicas: 1 }));
     await assign("logs", 1);
@@ -70,7 +70,7 @@ describe("GetClusterState", () => {
     });
   });
 
-  it("has only what was asked for", async () => {
+  it("has only the requested parts", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     harness.controlPlane.accept(indexCreate("logs"));
     const nothing = await harness.ok("GetClusterState", {});
@@ -97,7 +97,7 @@ describe("GetClusterState", () => {
     expect(one.cluster_version).toBe(harness.controlPlane.state.version);
   });
 
-  it("shows every copy to those who ask, and the source during a move", async () => {
+  it("shows every copy on request, and the source during a move", async () => {
     for (const id of ["n1", "n2"]) harness.controlPlane.accept(nodeRegister(id));
     harness.controlPlane.accept(indexCreate("logs"));
     const placed = { index_name: "logs", is_primary: true, preferred_node_id: "n1" };
@@ -142,7 +142,7 @@ describe("GetClusterState", () => {
     expect(shown).toMatchObject({ allocation, copies: [] });
   });
 
-  it("answers the new version after a write, leader and last_seen changes included", async () => {
+  it("returns the new version after a write, including leader and last_seen changes", async () => {
     await harness.ok("GetClusterState", everything);
     harness.controlPlane.accept(nodeRegister("n1"));
     const first = await harness.ok("GetClusterState", everything);
@@ -158,7 +158,7 @@ describe("GetClusterState", () => {
     expect(third.version).toBe(second.version);
   });
 
-  it("restricts to names, and ignores those that do not exist", async () => {
+  it("returns only the named indices, and ignores names that do not exist", async () => {
     for (const name of ["a", "b", "c"]) harness.controlPlane.accept(indexCreate(name));
     const request = { ...everything, index_names: ["c", "a", "nothing", "c"] };
     const response = await harness.ok("GetClusterState", request);
@@ -166,7 +166,7 @@ describe("GetClusterState", () => {
     expect(Object.keys(response.routing_table?.indices ?? {}).sort()).toEqual(["a", "c"]);
   });
 
-  it("refuses more names than it looks for, and does not decode what is larger than any", async () => {
+  it("rejects too many names, and does not decode an oversized request", async () => {
     const many = Array.from({ length: 200_000 }, () => "");
     const refused = await harness.refused("GetClusterState", { index_names: many });
     expect(refused.code).toBe(status.INVALID_ARGUMENT);
@@ -177,14 +177,14 @@ describe("GetClusterState", () => {
     expect(larger.text).toMatch(/larger than max/);
   });
 
-  it("refuses a page token that is none", async () => {
+  it("rejects an invalid page token", async () => {
     const refused = await harness.refused("GetClusterState", { page_token: "!!!" });
     expect(refused.code).toBe(status.INVALID_ARGUMENT);
   });
 });
 
 describe("GetIndexMetadata", () => {
-  it("says that an index is not found in the words that clients look for", async () => {
+  it("reports a missing index with the words that clients match", async () => {
     const refused = await harness.refused("GetIndexMetadata", { index_name: "nothing" });
     expect(refused).toEqual({
       code: status.NOT_FOUND,
@@ -201,7 +201,7 @@ describe("consistency", () => {
     harness.controlPlane.accept(indexCreate("logs"));
   });
 
-  it("gives the last applied state, marked, when there is no leader for 2 s", async () => {
+  it("returns the last applied state, marked stale, after 2 s without a leader", async () => {
     harness.controlPlane.hasLeader = false;
     const read = harness.call("GetClusterState", { include_routing: true });
     await harness.controlPlane.someoneWaits();
@@ -215,7 +215,7 @@ describe("consistency", () => {
     expect(harness.controlPlane.waiting).toBe(0);
   });
 
-  it("tries only shortly while there is still none, and is exact again with one", async () => {
+  it("waits only briefly while there is still no leader, and is exact once there is one", async () => {
     harness.controlPlane.hasLeader = false;
     const first = harness.call("GetIndexMetadata", { index_name: "logs" });
     await harness.controlPlane.someoneWaits();
@@ -238,7 +238,7 @@ describe("consistency", () => {
     expect((await fourth).response).toMatchObject({ stale: true });
   });
 
-  it("is never stale for those who ask for a linearizable answer", async () => {
+  it("never returns a stale state for a linearizable read", async () => {
     harness.controlPlane.hasLeader = false;
     const { error } = await harness.call(
       "GetClusterState",
@@ -248,7 +248,7 @@ describe("consistency", () => {
     expect(error?.code).toBe(status.DEADLINE_EXCEEDED);
   });
 
-  it("answers at once, unmarked, those who ask for what is here", async () => {
+  it("serves a local read immediately, without marking it", async () => {
     harness.controlPlane.hasLeader = false;
     const response = await harness.ok("GetClusterState", { consistency: "CONSISTENCY_LOCAL" });
     expect(response.cluster_uuid).toBe("cluster-uuid");

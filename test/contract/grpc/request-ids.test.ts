@@ -38,7 +38,7 @@ async function started(
   return { harness, entries };
 }
 
-/** The id that comes with the answer, whatever the answer is; undefined = none. */
+/** The request ID in a response or an error; undefined if there is none. */
 async function idOf(harness: GrpcHarness, call: Call, given?: string): Promise<string | undefined> {
   const client = harness.newClient();
   const metadata = new Metadata();
@@ -58,7 +58,7 @@ const failing: Call = (client, metadata, done) =>
 const denied: Call = (client, metadata, done) => client.RebalanceShards({}, metadata, done);
 
 describe("the server", () => {
-  it("makes one for what fails, and for changes that are recorded", async () => {
+  it("creates a request ID for failures and for audited changes", async () => {
     const { harness, entries } = await started();
     const ids = [await idOf(harness, create), await idOf(harness, failing)];
     for (const id of ids) expect(id).toMatch(/^master-1-0-\w+$/);
@@ -68,11 +68,11 @@ describe("the server", () => {
       ({ fields }) => fields["event"] === "grpc-call-failed",
     );
     expect(refused?.fields["requestId"]).toBe(ids[1]);
-    // There is nothing to find about it.
+    // A successful read leaves no record that an ID could refer to.
     expect(await idOf(harness, read)).toBeUndefined();
   });
 
-  it("keeps the one that a caller brings, if it can be one", async () => {
+  it("keeps the caller's request ID if it is valid", async () => {
     const { harness, entries } = await started();
     for (const call of [read, create, failing]) {
       expect(await idOf(harness, call, "ticket-4711")).toBe("ticket-4711");
@@ -83,7 +83,7 @@ describe("the server", () => {
     }
   });
 
-  it("tells it to those who may not call", async () => {
+  it("returns the request ID to denied callers", async () => {
     const { harness, entries } = await started("coordination");
     const id = await idOf(harness, denied);
     expect(id).toMatch(/^master-1-/);
@@ -91,7 +91,7 @@ describe("the server", () => {
   });
 });
 
-it("is the same on the leader that a follower passes a call on to", async () => {
+it("is the same on a follower and on the leader that it forwards the call to", async () => {
   const [leader, follower] = [await started(), await started()];
   leader.harness.controlPlane.accept(nodeRegister("n1"));
   follower.harness.controlPlane.setLeader({
@@ -114,7 +114,7 @@ it("is the same on the leader that a follower passes a call on to", async () => 
   expect(leader.entries).toEqual([expect.objectContaining({ requestId: id })]);
 });
 
-it("comes with every answer over HTTP, also by the name that clients of OpenSearch use", async () => {
+it("is in every HTTP response, also in the header that OpenSearch clients use", async () => {
   const { harness, entries } = await started();
   const http = createHttpServer({ host: "127.0.0.1", port: 0 }, harness.deps);
   const port = await http.bind();

@@ -1,4 +1,4 @@
-/** What surrounds the methods: health, reflection, binding and stopping. */
+/** Server features other than the methods: health, reflection, binding and stopping. */
 import {
   credentials,
   loadPackageDefinition,
@@ -104,7 +104,7 @@ describe("the service", () => {
   });
 
   describe("reflection", () => {
-    it.each(["v1", "v1alpha"] as const)("lists what is served here in %s", async (version) => {
+    it.each(["v1", "v1alpha"] as const)("lists the available services in %s", async (version) => {
       expect(await reflect(version, { list_services: "" })).toMatchObject({
         list_services_response: {
           service: [
@@ -159,7 +159,7 @@ describe("the service", () => {
   });
 
   describe("the server", () => {
-    it("says clearly that a port is taken", async () => {
+    it("reports clearly that a port is in use", async () => {
       const descriptorSetFile = new URL("../../../dist/proto/api.binpb", import.meta.url).pathname;
       const options = { ...common(), descriptorSetFile };
       const other = createGrpcServer({ ...options, port: harness.port }, harness.deps);
@@ -173,7 +173,7 @@ describe("the service", () => {
       expect(() => createGrpcServer(options, harness.deps)).toThrow("/nowhere/api.binpb");
     });
 
-    it("cuts off what has not ended when its time to stop is over", async () => {
+    it("aborts unfinished calls when its shutdown timeout expires", async () => {
       harness.controlPlane.hasLeader = false;
       const waiting = harness.call("DeleteIndex", { index_name: "logs" });
       await harness.controlPlane.someoneWaits();
@@ -181,7 +181,7 @@ describe("the service", () => {
       expect((await waiting).error).toBeDefined();
     });
 
-    it("keeps a connection of which thousands of calls are given up", async () => {
+    it("keeps a connection on which thousands of calls are cancelled", async () => {
       const client = RawClient.greeted(harness.port);
       const type = ["content-type", "application/grpc"] as const;
       const path = [":path", "/quidditch.master.MasterService/GetClusterState"] as const;
@@ -207,7 +207,7 @@ describe("the service", () => {
   });
 });
 
-it("answers calls that are under way when it stops", async () => {
+it("completes calls in flight when it stops", async () => {
   harness = new GrpcHarness();
   await harness.start();
   const client = RawClient.greeted(harness.port);

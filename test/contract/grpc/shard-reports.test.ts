@@ -1,4 +1,4 @@
-/** Who may speak of a copy: its own node, and the node of its primary. */
+/** Only a copy's own node and the node of its primary may report on it. */
 import { status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
@@ -71,12 +71,15 @@ function report(
 }
 
 describe("that a copy is started", () => {
-  it.each(["n1", "n2"])("is taken from node %s, which has it or its primary", async (nodeId) => {
-    await harness.ok("ReportShardStarted", report(nodeId, 1));
-    expect(copy(1).state).toBe("STARTED");
-  });
+  it.each(["n1", "n2"])(
+    "is accepted from node %s, which has the copy or its primary",
+    async (nodeId) => {
+      await harness.ok("ReportShardStarted", report(nodeId, 1));
+      expect(copy(1).state).toBe("STARTED");
+    },
+  );
 
-  it("is taken from nobody else", async () => {
+  it("is rejected from any other node", async () => {
     const other = await harness.refused("ReportShardStarted", report("n3", 1));
     expect(other).toMatchObject({ code: status.ABORTED });
     expect(other.text).toContain("only node [n2] or [n1] may");
@@ -87,7 +90,7 @@ describe("that a copy is started", () => {
 });
 
 describe("that a copy failed", () => {
-  it("is taken from its own node, also when it was started", async () => {
+  it("is accepted from its own node, even after the copy has started", async () => {
     await harness.ok("ReportShardStarted", report("n2", 1));
     const detail = "checksum of segment 3";
     await harness.ok("ReportShardFailed", { ...report("n1", 0), detail });
@@ -96,12 +99,12 @@ describe("that a copy failed", () => {
     expect(copy(1)).toMatchObject({ state: "STARTED", role: "primary" });
   });
 
-  it("is taken from its own node while it recovers", async () => {
+  it("is accepted from its own node while it recovers", async () => {
     await harness.ok("ReportShardFailed", { ...report("n2", 1), detail: "disk full" });
     expect(copy(1)).toMatchObject({ reason: "allocation_failed", failedAttempts: 1 });
   });
 
-  it("is taken from the primary's node by the primary's name only", async () => {
+  it("is accepted from the primary's node only if it names the primary", async () => {
     const byPrimary = { primary_allocation_id: "copy-0", primary_term: 1 };
     for (const wrong of [report("n1", 1), { ...report("n3", 1), ...byPrimary }]) {
       expect(await harness.refused("ReportShardFailed", wrong)).toMatchObject({

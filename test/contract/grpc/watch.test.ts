@@ -76,7 +76,7 @@ describe("changes", () => {
     watch.cancel();
   });
 
-  it("of what operators want of nodes are versions without content", async () => {
+  it("of node intents arrive as versions without content", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version, cluster_uuid: "cluster-uuid" });
     harness.controlPlane.accept(intentSet("n1"));
@@ -85,7 +85,7 @@ describe("changes", () => {
     watch.cancel();
   });
 
-  it("go on after an interruption where the client says", async () => {
+  it("resume after an interruption from the client's version", async () => {
     const { version } = harness.controlPlane.state;
     for (let n = 0; n < 20; n += 1) harness.controlPlane.accept(indexCreate(`i${String(n)}`));
     const watch = harness.watch({ from_version: version + 7 });
@@ -94,7 +94,7 @@ describe("changes", () => {
     watch.cancel();
   });
 
-  it("are the same bytes' worth for every watcher", async () => {
+  it("are identical for every watcher", async () => {
     const { version } = harness.controlPlane.state;
     const watches = [1, 2, 3].map(() => harness.watch({ from_version: version }));
     harness.controlPlane.accept(indexCreate("logs"));
@@ -139,7 +139,7 @@ describe("snapshots", () => {
     watch.cancel();
   });
 
-  it("are none before this member has a state", async () => {
+  it("are not sent before this member has a state", async () => {
     const { state } = harness.controlPlane;
     harness.controlPlane.install({ ...state, version: 0, clusterUuid: "" });
     const watch = harness.watch({ from_version: 0 });
@@ -150,7 +150,7 @@ describe("snapshots", () => {
     watch.cancel();
   });
 
-  it("begin the watch of a client whose other cluster was further ahead", async () => {
+  it("start the watch of a client whose previous cluster had a higher version", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version + 1_000, cluster_uuid: "another" });
     await watch.untilVersion(version);
@@ -158,7 +158,7 @@ describe("snapshots", () => {
     watch.cancel();
   });
 
-  it("begin a waiting watch as soon as the member has formed another cluster", async () => {
+  it("start a waiting watch as soon as the member has formed another cluster", async () => {
     const { state } = harness.controlPlane;
     harness.controlPlane.install(initialState());
     const watch = harness.watch({ from_version: state.version + 1_000, cluster_uuid: "another" });
@@ -169,7 +169,7 @@ describe("snapshots", () => {
     watch.cancel();
   });
 
-  it("come again when the member's state was replaced", async () => {
+  it("are sent again when the member's state is replaced", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version });
     harness.controlPlane.accept(indexCreate("logs"));
@@ -195,7 +195,7 @@ describe("a version that this member does not have yet", () => {
     other.cancel();
   });
 
-  it("ends the watch when the budget does", async () => {
+  it("ends the watch when the time budget expires", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version + 100 });
     await untilWatched(1);
@@ -205,7 +205,7 @@ describe("a version that this member does not have yet", () => {
     expect(harness.controlPlane.watchCount).toBe(0);
   });
 
-  it("is no version when it is negative", async () => {
+  it("is invalid if it is negative", async () => {
     const watch = harness.watch({ from_version: -1 });
     await watch.until(({ ended }) => ended !== undefined);
     expect(watch.ended?.code).toBe(status.INVALID_ARGUMENT);
@@ -221,7 +221,7 @@ async function untilWatched(count: number): Promise<void> {
 }
 
 describe("the end of a watch", () => {
-  it("leaves nothing behind when the client goes", async () => {
+  it("releases all resources when the client disconnects", async () => {
     const watch = harness.watch({ from_version: 0 });
     await watch.untilVersion(harness.controlPlane.state.version);
     expect(harness.controlPlane.watchCount).toBe(1);
@@ -231,7 +231,7 @@ describe("the end of a watch", () => {
     expect(metrics).toContain("quidditch_master_watchers 0");
   });
 
-  it("is UNAVAILABLE when the member stops, and everything is over in time", async () => {
+  it("is UNAVAILABLE when the member stops, and the stop finishes in time", async () => {
     const watch = harness.watch({ from_version: 0 });
     await watch.untilVersion(harness.controlPlane.state.version);
     const stopped = harness.server.stop(1_500);
@@ -249,7 +249,7 @@ describe("the end of a watch", () => {
     expect(watch.ended?.code).toBe(status.UNAVAILABLE);
   });
 
-  it("is RESOURCE_EXHAUSTED for a host that has its share of watches", async () => {
+  it("is RESOURCE_EXHAUSTED for a host that has reached its limit of watches", async () => {
     const held = Array.from({ length: watchersPerHostMax }, () =>
       harness.watch({ from_version: 0 }),
     );

@@ -1,14 +1,13 @@
 /**
  * Our own API: indices by name, each with the uuid of its life, the version of its last change and
- * a mark that the client chose. Every name is an object of its own. Answers carry the cluster's
- * version, one counter for all names: a write's is its own, a read's is where it looked. So a read
- * of the whole catalogue is one read of every name at one version, and that version joins them;
- * what the versions of different names must do among each other in real time is
- * `version-order.ts`'s.
+ * a mark that the client chose. Each name is an independent object. Responses carry the cluster's
+ * version, one counter for all names: the version that a write created, or that a read saw. So a
+ * read of the whole catalogue is one read of every name at one version. `version-order.ts` checks
+ * the real-time order of versions across names.
  */
 import type { Model, Operation } from "../model.js";
 
-/** What a client asks about one name. Marks are never used twice. */
+/** A client's request for one name. Marks are never used twice. */
 export type IndexInput =
   | { readonly kind: "create"; readonly name: string; readonly mark: string }
   | {
@@ -21,7 +20,7 @@ export type IndexInput =
   | { readonly kind: "delete"; readonly name: string; readonly expectedUuid?: string }
   | { readonly kind: "get"; readonly name: string };
 
-/** What an index looks like to a reader. */
+/** An index as a reader sees it. */
 export interface IndexView {
   readonly uuid: string;
   /** Cluster version of its last change. */
@@ -29,11 +28,14 @@ export interface IndexView {
   readonly mark: string;
 }
 
-/** What a client was told. `version` is the cluster's, undefined where an answer has none. */
+/**
+ * The response that a client received. `version` is the cluster's, undefined where an answer has
+ * none.
+ */
 export type IndexOutput =
   | { readonly kind: "created"; readonly version: number; readonly uuid: string }
   | { readonly kind: "done"; readonly version: number }
-  /** A create that met an index, an update or delete that met none or another one. */
+  /** A create found an index, or an update or delete found none or a different one. */
   | { readonly kind: "exists" | "missing" | "conflict" }
   | {
       readonly kind: "read";
@@ -41,7 +43,7 @@ export type IndexOutput =
       readonly index: IndexView | undefined;
     };
 
-/** What is known of a name's index: undefined fields belong to writes that nobody saw answered. */
+/** The known state of a name's index. Undefined fields come from writes without a response. */
 interface KnownIndex {
   readonly uuid: string | undefined;
   readonly version: number | undefined;
@@ -55,7 +57,6 @@ export interface NameState {
   readonly version: number;
 }
 
-/** See the file comment. */
 export const indexCatalogueModel: Model<NameState, IndexInput, IndexOutput> = {
   init: { index: undefined, version: 0 },
   step: (state, input, output) => {
@@ -99,7 +100,7 @@ function stepOf(
     case "done":
       return input.kind === "get" ? undefined : stepWrite(state, input, output);
     case undefined:
-      // Nobody saw the answer: it may have been a refusal, which changes nothing.
+      // There was no response. The write may have been rejected, which changes nothing.
       return input.kind === "get" ? state : (stepWrite(state, input, undefined) ?? state);
   }
 }
@@ -111,12 +112,12 @@ function stepWrite(
 ): NameState | undefined {
   if (!isPossible(state, input)) return undefined;
   const version = output?.version;
-  // Each write is a version of its own, above all that was seen before.
+  // Each write has its own version, higher than all versions seen before.
   if (version !== undefined && version <= state.version) return undefined;
   return { index: written(state, input, output), version: version ?? state.version };
 }
 
-/** Whether the write would be accepted, as far as is known. */
+/** True if the known state allows the write. */
 function isPossible(state: NameState, input: Exclude<IndexInput, { kind: "get" }>): boolean {
   const { index } = state;
   if (input.kind === "create") return index === undefined;
@@ -125,7 +126,7 @@ function isPossible(state: NameState, input: Exclude<IndexInput, { kind: "get" }
   return mayBe(index.uuid, input.expectedUuid);
 }
 
-/** Whether a value that may not be known yet can be the wanted one. */
+/** True if a possibly unknown value can equal the expected one. */
 function mayBe<T>(known: T | undefined, wanted: T | undefined): boolean {
   return wanted === undefined || known === undefined || known === wanted;
 }
@@ -175,7 +176,7 @@ function written(
   }
 }
 
-/** A read may teach what a lost answer would have told: uuid and version stay what it saw. */
+/** A read can reveal the uuid and version of a write whose response was lost; both are kept. */
 function stepRead(
   state: NameState,
   output: Extract<IndexOutput, { kind: "read" }>,

@@ -1,7 +1,7 @@
-/** Texts by key with get, put and append; every key is an object of its own, empty at first. */
+/** Texts by key with get, put and append. Keys are independent, and initially empty. */
 import type { Model } from "../model.js";
 
-/** What a client asks about one key. */
+/** A client's request for one key. */
 export type KeyValueInput =
   | { readonly kind: "get"; readonly key: string }
   | { readonly kind: "put"; readonly key: string; readonly value: string }
@@ -12,7 +12,6 @@ export interface KeyValueOutput {
   readonly value?: string;
 }
 
-/** See the file comment. */
 export const keyValueModel: Model<string, KeyValueInput, KeyValueOutput> = {
   init: "",
   step: (state, input, output) => {

@@ -1,7 +1,7 @@
 /** One register with read, write and compare-and-set; empty at first. */
 import type { Model } from "../model.js";
 
-/** What a client asks of the register. */
+/** A client's request to the register. */
 export type RegisterInput =
   | { readonly kind: "read" }
   | { readonly kind: "write"; readonly value: number }
@@ -13,7 +13,6 @@ export type RegisterOutput =
   | { readonly kind: "written" }
   | { readonly kind: "cas"; readonly applied: boolean };
 
-/** See the file comment. */
 export const registerModel: Model<number | undefined, RegisterInput, RegisterOutput> = {
   init: undefined,
   step: (state, input, output) => {
