@@ -17,7 +17,7 @@ const somebody = plainCaller(["admin"]);
 const here = { remoteAddress: "10.0.0.1" };
 const elsewhere = { remoteAddress: "10.0.0.2" };
 
-it("refuses the one who asks for too many, says when to come again, and lets it come", () => {
+it("rejects a caller that exceeds the rate, says when to retry, and accepts the retry", () => {
   const clock = new VirtualClock();
   const rates = new ChangeRates(clock);
   const ask = (caller: typeof ann, permission: Permission = "index", from = here): unknown =>

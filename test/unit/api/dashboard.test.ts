@@ -1,4 +1,4 @@
-/** What the dashboard asks of a member, over a fake control plane. */
+/** Tests the dashboard's requests to a member, with a fake control plane. */
 import { promises as files, readdirSync, readFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 
@@ -153,7 +153,7 @@ describe("the overview", () => {
       kind: "cluster.settings",
       changes: { "cluster.routing.allocation.enable": "none" },
     });
-    // What was just looked at is not looked at again.
+    // A recent check is not repeated.
     clock.advanceSync(3_000);
     const { health, heading, findings, shards } = await get<Overview>(
       `overview?after=${before.tag}`,
@@ -170,7 +170,7 @@ describe("the overview", () => {
     expect(findings[1]?.commands).toEqual(["settings unset cluster.routing.allocation.enable"]);
   });
 
-  it("comes at once when nobody leads any more, to whoever waits for news", async () => {
+  it("is sent at once to waiting clients when the leader is lost", async () => {
     scene.nodes("n1");
     const { tag } = await get<Overview>("overview");
     const next = get<Overview>(`overview?after=${tag}`);

@@ -1,4 +1,4 @@
-/** Who was disconnected for a limit is in the log, however noisy other hosts are. */
+/** Disconnects caused by a limit are logged, however noisy other hosts are. */
 import { describe, expect, it } from "vitest";
 
 import { DisconnectLog } from "../../../src/api/grpc/server.js";

@@ -664,7 +664,7 @@ describe("a format", () => {
     }
   });
 
-  it("is text where a browser, or whoever takes everything, asks for a table", async () => {
+  it("is text if a browser, or a client that accepts any type, requests a table", async () => {
     const path = "/_cat/nodes?h=name,status";
     const { text } = await get(path);
     for (const accept of ["text/html,application/xhtml+xml,*/*;q=0.8", "*/*"]) {
@@ -688,7 +688,7 @@ describe("what is not served", () => {
   };
 
   it.each(["/_no/such/path", "/_cat/nothing", "/_cluster/helth", "/logs/_nothing", "/a/b/c"])(
-    "is a mistake where nobody has %s: 400 and a text",
+    "is a 400 with a message for the unknown %s",
     async (path) => {
       const error = `no handler found for uri [${path}] and method [GET]`;
       expect(await ask("GET", `${path}?v`)).toMatchObject({ status: 400, json: { error } });
@@ -711,7 +711,7 @@ describe("what is not served", () => {
     expect(json).toEqual({ error: expect.stringContaining(`[${method}]`) as string, status: 405 });
   });
 
-  it("tells the methods of a path to whoever asks for them", async () => {
+  it("lists the methods of a path on request", async () => {
     expect(await ask("OPTIONS", "/_cat/nodes")).toMatchObject({ status: 200, allow: "GET" });
   });
 
@@ -723,7 +723,7 @@ describe("what is not served", () => {
     ["GET", "/_script_context"],
   ])("is known of OpenSearch: %s %s says that others serve it", async (method, path) => {
     const type = "unsupported_operation_exception";
-    // Neither the format of the body nor its mistakes count, for nobody reads it.
+    // The body is never read, so its format and its errors do not matter.
     const body = method === "GET" ? {} : { body: "{]", headers: { "content-type": "text/x" } };
     const answer = await ask(method, path, body);
     expect(answer).toMatchObject({ status: 501, json: { error: { type }, status: 501 } });
@@ -782,7 +782,7 @@ describe("long answers", () => {
     expect(turnsCount).toBeGreaterThan(150);
   });
 
-  it("are given to everybody when many ask at the same time", async () => {
+  it("are returned to all clients when many request them at once", async () => {
     clock.ticks = true;
     const all = await Promise.all(Array.from({ length: 9 }, () => get("/_cat/shards")));
     expect(new Set(all.map(({ status }) => status))).toEqual(new Set([200]));
@@ -816,7 +816,7 @@ describe("?pretty", () => {
 });
 
 describe("/_dangling", () => {
-  it("lists shards that nobody can explain, by index", async () => {
+  it("lists shards without an explanation, by index", async () => {
     for (const nodeId of ["n1", "n2"]) {
       controlPlane.accept(nodeRegister(nodeId));
       const dangling = [{ indexName: "old", indexUuid: "", shard: 4 }];

@@ -21,7 +21,7 @@ function ask(name: string, records: readonly unknown[], text = name): Uint8Array
   });
 }
 
-it("makes a part once for the same records, and anew for others", () => {
+it("builds a part once for the same records, and rebuilds it for others", () => {
   const [one, other] = [{}, {}];
   expect(ask("a", [one], "first")).toEqual(bytesOf("first"));
   expect(ask("a", [one], "second")).toEqual(bytesOf("first"));
@@ -30,7 +30,7 @@ it("makes a part once for the same records, and anew for others", () => {
   expect(madeCount).toBe(3);
 });
 
-it("drops what nobody asks for, and keeps what somebody does", () => {
+it("drops unused entries and keeps those in use", () => {
   const record = {};
   ask("used", [record]);
   ask("unused", [record]);

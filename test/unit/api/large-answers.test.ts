@@ -15,7 +15,7 @@ const large = Buffer.alloc(3 * megabyte);
 let clock: VirtualClock;
 let answers: LargeAnswers;
 let cut: string[];
-/** Whose answers went, in order. */
+/** The callers whose answers were sent, in order. */
 let gone: string[];
 
 beforeEach(() => {
@@ -104,7 +104,7 @@ describe("a client that does not read", () => {
     await harness.stop();
   });
 
-  it("holds little, keeps nobody waiting, and is cut", async () => {
+  it("uses little memory, blocks no other caller, and is cut off", async () => {
     const session = connect(`http://127.0.0.1:${String(harness.port)}`);
     onTestFinished(() => {
       session.destroy();

@@ -1,4 +1,4 @@
-/** What a master notes of its own speed. */
+/** Tests the latency samples that a master records. */
 import { expect, it } from "vitest";
 
 import { LatencySamples, quantileMs } from "../../../src/api/http/dashboard/latency.js";
@@ -39,7 +39,7 @@ it.each([
   expect(median === null ? null : Math.round(median)).toBe(expected);
 });
 
-it("notes each interval by itself, and forgets the oldest", async () => {
+it("records each interval separately and drops the oldest", async () => {
   const clock = new VirtualClock();
   const metrics = createMetrics();
   const controlPlane = new FakeControlPlane(clock);
@@ -57,7 +57,7 @@ it("notes each interval by itself, and forgets the oldest", async () => {
   expect(samples.shown().at(-1)).toMatchObject({ callsPerSec: 10, changesPerSec: 2, readMs: null });
   expect(samples.shown().at(-1)?.callP99Ms).toBeLessThanOrEqual(5);
   await wait();
-  // Somebody has looked.
+  // The samples have been read.
   expect(samples.shown().at(-1)).toMatchObject({ callsPerSec: 0, callP99Ms: null, readMs: 0 });
   for (let i = 0; i < samplesKeptCount; i += 1) await wait();
   expect(samples.shown()).toHaveLength(samplesKeptCount);

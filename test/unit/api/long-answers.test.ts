@@ -44,7 +44,7 @@ afterEach(async () => {
   await app.close();
 });
 
-it("ends answers that nobody takes, so that those who wait have their turn", async () => {
+it("ends unread answers so that waiting requests can run", async () => {
   const slow = await Promise.all(Array.from({ length: longAnswersMax }, () => fetch(url)));
   expect(slow.map(({ status }) => status)).toEqual(slow.map(() => 200));
   const next = fetch(url);

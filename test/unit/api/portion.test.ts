@@ -1,4 +1,4 @@
-/** Portions of long answers: every piece in order, whatever it is made of and however long. */
+/** Portions of long answers contain every piece in order, whatever its content and length. */
 import { describe, expect, it } from "vitest";
 
 import type { Piece } from "../../../src/api/http/lazy-json.js";

@@ -1,4 +1,4 @@
-/** Why a member is not ready: each reason once, and the one that helps. */
+/** Tests the reasons why a member is not ready: each appears once, and the useful one is shown. */
 import { expect, it } from "vitest";
 
 import type { MemberStatus } from "../../../src/api/deps.js";

@@ -1,4 +1,4 @@
-/** What OpenSearch's clients read of a cluster, over a fake control plane. */
+/** Tests the cluster reads of OpenSearch clients, with a fake control plane. */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { createHttpServer, type HttpServer } from "../../../src/api/http/server.js";
@@ -103,7 +103,7 @@ describe("indices", () => {
 });
 
 describe("the state", () => {
-  it("has the parts that are asked for, and no others", async () => {
+  it("contains only the requested parts", async () => {
     const { json } = await ask("/_cluster/state/master_node,routing_table,blocks/logs");
     expect(Object.keys(json)).toEqual([
       ...["cluster_name", "cluster_uuid", "master_node", "blocks", "routing_table"],
@@ -265,7 +265,7 @@ describe("numbers", () => {
 });
 
 describe("an explanation", () => {
-  it("names what was asked for, and what a body has wrong", async () => {
+  it("names the request and the errors in its body", async () => {
     const wrong = await post("/_cluster/allocation/explain", { index: "logs", shard: 0 });
     const type = "action_request_validation_exception";
     expect(wrong).toMatchObject({ status: 400, json: { error: { type } } });

@@ -1,4 +1,4 @@
-/** A member has the metrics of its own control plane, and no zeros in place of another's. */
+/** A member exports the metrics of its control plane only, and no zeros for the other kind. */
 import { expect, it } from "vitest";
 
 import { createMetrics } from "../../../src/api/metrics.js";

@@ -26,7 +26,7 @@ it("gives one task a slice in each turn of the event loop, in order", async () =
   expect(slices.map((slice) => slice[0]).join("")).toBe("abcabcabc");
 });
 
-it("lets short work overtake long work, which goes on all the same", async () => {
+it("lets short work overtake long work, which still progresses", async () => {
   const clock = new VirtualClock();
   clock.ticks = true;
   const ended: string[] = [];
@@ -70,7 +70,7 @@ it("lets few begin in one turn, however many ask at once", async () => {
   expect(Math.max(...countsByTurn.values())).toBeLessThan(10);
 });
 
-it("rests between two slices while changes are made", async () => {
+it("pauses between two slices while changes are in progress", async () => {
   const clock = new VirtualClock();
   clock.ticks = true;
   let turnsCount = 0;

@@ -1,7 +1,7 @@
 /**
- * What grows with nodes or indices is answered between other work. Counted are turns of the event
- * loop, by a clock on which each look costs a millisecond: an answer that is made in one go takes
- * few of them, however large the cluster.
+ * Answers that grow with nodes or indices are built in slices, between other work. The tests count
+ * event loop iterations, with a clock that advances 1 ms per read. An answer built in one step
+ * takes few iterations, however large the cluster is.
  */
 import { afterAll, beforeAll, expect, it } from "vitest";
 

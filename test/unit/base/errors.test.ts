@@ -66,7 +66,7 @@ describe("MasterError", () => {
     expect("cause" in new MasterError("internal", "text")).toBe(false);
   });
 
-  it("is made of anything thrown", () => {
+  it("is created from any thrown value", () => {
     const known = new MasterError("deadline", "late");
     expect(MasterError.from(known)).toBe(known);
     const cause = new TypeError("broken");

@@ -10,7 +10,7 @@ function harness(): { readonly clock: VirtualClock; readonly timer: SharedTimer;
 }
 
 describe("a shared timer", () => {
-  it("fires each alarm at its time, whichever was asked for first", () => {
+  it("fires each alarm on time, whichever was set first", () => {
     const { clock, timer, fired } = harness();
     for (const ms of [8000, 50, 300]) timer.after(ms, () => fired.push(String(ms)));
     clock.advanceSync(49);

@@ -1,4 +1,4 @@
-/** Where a run stands against the bars, at and beside each limit, and how reports look. */
+/** Tests the rating of a run at and near each bar, and the format of reports. */
 import { describe, expect, it } from "vitest";
 
 import { judgeReads, judgeWrites, ratio, type Standing } from "../../bench/bars.js";

@@ -1,4 +1,4 @@
-/** One more of anything is over budget; what differs from run to run is not. */
+/** Any count that grows by one is over budget. Values that vary between runs are not. */
 import { describe, expect, it } from "vitest";
 
 import { budgetsFor, judgeWork } from "../../bench/work/budgets.js";

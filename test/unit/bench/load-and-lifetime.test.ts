@@ -1,4 +1,4 @@
-/** What a load counts, and that whatever was started is ended once, in reverse order. */
+/** Tests the counters of a load, and that everything started is stopped once, in reverse order. */
 import { describe, expect, it } from "vitest";
 
 import { Lifetime } from "../../bench/lifetime.js";
@@ -28,7 +28,7 @@ describe("a load", () => {
 });
 
 describe("a warm-up", () => {
-  it("makes as many calls as asked, whoever makes them", async () => {
+  it("makes the requested number of calls across all callers", async () => {
     let calls = 0;
     const call = (): Promise<void> => {
       calls += 1;

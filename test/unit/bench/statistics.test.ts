@@ -63,7 +63,7 @@ describe("figures of a load", () => {
 });
 
 describe("medians over rounds", () => {
-  it("takes each figure by itself, so that one bad round decides none of them", () => {
+  it("handles each figure separately, so that one bad round decides none of them", () => {
     const rounds = [
       { p50Ms: 1, p99Ms: 9, perSecond: 100 },
       { p50Ms: 50, p99Ms: 3, perSecond: 1 },

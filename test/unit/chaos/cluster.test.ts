@@ -33,7 +33,7 @@ afterEach(async () => {
   rmSync(directory, { recursive: true });
 });
 
-it("lets a member that was asked to stop do so when it is to be gone for good", async () => {
+it("lets a member finish its requested stop before it is removed permanently", async () => {
   const member = cluster.join(place);
   await eventually("it runs", () => member.process.log().includes("ready") || undefined);
   const stopped = cluster.takeDown(member, "SIGTERM");
@@ -42,7 +42,7 @@ it("lets a member that was asked to stop do so when it is to be gone for good", 
   expect(cluster.findings).toEqual([]);
 });
 
-it("finds an end that nobody caused", async () => {
+it("detects an unexpected exit", async () => {
   const member = cluster.join(place);
   await eventually("it runs", () => member.process.log().includes("ready") || undefined);
   member.process.signal("SIGTERM");

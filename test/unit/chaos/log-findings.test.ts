@@ -26,7 +26,7 @@ describe("a member's log", () => {
     ["error", "removed"],
     ["fatal", "fatal"],
     ["warn", "peer-silent"],
-  ])("tells of a fault that was made: %s %s", (level, event) => {
+  ])("reports an injected fault: %s %s", (level, event) => {
     expect(logFindings(line(level, event))).toEqual([]);
   });
 

@@ -54,7 +54,7 @@ describe("a plan of faults", () => {
     }
   });
 
-  it("leaves out what it is told to", () => {
+  it("omits what is excluded", () => {
     const plan = planFaults(1, 5 * minuteMs, new Set(["replace", "transfer"]));
     const kinds = new Set(plan.map((fault) => fault.kind));
     expect(kinds.has("replace") || kinds.has("transfer")).toBe(false);

@@ -43,7 +43,7 @@ async function failure(line: string, endpoints?: readonly string[]): Promise<Fat
   throw new Error(`'${line}' was not refused: ${String(thrown)}`);
 }
 
-/** Resolves when the terminal has what is looked for. */
+/** Resolves when the terminal shows the expected text. */
 async function said(text: string): Promise<void> {
   while (![...terminal.stderr, ...terminal.stdout].some((line) => line.includes(text))) {
     await new Promise((resolve) => {
@@ -281,7 +281,7 @@ describe("node drain --wait", () => {
     expect(refused.message).toBe("the drain of n1 was cancelled");
   });
 
-  it("goes on at another member when one goes away", async () => {
+  it("continues on another member when one stops", async () => {
     const other = new GrpcHarness();
     await other.start();
     onTestFinished(() => other.stop());
@@ -378,7 +378,7 @@ describe("shard", () => {
     expect(last).toMatch(
       /relocating +n1 -> n2 +operator bob +because\n\nOlder events are not shown/,
     );
-    // What a script reads page by page begins with the oldest.
+    // Paged output for scripts starts with the oldest entry.
     expect(JSON.parse(await run("shard moves --limit 1 --json"))).toMatchObject({
       moves: [{ event: "assigned" }],
       next_page_token: expect.stringMatching(/./) as unknown,
@@ -391,7 +391,7 @@ describe("shard", () => {
     expect(await run(`shard moves --since ${version}`)).toBe(none);
   });
 
-  it("recoveries tells what is on its way, and how far", async () => {
+  it("recoveries lists running recoveries and their progress", async () => {
     expect(await run("shard recoveries")).toBe("no recoveries");
     scene.nodes("n1", "n2", "n3");
     scene.startedIndex("logs", ["n1", "n2"]);
@@ -633,7 +633,7 @@ describe("index", () => {
   });
 });
 
-describe("a member that cannot be asked", () => {
+describe("an unreachable member", () => {
   it("is passed over for one that can", async () => {
     const [port] = await freePorts(1);
     scene.nodes("n1");

@@ -190,7 +190,7 @@ describe("a wrong command line", () => {
     expect(() => parseAdminArguments(["member", "remove", ""])).toThrow("an argument is empty");
   });
 
-  it("has no more endpoints than can be asked", () => {
+  it("limits the number of endpoints to what can be queried", () => {
     const flags = Array.from({ length: endpointsCountMax + 1 }, (_, n) => `--endpoint m${n}`);
     expect(refusal(`member list ${flags.join(" ")}`).message).toContain("endpoints");
     const fewer = parse(`member list ${flags.slice(1).join(" ")}`);

@@ -1,4 +1,4 @@
-/** What shells and `man` are told agrees with the commands that there are. */
+/** Shell completions and the `man` page match the existing commands. */
 import { execFileSync } from "node:child_process";
 
 import { describe, expect, it } from "vitest";
@@ -7,7 +7,7 @@ import { commands } from "../../../src/cli/commands.js";
 import { completionScript } from "../../../src/cli/completion.js";
 import { manualPage } from "../../../src/cli/help.js";
 
-/** What bash offers when Tab is pressed behind the words. */
+/** Returns the completions that bash offers after these words. */
 function offered(...words: readonly string[]): string[] {
   const script = [
     completionScript("bash"),

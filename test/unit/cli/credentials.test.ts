@@ -1,4 +1,7 @@
-/** What operators are told whose certificate, or lack of one, keeps them from a master with TLS. */
+/**
+ * Tests the messages for operators who cannot reach a TLS master because of a wrong or missing
+ * certificate.
+ */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -54,7 +57,7 @@ it.each([
     () => ({ ...filesOf("client"), ca: join(certificates.directory, "other", "ca.crt") }),
     /not from the CA in --ca/,
   ],
-])("who shows %s learns what a master wants", async (_what, files, text) => {
+])("a caller that presents %s is shown what the master requires", async (_what, files, text) => {
   const security = await openCredentials({ tls: files() }, systemClock);
   const client = new MasterClient([`127.0.0.1:${String(harness.port)}`], systemClock, security);
   // The second call finds a connection that is being tried again.

@@ -49,7 +49,7 @@ describe("output forms", () => {
     expect(printed({ index_name: "logs", warnings: [] }, "name")).toEqual(["logs"]);
   });
 
-  it("take no sentence for a name: loops over names would stop masters called 'nobody'", () => {
+  it("never print a sentence in place of a name, which a script would use as a name", () => {
     const remarks = [{ text: "nobody leads the cluster" }];
     const leaderless = { may_stop: false, node_id: "", members: [], obstacles: remarks };
     expect(printed(leaderless, "name")).toEqual([]);
@@ -57,7 +57,7 @@ describe("output forms", () => {
     expect(printed(status, "name")).toEqual(["m1"]);
   });
 
-  it("are asked for by -o wherever JSON can be had", () => {
+  it("are selected with -o wherever JSON is available", () => {
     expect(parseAdminArguments(["node", "list", "-o", "yaml"])).toMatchObject({
       json: true,
       form: "yaml",

@@ -1,4 +1,4 @@
-/** What of a Go master is taken over, and what is refused with what to do. */
+/** Tests which data of a Go master is imported, and the advice for data that is rejected. */
 import { describe, expect, it } from "vitest";
 
 import type { HostPort } from "../../../src/config/model.js";

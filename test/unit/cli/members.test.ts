@@ -59,7 +59,7 @@ async function failure(line: string, endpoints?: readonly string[]): Promise<Fat
   throw new Error(`'${line}' was not refused: ${String(thrown)}`);
 }
 
-/** The member that is asked stops, after its present answers. */
+/** The queried member stops after its current answers. */
 function leave(): void {
   harness.server.stop(1_000).catch(() => undefined);
 }
@@ -97,7 +97,7 @@ async function strangeEndpoint(): Promise<string> {
   return `127.0.0.1:${String(port)}`;
 }
 
-/** An endpoint where nobody listens. */
+/** An endpoint without a listener. */
 async function deadEndpoint(): Promise<string> {
   const [port] = await freePorts(1);
   return `127.0.0.1:${String(port)}`;
@@ -143,7 +143,7 @@ describe("member list", () => {
     ]);
   });
 
-  it("says what a learner is there for, and what goes on", async () => {
+  it("shows the purpose of a learner and the change in progress", async () => {
     await admin.administer({ kind: "replace", memberId: 103, peerAddress: "m4:9300" }, noLimit);
     await admin.administer({ kind: "add", peerAddress: "m5:1", suffrage: "voter" }, noLimit);
     await admin.administer({ kind: "add", peerAddress: "m6:1", suffrage: "learner" }, noLimit);
@@ -159,7 +159,7 @@ describe("member list", () => {
     expect(lines).toContain("Removed member IDs: 3, 4, 5, 6, 7, 8, 9, 10 and 3 earlier");
   });
 
-  it("without a leader shows what the members know by themselves, and still fails", async () => {
+  it("without a leader shows each member's local view, and still fails", async () => {
     const outsider = new FakeMemberAdmin();
     outsider.isInCluster = false;
     const failing = (): void => {
@@ -231,7 +231,7 @@ describe("which member answers", () => {
     ]);
   });
 
-  it("is nobody: then each one's reason is told", async () => {
+  it("is none of them: the error shows each member's reason", async () => {
     admin.failures.push(new MasterError("no_leader", "no leader is known for 5 s"));
     harness = await startHarness(admin);
     const [dead, silent] = [await deadEndpoint(), await silentEndpoint()];
@@ -253,7 +253,7 @@ describe("which member answers", () => {
     expect(message).toContain("does not manage the members");
   });
 
-  it("is asked for the change as well, once the look was answered", async () => {
+  it("also receives the change after it answered the read", async () => {
     harness = await startHarness(admin);
     await run("member remove m3", [await deadEndpoint(), endpointOf(harness)]);
     expect(admin.operations).toEqual([{ kind: "remove", memberId: 103 }]);
@@ -375,7 +375,7 @@ describe("a change", () => {
   });
 });
 
-describe("a change whose outcome nobody said", () => {
+describe("a change with an unknown outcome", () => {
   /** Does the operation, or does not, and then says that it does not know. */
   function lose(how: { readonly isDone: boolean }): void {
     const administer = admin.administer.bind(admin);
@@ -423,7 +423,7 @@ describe("a change whose outcome nobody said", () => {
     expect(terminal.stdout).toEqual([]);
   });
 
-  it("is settled by another member when the one that was asked is the one that goes", async () => {
+  it("is confirmed by another member if the contacted member is the one removed", async () => {
     harness = await startHarness(admin);
     const other = await startHarness(admin);
     admin.edit(102, { grpcAddress: endpointOf(other) });
@@ -438,7 +438,7 @@ describe("a change whose outcome nobody said", () => {
 });
 
 describe("the name of a member", () => {
-  it("that nobody has is refused before anything is asked", async () => {
+  it("that matches no member is rejected before any change is requested", async () => {
     const { exit, message } = await failure("member remove m9");
     expect(exit).toBe(1);
     expect(message).toBe(
@@ -543,7 +543,7 @@ describe("waiting for a vote", () => {
     expect(admin.listedCount).toBe(1);
   });
 
-  it("goes on while nobody answers", async () => {
+  it("continues while no member answers", async () => {
     for (const id of [101, 102, 103]) admin.edit(id, { grpcAddress: "" });
     const noLeader = (): void => {
       admin.failures.push(new MasterError("no_leader", "no leader is known"));
@@ -560,7 +560,7 @@ describe("waiting for a vote", () => {
     expect(terminal.stdout).toContain("m4 (id 201) is now a voter");
   });
 
-  it("goes on at members that it learned of when the one it asked ends", async () => {
+  it("continues on discovered members when the contacted member stops", async () => {
     harness = await startHarness(admin);
     const other = await startHarness(admin);
     for (const id of [101, 103]) admin.edit(id, { grpcAddress: "" });
@@ -579,7 +579,7 @@ describe("waiting for a vote", () => {
     expect(terminal.stdout).toContain("m4 (id 201) is now a voter");
   });
 
-  it("ends when its time is over, and says what goes on by itself", async () => {
+  it("ends at its timeout and says what continues automatically", async () => {
     const { exit, message } = await failure("member add m4 --timeout 20s");
     expect(exit).toBe(exitCode.temporary);
     expect(message).toMatch(/^m4 \(id 201\) is not a voter after \d+(\.\d)? s/);

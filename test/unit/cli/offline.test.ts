@@ -1,4 +1,4 @@
-/** Logs and snapshots seen from outside: what is told of them, and that nothing is changed. */
+/** Tests the offline inspection of logs and snapshots: its output, and that it changes nothing. */
 import { symlinkSync, mkdirSync } from "node:fs";
 import { userInfo } from "node:os";
 import { join } from "node:path";

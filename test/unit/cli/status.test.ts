@@ -17,7 +17,7 @@ let scene: AllocationScene;
 
 beforeEach(async () => {
   admin = new FakeMemberAdmin();
-  // Nobody but the harness can be asked.
+  // Only the harness is reachable.
   for (const memberId of [101, 102, 103]) admin.edit(memberId, { grpcAddress: "" });
   admin.edit(103, { lastContactMs: 900 });
   harness = new GrpcHarness({ memberAdmin: admin, care: healthyCare() });

@@ -84,7 +84,7 @@ it.each([
   expect((refused as FatalError).message).toMatch(text);
 });
 
-it("a role has to be said, and a time to have a unit", () => {
+it("requires a role, and a unit for a duration", () => {
   const parse = (line: string) => (): unknown => parseAdminArguments(line.split(" "));
   expect(parse("token create ci")).toThrow("--role is required");
   expect(parse("token create ci --role reader --expires 3")).toThrow("--expires");

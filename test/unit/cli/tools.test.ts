@@ -30,7 +30,7 @@ let terminal: RecordedTerminal;
 
 beforeEach(async () => {
   const admin = new FakeMemberAdmin();
-  // Nobody but the harness can be asked.
+  // Only the harness is reachable.
   for (const memberId of [101, 102, 103]) admin.edit(memberId, { grpcAddress: "" });
   harness = new GrpcHarness({ memberAdmin: admin });
   scene = new AllocationScene(harness.controlPlane);
@@ -71,7 +71,7 @@ describe("api get", () => {
     expect(terminal.stdout).toEqual(['{"path":"/ready"}']);
   });
 
-  it("says what the variable names when nobody answers", async () => {
+  it("shows the value of the variable when no endpoint answers", async () => {
     const [port = 0] = await freePorts(1);
     Object.assign(harness.deps.self, { httpAddress: `127.0.0.1:${String(port)}` });
     const asked = run(["/ready"], `127.0.0.1:${String(harness.port)}`);
@@ -89,7 +89,7 @@ describe("api get", () => {
     expect(terminal.stdout.at(-1)).toBe('{"path":"/nothing"}');
   });
 
-  it("speaks TLS with whoever has certificates, and shows its token there alone", async () => {
+  it("uses TLS with endpoints that have certificates, and sends its token only to them", async () => {
     const certificates = new Certificates();
     onTestFinished(() => {
       certificates.remove();
@@ -113,7 +113,7 @@ describe("api get", () => {
 });
 
 describe("debug bundle", () => {
-  it("holds what could be asked for, and why the rest could not", async () => {
+  it("contains the available data, and the reason for each missing part", async () => {
     scene.nodes("n1");
     scene.startedIndex("logs", ["n1"]);
     const folder = mkdtempSync(join(tmpdir(), "bundle-"));
@@ -202,7 +202,7 @@ describe("index delete", () => {
     });
   });
 
-  it("goes on without a question in a script", async () => {
+  it("continues without a prompt in a script", async () => {
     scene.nodes("n1");
     scene.startedIndex("logs", ["n1"]);
     await remove([]);

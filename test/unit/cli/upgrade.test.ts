@@ -37,7 +37,7 @@ async function start(): Promise<{
 }> {
   const admin = new FakeUpgradeAdmin();
   const members = new FakeMemberAdmin();
-  // Nobody but the harness can be asked.
+  // Only the harness is reachable.
   for (const memberId of [101, 102, 103]) members.edit(memberId, { grpcAddress: "" });
   const care = {
     diskFreeBytes: 5000,
@@ -61,7 +61,7 @@ async function start(): Promise<{
   return { admin, members, care, run };
 }
 
-it("an upgrade that is not finished is told with whom it waits for, and is refused", async () => {
+it("an unfinished upgrade is rejected, with the names that it waits for", async () => {
   const { run } = await start();
   const waits = "The upgrade is not finished (feature version 1; 2 is available). It waits for m3.";
   expect(await run("member list")).toContain(waits);
@@ -133,7 +133,7 @@ describe("upgrade check", () => {
     expect(await refusal(run("upgrade check m9"))).toContain("1 there is no member m9");
   });
 
-  it("says no while a master that the leader hears cannot be asked here, and names it", async () => {
+  it("says no and names a master that the leader reaches but the CLI does not", async () => {
     const { run, members } = await settled();
     const [port = 0] = await freePorts(1);
     members.edit(103, { grpcAddress: `127.0.0.1:${String(port)}` });
@@ -141,7 +141,7 @@ describe("upgrade check", () => {
       "1 m2 cannot be stopped now:\ncannot check the disks and certificates of m3: its " +
         "machine responds, but no master runs there",
     );
-    // Whoever is down may be stopped.
+    // A master that is down may be stopped.
     members.edit(103, { lastContactMs: 60_000 });
     expect(await run("upgrade check m3")).toContain("m3 can be stopped now");
   });

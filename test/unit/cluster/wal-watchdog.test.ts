@@ -1,4 +1,4 @@
-/** How long a member puts up with its log's disk, in virtual time. */
+/** Tests how long a member tolerates a slow log disk, in virtual time. */
 import { describe, expect, it } from "vitest";
 
 import { exitCode, type FatalError } from "../../../src/base/errors.js";
@@ -151,7 +151,7 @@ describe("a log that waits for its disk", () => {
     expect(one.fatal).not.toEqual([]);
   });
 
-  it("is not looked at any more after the end", async () => {
+  it("is no longer checked after the stop", async () => {
     const one = watch();
     one.watchdog.close();
     one.queuedSinceMs = 0;

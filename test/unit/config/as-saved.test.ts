@@ -115,7 +115,7 @@ describe("merges", () => {
     expect(warnings.map(({ text }) => text)).toEqual([expect.stringContaining("without TLS")]);
   });
 
-  it("of a list give way to the ones before, and replace no group in part", () => {
+  it("of a list yield to earlier ones, and never replace part of a group", () => {
     const more = "x-more: &more\n  Peers: [d:4]\n  raft: {snapshot_size: 1GB}\n";
     expect(hosts(`${base}${more}<<: [*more, *base]`)).toEqual(["d"]);
     expect(hosts(`${base}${more}<<: [*base, *more]`)).toEqual(["a", "b", "c"]);

@@ -120,7 +120,7 @@ describe("TLS", () => {
       grpc: { mode: "optional", caFile: "a", certFile: "b", keyFile: "c", revokedFile: undefined },
       http: { mode: "required", caFile: "a", certFile: "d", keyFile: "e", revokedFile: undefined },
     });
-    // Who has to correct a file is told which key names it.
+    // The error for a bad file names the key that refers to it.
     expect(config(yaml, { QUIDDITCH_TLS_HTTP_KEY_FILE: "e" })).toMatchObject({
       grpc: { keys: { ca: "tls.ca_file", cert: "tls.cert_file", key: "tls.key_file" } },
       http: { keys: { ca: "tls.ca_file", cert: "tls.http.cert_file", key: "tls.http.key_file" } },
@@ -160,7 +160,7 @@ describe("a key that does not exist", () => {
     ]);
   });
 
-  it("is told so as a variable and as a flag, too", () => {
+  it("is also reported as such for a variable and for a flag", () => {
     const [warning] = check("", { QUIDDITCH_PEER: "a:1" }).warnings;
     expect(warning).toMatchObject({ origin: "QUIDDITCH_PEER" });
     expect(warning?.text).toContain("did you mean QUIDDITCH_PEERS?");

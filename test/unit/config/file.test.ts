@@ -1,6 +1,6 @@
 /**
- * The configuration file itself: where it is looked for, broken syntax, unknown keys, expansion
- * of variables, and reports that list every problem at once.
+ * Tests the configuration file: search paths, syntax errors, unknown keys, variable expansion, and
+ * reports that list all problems at once.
  */
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
@@ -179,7 +179,7 @@ describe("keys", () => {
     ]);
   });
 
-  it("that a variable silences are told, unless it says the same", () => {
+  it("that a variable overrides are reported, unless the values are equal", () => {
     const text = "data_dir: /srv/q\nbind_addr: 127.0.0.1\npeers: [a:1, b:2, c:3]";
     const env = { QUIDDITCH_DATA_DIR: "/data", QUIDDITCH_PEERS: "a:1,b:2,c:3" };
     expect(yaml(text, env).config.dataDir).toBe("/data");

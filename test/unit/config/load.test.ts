@@ -310,7 +310,7 @@ describe("precedence", () => {
     expect(serve({ yaml, env: prefixed }).nodeId).toBe("prefixed");
     expect(serve({ yaml, env: prefixed, argv: ["--node-id", "flag"] }).nodeId).toBe("flag");
   });
-  it("leaves out what Kubernetes says of Services, and keeps a port that somebody set", () => {
+  it("ignores the Service variables of Kubernetes, and keeps an explicitly set port", () => {
     const links = {
       QUIDDITCH_GRPC_SERVICE_HOST: "10.0.0.1",
       QUIDDITCH_GRPC_SERVICE_PORT: "9301",
@@ -425,7 +425,7 @@ describe("addresses", () => {
     expect(warnings({ argv: ["--peers", "[::1]:1,localhost:1,127.0.0.1:2"] })).toEqual([]);
   });
 
-  it("doubts peers elsewhere when nobody said where to listen", () => {
+  it("warns if peers are remote and bind_addr is not set", () => {
     const argv = ["--peers", "127.0.0.1:1,m2:1,m3:1"];
     expect(warnings({ argv }).map((warning) => warning.text)).toEqual([
       "peers: this member only listens on 127.0.0.1, so m2:1 cannot reach it. Set bind_addr",

@@ -36,7 +36,7 @@ type Row = readonly [
 ];
 
 const rows: readonly Row[] = [
-  // What somebody said counts, but for a Raft cluster that would be left behind.
+  // An explicit setting wins, unless it would abandon a Raft cluster.
   ["nothing said", { asked: "raft", askedAt: "default" }, "raft", "it is the default"],
   ["raft in a pod", { asked: "raft", ...pod }, "raft", "control_plane_mode is set (m.yml:1)"],
   [
@@ -76,7 +76,7 @@ const rows: readonly Row[] = [
     "refused",
     install + elseRaft,
   ],
-  // What a cluster is does not change by itself.
+  // The mode of a cluster never changes automatically.
   ["auto with data", { holdsCluster: true }, "raft", "/d belongs to a Raft cluster"],
   [
     "auto with data in a pod",
@@ -102,7 +102,7 @@ const rows: readonly Row[] = [
   ["auto on a bare machine", {}, "raft", "this is not a pod, and no Kubernetes API is configured"],
   ["auto in a pod", pod, "kubernetes", "this is a pod"],
   ["auto with a server", server, "kubernetes", "kubernetes_server is set"],
-  // What Kubernetes lacks is never a reason for Raft.
+  // Something missing in Kubernetes never causes a fallback to Raft.
   [
     "auto with half a server",
     { kubernetesKeys: ["kubernetes_namespace"] },

@@ -1,4 +1,4 @@
-/** What the `health` command says of a daemon that is ready, not ready, silent, or not there. */
+/** Tests the `health` command with a daemon that is ready, not ready, silent, or absent. */
 import { createServer, type RequestListener } from "node:http";
 import { once } from "node:events";
 import { expect, it, onTestFinished } from "vitest";
@@ -36,7 +36,7 @@ it("says why it is not", async () => {
   expect(await ask(port)).toMatch(/^127\.0\.0\.1:\d+ is not ready: .*no leader is known/);
 });
 
-it("waits no longer than it is told, and names an address where nobody answers", async () => {
+it("respects its timeout and names an address that does not answer", async () => {
   const silent = await listening(() => undefined);
   expect(await ask(silent, 20)).toBe(
     `no response from 127.0.0.1:${String(silent)}: timeout. To wait longer, use --timeout`,

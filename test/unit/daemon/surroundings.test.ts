@@ -1,4 +1,4 @@
-/** The facts of a real directory, and the look at a log that a server on loopback has or has not. */
+/** Tests the facts read from a real directory, and the check for a log on a loopback server. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -68,7 +68,7 @@ describe("the surroundings of a daemon", () => {
     [403, "refused", "kubectl apply -n search"],
     [401, "refused", "kubectl create token -n search"],
     [503, "kubernetes", "kubernetes_server is set"],
-  ])("are asked for the log: %i", async (status, mode, why) => {
+  ])("are queried for the log: %i", async (status, mode, why) => {
     const asked: string[] = [];
     const address = await answering(status, asked);
     const choice = await detectMode(
@@ -135,7 +135,7 @@ describe("where the Kubernetes API is", () => {
   });
 });
 
-describe("a member that has to be told its peers", () => {
+describe("a member that needs its peers to be configured", () => {
   const refusal = (yaml: string): string => {
     try {
       refuseUnnamedPeers(configured(yaml));
@@ -160,7 +160,7 @@ describe("a member that has to be told its peers", () => {
     },
   );
 
-  it("goes on without them once it has data", () => {
+  it("continues without them once it has data", () => {
     const dataDir = scratchDirectory();
     writeFileSync(join(dataDir, "formation"), "");
     expect(refusal(`data_dir: ${dataDir}`)).toBe("");

@@ -1,4 +1,4 @@
-/** When a desired placement is asked for, what the planner is told, and what is made of its answers. */
+/** Tests when a desired placement is requested, the planner's input, and the use of its answers. */
 import { describe, expect, it } from "vitest";
 import type {
   DesiredMove,
@@ -295,7 +295,7 @@ describe("the allocator with the real planner", () => {
     }
     await harness.clock.advance(20_000);
     expect(harness.perNode("docs")).toEqual([1, 0, 0]);
-    // Too little to be news, but enough to change which of them has room.
+    // Too small to be reported as a change, but enough to change which node has free space.
     harness.node("n2").disk = { totalBytes: 1_000, usedBytes: 780 };
     harness.node("n3").disk = { totalBytes: 1_000, usedBytes: 740 };
     await harness.clock.advance(5_000);
@@ -304,7 +304,7 @@ describe("the allocator with the real planner", () => {
     expect(harness.perNode("docs")).toEqual([0, 0, 1]);
   });
 
-  it("goes on with a drain when a disk has room again, however little came free", async () => {
+  it("resumes a drain when a disk has enough space again, however little was freed", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     await harness.createIndex("docs", {});
     await harness.clock.advance(5_000);

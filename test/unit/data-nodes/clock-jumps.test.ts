@@ -1,6 +1,6 @@
 /**
- * A leader whose time of day jumps decides the same at the same moments: whatever it waits for, it
- * counts by a clock that only goes on.
+ * A leader whose wall clock jumps makes the same decisions at the same moments, because all its
+ * waits use a monotonic clock.
  */
 import { describe, expect, it } from "vitest";
 import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
@@ -25,7 +25,7 @@ async function beforeTheJump(): Promise<LeaderFixture> {
   harness.node("n1").kill();
   harness.node("n2").kill();
   await harness.clock.advance(10 * secondMs);
-  // What fails is tried again ever later.
+  // Failures are retried with growing delays.
   for (const nodeId of ["n3", "n4"]) {
     harness.node(nodeId).failures.push(...Array.from({ length: 6 }, () => "no room"));
   }
@@ -61,7 +61,7 @@ describe("a clock that jumps", () => {
     expect(steady?.filter((line) => line.endsWith("node.intentClear"))).toHaveLength(1);
     expect(steady?.filter((line) => line.endsWith("shard.failed")).length).toBeGreaterThan(0);
     expect(ahead).toEqual(steady);
-    // The time of stamps goes on at nearly the pace of the monotonic clock until it is right again.
+    // Timestamps advance at nearly the pace of the monotonic clock until they are correct again.
     const inTens = (line: string): string => line.replace(/^(\d)(?=\d)\d/, "$1x");
     expect(back?.map(inTens)).toEqual(steady?.map(inTens));
   });

@@ -1,4 +1,6 @@
-/** What each answer of a data node means, above all the two meanings of "already exists". */
+/**
+ * Tests the meaning of each answer of a data node, especially the two meanings of "already exists".
+ */
 import { describe, expect, it } from "vitest";
 import { grpcStatus } from "../../../src/base/errors.js";
 import type { Order, ReportedShard } from "../../../src/data-nodes/data-node.js";

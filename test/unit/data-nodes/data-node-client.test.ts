@@ -39,7 +39,7 @@ describe("the data-node client", () => {
   const heard: unknown[] = [];
   let fail: Partial<ServiceError> | undefined;
   let acknowledged = true;
-  /** What the node says about itself beyond what the existing one does. */
+  /** Fields that this node reports in addition to those of the existing node. */
   let figures: object = {};
 
   beforeEach(async () => {
@@ -272,8 +272,8 @@ describe("the data-node client", () => {
     client.close();
   });
 
-  it("takes a name that is not found for silence: nobody refused anything", async () => {
-    // Two dots make it no name at all, so that no server has to be asked.
+  it("treats an unresolved name as silence, not as a refusal", async () => {
+    // Two dots make the name invalid, so no name server is queried.
     const client = createDataNodeClient("no..host:9400");
     const answer = await client.getNodeStats({ includeShards: false }, limits);
     expect(answer).toMatchObject({ failure: { kind: "timeout", code: status.UNAVAILABLE } });
@@ -282,7 +282,7 @@ describe("the data-node client", () => {
 });
 
 describe("a data node with TLS", () => {
-  it("is asked when its certificate names it, with what the files hold by then", async () => {
+  it("is called if its certificate names it, with the current content of the files", async () => {
     const certificates = new Certificates();
     const { ca, key = "", cert = "" } = certificates.shown("node");
     const pair = { private_key: Buffer.from(key), cert_chain: Buffer.from(cert) };

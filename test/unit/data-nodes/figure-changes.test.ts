@@ -1,4 +1,4 @@
-/** When a change of figures makes whoever plans look again. */
+/** Tests which changes of figures trigger planning. */
 import { describe, expect, it } from "vitest";
 import { noLeaderStats } from "../../../src/placement/view/leader-stats.js";
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
@@ -37,7 +37,7 @@ class CaredFor {
   readonly figures: ChangedStats = new ChangedStats();
   readonly tracker: NodeTracker;
   readonly care: NodeChecks;
-  /** Moments at which plans were told to look. */
+  /** Times at which planning was triggered. */
   readonly told: number[] = [];
 
   constructor() {
@@ -93,7 +93,7 @@ class CaredFor {
     this.care.noteReport(held, [...changed, ...resized]);
   }
 
-  /** Lets time pass tick by tick; how often plans were told to look meanwhile. */
+  /** Advances time tick by tick and returns how often planning was triggered. */
   tick(forMs: number): number {
     const before = this.told.length;
     for (let passedMs = 0; passedMs < forMs; passedMs += limits.tickMs) {
@@ -105,7 +105,7 @@ class CaredFor {
 }
 
 describe("plans look again", () => {
-  it("once, a while after a node told of its disk first, and not for small changes", () => {
+  it("once, some time after a node's first disk report, and not for small changes", () => {
     const cared = new CaredFor();
     expect(cared.tick(5_000)).toBe(0);
     cared.uses(500);
@@ -115,7 +115,7 @@ describe("plans look again", () => {
     expect(cared.figures.take()).toEqual({ nodeIds: ["n1"], shardKeys: [] });
     cared.uses(540);
     expect(cared.tick(5_000)).toBe(0);
-    // Compared with what was told, not with what was said last.
+    // The comparison is with the value that last triggered planning, not with the latest report.
     cared.uses(560);
     expect(cared.tick(5_000)).toBe(1);
   });

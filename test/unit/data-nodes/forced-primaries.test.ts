@@ -1,4 +1,6 @@
-/** What nodes are told when an operator forces a primary, and when an index is blocked for writes. */
+/**
+ * Tests the orders to nodes when an operator forces a primary or an index is blocked for writes.
+ */
 import { describe, expect, it } from "vitest";
 
 import { danglingOf, shardDispositionOf } from "../../../src/data-nodes/shard-fate.js";
@@ -75,7 +77,7 @@ describe("a primary that is forced", () => {
     });
   });
 
-  it("is made empty with the loss accepted, and only then", () => {
+  it("is created empty only if the data loss is accepted", () => {
     const forced = force("emptyPrimary", "n3");
     expect(look(forced, "n3", []).order).toMatchObject({ source: "empty", acceptDataLoss: true });
     const fresh = StateFixture.withNodes(1);

@@ -1,4 +1,7 @@
-/** What a new leader takes in before it acts: in portions, and no other than all at once. */
+/**
+ * A new leader scans the state before it acts. A scan in portions gives the same result as a single
+ * scan.
+ */
 import { describe, expect, it } from "vitest";
 
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";

@@ -1,4 +1,4 @@
-/** Which changes of figures are told, how full a disk counts, and what is said of versions. */
+/** Tests which changes of figures are reported, the computed disk usage, and version reports. */
 import { describe, expect, it } from "vitest";
 import type { LogFields, Logger } from "../../../src/base/log.js";
 import { NodeAgenda, NodeTracker } from "../../../src/data-nodes/node-tracker.js";
@@ -33,7 +33,7 @@ describe("news", () => {
     [disk(100), disk(151), true],
     [disk(151), disk(100), true],
     [disk(100), disk(100, 2_000), true],
-  ])("of a disk: %o to %o is news: %s", (told, now, isNews) => {
+  ])("of a disk: %o to %o is reported: %s", (told, now, isNews) => {
     expect(isDiskChanged(told, now)).toBe(isNews);
   });
 
@@ -46,7 +46,7 @@ describe("news", () => {
     [heat(50, 100), heat(50, 180), false],
     [heat(50, 100), heat(50, 201), true],
     [heat(50, 0, 100), heat(50, 0, 10), true],
-  ])("of load: %o to %o is news: %s", (told, now, isNews) => {
+  ])("of load: %o to %o is reported: %s", (told, now, isNews) => {
     expect(isHeatChanged(told, now)).toBe(isNews);
   });
 

@@ -88,7 +88,7 @@ describe("judging a node", () => {
     expect(after([0, "answered"], [1, "heartbeat"]).reachable).toBe(true);
   });
 
-  it("is news when the status or its reason differs, except between two ways of being away", () => {
+  it("counts as a change if the status or reason differs, except between two kinds of absence", () => {
     const healthy = { status: "healthy", statusReason: "" } as const;
     expect(isNewVerdict(healthy, { status: "healthy", reason: "" })).toBe(false);
     expect(isNewVerdict(healthy, { status: "offline", reason: "silent" })).toBe(true);

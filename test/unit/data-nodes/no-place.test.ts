@@ -1,4 +1,4 @@
-/** What the state says of new shards that the rules let no data node take. */
+/** Tests the state of new shards that the rules allow on no data node. */
 import { describe, expect, it } from "vitest";
 
 import { MasterError } from "../../../src/base/errors.js";

@@ -23,7 +23,7 @@ function isBlocked(harness: LeaderFixture, name: string): boolean {
   return harness.plane.cluster.index(name).settings.custom[floodBlockSetting] === "true";
 }
 
-/** How often a setting of an index was proposed. */
+/** Number of proposals of an index setting. */
 function settingsProposed(harness: LeaderFixture): number {
   return harness.plane.proposed.filter((command) => command.kind === "index.settings").length;
 }
@@ -114,7 +114,7 @@ describe("the flood stage", () => {
     expect(isBlocked(harness, "logs")).toBe(false);
   });
 
-  it("does not quarrel with whoever else sets or takes back the block", async () => {
+  it("does not interfere when another caller sets or removes the block", async () => {
     const harness = await withNodes(1);
     await indexOn(harness, "logs", "n1");
     fill(harness, "n1", 990);

@@ -10,7 +10,7 @@ function record(harness: LeaderFixture, nodeId: string): NodeRecord {
   return assertDefined(harness.plane.cluster.state.nodes.get(nodeId), "the node is registered");
 }
 
-/** How long until the node counts as lost, by steps of a tick. */
+/** Returns the time until the node counts as lost, in steps of one tick. */
 async function untilOffline(harness: LeaderFixture, nodeId: string): Promise<number> {
   const startMs = harness.clock.nowMs;
   while (record(harness, nodeId).status !== "offline") {
@@ -161,7 +161,7 @@ describe("a zone that answers nothing", () => {
     const judged = new Set(verdicts(harness).map((verdict) => verdict.split(" ")[0]));
     expect(judged.size).toBe(hungCount);
     expect(offline()).toHaveLength(hungCount);
-    // They come back, and are asked what they hold.
+    // They return, and the leader queries their copies.
     for (let n = 1; n <= hungCount; n += 1) harness.node(`n${String(n)}`).condition = "up";
     await harness.clock.advance(5_000);
     expect(offline()).toEqual([]);
@@ -219,7 +219,7 @@ describe("processes that use one node id", () => {
     expect(harness.states("logs")).toBe("STARTED 1");
     expect(node.received.map((order) => order.processUuid)).toContain("process-1");
 
-    // The process is started anew and registers, but the earlier one goes on at the address.
+    // A new process starts and registers, but the old one still runs at the address.
     node.processUuid = "process-2";
     await harness.join(node);
     const orders = node.received.length;

@@ -1,4 +1,4 @@
-/** How often the leader probes data nodes, and that a lost node is noticed as soon as ever. */
+/** Tests how often the leader probes data nodes, and that detecting a lost node is not delayed. */
 import { describe, expect, it } from "vitest";
 import type { ReportedStats } from "../../../src/placement/view/leader-stats.js";
 import { limits } from "../../../src/data-nodes/limits.js";

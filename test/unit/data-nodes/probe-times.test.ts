@@ -1,4 +1,6 @@
-/** Who is asked next, and who may be given copies, against plain looks at every node. */
+/**
+ * Compares the next node to probe, and the nodes that may receive copies, with a scan of all nodes.
+ */
 import { describe, expect, it } from "vitest";
 import { createRandom, type Random } from "../../../src/base/random.js";
 import { NodeAgenda, NodeTracker, Readiness } from "../../../src/data-nodes/node-tracker.js";
@@ -63,7 +65,7 @@ class Crowd {
   }
 }
 
-/** The plain way: every node is looked at. */
+/** Reference implementation: scans every node. */
 function dueNodes({ trackers, nowMs }: Crowd, hasPlace: boolean): NodeTracker[] {
   return [...trackers.values()].filter((tracker) => {
     if (tracker.probing) return false;
@@ -77,7 +79,7 @@ function dueNodes({ trackers, nowMs }: Crowd, hasPlace: boolean): NodeTracker[] 
 }
 
 describe("whoever is due", () => {
-  it("is asked next, once, and nobody else", () => {
+  it("is probed next, once, and no other node is", () => {
     let askedCount = 0;
     for (let seed = 1; seed <= 25; seed += 1) {
       const random = createRandom(seed);
@@ -116,7 +118,7 @@ describe("whoever is due", () => {
   });
 });
 
-describe("whoever may be given copies", () => {
+describe("the nodes that may receive copies", () => {
   it("is counted, and told once when it begins", () => {
     let toldCount = 0;
     for (let seed = 1; seed <= 25; seed += 1) {

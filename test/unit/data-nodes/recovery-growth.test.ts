@@ -1,4 +1,4 @@
-/** A recovery that takes long is told from one that gets nowhere. */
+/** A slow recovery is distinguished from a stalled one. */
 import { describe, expect, it } from "vitest";
 import { limits } from "../../../src/data-nodes/limits.js";
 import { RecoveryGrowth } from "../../../src/data-nodes/node-tracker.js";
@@ -9,8 +9,8 @@ const { recoveryIdleMs } = limits;
 const copy = { allocationId: "a1", phase: "initializing" } as const;
 
 /**
- * Whether the copy is idle after reports as given, each the whole time after the one before;
- * undefined = it is not on its way.
+ * Returns true if the copy is idle after the given reports, each a full period after the previous
+ * one; undefined = it is not recovering.
  */
 function idleAfter(...reports: readonly (Partial<ReportedShard> | undefined)[]): boolean {
   const growth = new RecoveryGrowth();

@@ -67,7 +67,7 @@ describe("a shard that the state knows as new", () => {
     expect(["e1", "n1"].map(kindWith)).toEqual(["sqlite-1", undefined]);
   });
 
-  it("goes on with the primary that was made since", () => {
+  it("continues with the primary that was assigned since", () => {
     const before = created();
     const copy = held(before, { allocationId: "later", primaryTerm: 1, isPrimary: true });
     const { cluster, undecidedCount } = settled(before, new Map([["n1", [copy]]]));

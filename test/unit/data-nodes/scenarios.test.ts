@@ -223,7 +223,7 @@ describe("nodes that behave like the existing Go node", () => {
     expect(harness.plane.cluster.state.tombstones.size).toBe(0);
   });
 
-  it("starts a shard over the files of its own first try", async () => {
+  it("starts a shard over the files left by its first attempt", async () => {
     const harness = await LeaderFixture.start({ go: 1 });
     const node = harness.node("g1");
     node.condition = "silent";
@@ -258,7 +258,7 @@ describe("nodes that behave like the existing Go node", () => {
 });
 
 describe("leadership", () => {
-  it("sends nothing while it is not leading, and goes on where the former leader stopped", async () => {
+  it("sends nothing while it is not the leader, and resumes where the previous leader stopped", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     harness.plane.lead(false);
     await harness.createIndex("logs", { numberOfShards: 3, numberOfReplicas: 1 });
@@ -272,7 +272,7 @@ describe("leadership", () => {
     expect([...epochs]).toEqual([harness.plane.cluster.epoch]);
   });
 
-  it("is the only one that a node obeys once it has told what it holds", async () => {
+  it("is the only one that a node obeys after it has reported its copies", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     const node = harness.node("n1");
     await harness.createIndex("logs", { numberOfShards: 1 });

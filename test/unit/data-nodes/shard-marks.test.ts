@@ -1,6 +1,6 @@
 /**
- * A leader that looks at marked shards only does what one would do that always looks at everything:
- * after any history no other shard needs an order, an event or a place in a list.
+ * A leader that checks only marked shards acts like one that checks all shards: after any history,
+ * no other shard needs an order, an event or a list entry.
  */
 import { expect, it } from "vitest";
 import { createRandom, type Random } from "../../../src/base/random.js";
@@ -28,7 +28,7 @@ class RandomHistory {
   /** Keys of copies that recover, with their nodes. */
   readonly #recovering: (() => void)[] = [];
   #processes = 0;
-  /** Whether answers to orders get lost. */
+  /** True if answers to orders are lost. */
   isLossy = true;
 
   constructor(seed: number) {
@@ -60,7 +60,7 @@ class RandomHistory {
     expect(this.leader.overlooked()).toEqual([]);
   }
 
-  /** Nothing more goes wrong, and everybody says what there is. */
+  /** Faults stop, and every node reports its copies. */
   async calmDown(): Promise<void> {
     this.isLossy = false;
     for (const node of this.#nodes) {
@@ -86,7 +86,7 @@ class RandomHistory {
     return this.#nodes.flatMap(({ nodeId, shards }) => {
       const dangling = nodes.get(nodeId)?.dangling ?? [];
       const there = new Set(dangling.map((one) => keyOf(one.indexName, one.shard)));
-      // What was replaced, or may be, goes only when another copy is complete.
+      // A copy that was or may be replaced is removed only when another copy is complete.
       const replaced = new Set<string>();
       for (const index of indices.values()) {
         for (const shard of index.shards) {
@@ -107,7 +107,7 @@ class RandomHistory {
     });
   }
 
-  /** What may happen; what is there twice is twice as likely. */
+  /** Possible events. An event listed twice is twice as likely. */
   readonly #events: readonly ((node: FakeDataNode, name: string) => Promise<void> | void)[] = [
     (_, name) => this.#create(name),
     (_, name) => this.#create(name),
@@ -175,7 +175,7 @@ class RandomHistory {
     await this.#propose(nodeOffline(nodeId, { epoch, incarnation, status }));
   }
 
-  /** Somebody wants a copy elsewhere, made anew, or given up; mostly it is refused. */
+  /** A request to move, rebuild or abandon a copy. Most are rejected. */
   async #decide(indexName: string, nodeId: string): Promise<void> {
     const random = this.#random;
     const index = this.#plane.cluster.state.indices.get(indexName);

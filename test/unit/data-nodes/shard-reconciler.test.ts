@@ -99,7 +99,7 @@ describe("starting", () => {
     expect(danglingOf(listed, shards)).toHaveLength(1);
   });
 
-  it("takes a capable node's word under the present term, and begins anew under an older", () => {
+  it("trusts a capable node's report in the current term, and starts over for an older term", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     cluster.assign("logs", 0, "n1");
@@ -114,7 +114,7 @@ describe("starting", () => {
     expect(again.order).toMatchObject({ kind: "create", source: "peer" });
   });
 
-  it("never takes what is left of another copy for the copy that is to be made", () => {
+  it("never mistakes the remains of another copy for the copy to create", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 2);
     cluster.ok(nodeOffline("n1"));
@@ -144,7 +144,7 @@ describe("starting", () => {
     expect(failed.failed).toMatchObject({ reason: "allocation_failed", detail: "disk full" });
   });
 
-  it("fails a copy that gets nothing more from its primary, but not one that is made empty", () => {
+  it("fails a copy that stops receiving from its primary, but not one that is created empty", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     const outcomes = ["n1", "n2"].map((nodeId, slot) => {

@@ -1,4 +1,4 @@
-/** How a node's own rhythm sets the patience with its silence; tables and simulated jitter. */
+/** Tests how a node's heartbeat rhythm sets its silence limit, with tables and simulated jitter. */
 import { describe, expect, it } from "vitest";
 import { createRandom, type Random } from "../../../src/base/random.js";
 import { limits } from "../../../src/data-nodes/limits.js";
@@ -18,7 +18,7 @@ import {
 const capable = { peerRecovery: true };
 const hourMs = 3_600_000;
 
-/** A node that was heard every `gapMs`, `count` times, and then with these gaps. */
+/** A node that answered every `gapMs`, `count` times, and then with these gaps. */
 function heard(gapMs: number, count: number, ...more: readonly number[]): [GapHistory, number] {
   let rhythm = newGapHistory(0);
   let nowMs = 0;
@@ -108,7 +108,7 @@ function steady(seconds: number): Liveness {
   return liveness;
 }
 
-/** How long the node takes for each answer; Infinity = it says nothing more. */
+/** The node's delay for each answer; Infinity = it says nothing more. */
 type Answers = (random: Random, probe: number) => number;
 
 interface Watched {
@@ -157,7 +157,7 @@ function heavyTail(random: Random, leastMs: number, mostMs: number, shape: numbe
   return Math.min(leastMs * share ** (-1 / shape), mostMs);
 }
 
-/** How long after its last answer the node, silent for good, is lost. */
+/** Time from the last answer of a permanently silent node until it counts as lost. */
 function lostAfter(watched: Watched): number {
   const { heardAtMs } = watched.liveness;
   let { liveness, nowMs } = watched;

@@ -1,11 +1,14 @@
-/** Data nodes that say one thing and do another: what they are told, and what people hear of it. */
+/**
+ * Tests data nodes that act differently from what they report: their orders, and the reports to
+ * operators.
+ */
 import { describe, expect, it } from "vitest";
 
 import { limits } from "../../../src/data-nodes/limits.js";
 import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 
 describe("a node that agrees to a recovery and holds nothing", () => {
-  it("is asked a few times, and then the copy counts as failed, with the reason", async () => {
+  it("is retried a few times, and then the copy fails with the reason", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     for (const nodeId of ["n1", "n2"]) harness.node(nodeId).forgetsRecoveries = true;
     await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 1 });
@@ -73,7 +76,7 @@ describe("a node that obeyed a later leader than there is", () => {
 });
 
 describe("a Go node that is started again at once", () => {
-  it("is asked anew which files it has, though it never seemed away", async () => {
+  it("is queried for its files again, although it never appeared to be down", async () => {
     const harness = await LeaderFixture.start({ go: 1 });
     const node = harness.node("g1");
     await harness.createIndex("logs", { numberOfShards: 1 });

@@ -1,4 +1,7 @@
-/** What a data node says if a configured master cannot be called: cause, address and remedy. */
+/**
+ * Tests the message of a data node that cannot reach a configured master: cause, address and
+ * remedy.
+ */
 import { createServer, type AddressInfo, type Socket } from "node:net";
 
 import { status } from "@grpc/grpc-js";

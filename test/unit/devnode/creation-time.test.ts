@@ -1,4 +1,4 @@
-/** Of the copies of one name the newest is meant, whatever clocks did when they were made. */
+/** The newest of the copies with one name is used, whatever the clocks showed at their creation. */
 import { expect, it } from "vitest";
 import { creationMs } from "../../../src/node-library/copies/shard-orders.js";
 

@@ -160,7 +160,7 @@ describe("DocumentLog", () => {
     await again.close();
   });
 
-  it("cuts off a torn tail and goes on behind what is whole", async () => {
+  it("truncates a torn tail and continues after the intact records", async () => {
     const log = await DocumentLog.open(diskFiles, path);
     await log.put(documentOf("a", 1));
     await log.close();

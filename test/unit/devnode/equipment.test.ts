@@ -45,7 +45,7 @@ async function replicate(
 }
 
 describe("the disk of a node", () => {
-  it("is the machine's unless the node has one of its own", async () => {
+  it("is that of the machine unless it is set for the node", async () => {
     const { client } = await withPrimary();
     const stats = await client.stats();
     expect(stats.disk_total_bytes).toBeGreaterThan(2 ** 20);
@@ -127,7 +127,7 @@ describe("the disk of a node", () => {
 });
 
 describe("a recovery that takes its time", () => {
-  it("grows in reports, and fails where it is told to", async () => {
+  it("grows in reports and fails at the configured point", async () => {
     const from = await withPrimary();
     const to = await harness.node("n2", { equipment: { recoveryMs: 400, copyBytes: 1_000_000 } });
     const replica = harness.client(to);

@@ -75,7 +75,7 @@ describe("a crash that was ordered", () => {
     await expect(client.stats()).rejects.toMatchObject(gone);
   });
 
-  it("comes before a copy is made", async () => {
+  it("occurs before a copy is created", async () => {
     await client.setFaults({ crash_at: "create-ordered" });
     await expect(client.create(createEmpty("a1"))).rejects.toMatchObject(gone);
     await expect(client.stats()).rejects.toMatchObject(gone);
@@ -84,7 +84,7 @@ describe("a crash that was ordered", () => {
     expect(await client.stats()).toMatchObject({ total_shards: 0, epoch: 1 });
   });
 
-  it("comes when a copy is made and nobody knows", async () => {
+  it("occurs after a copy is created but before it is reported", async () => {
     await client.setFaults({ crash_at: "create-done" });
     await expect(client.create(createEmpty("a1"))).rejects.toMatchObject(gone);
     await restart();
@@ -119,7 +119,7 @@ describe("a crash that was ordered", () => {
     await second.kill();
     expect(harness.master.started).toHaveLength(reportsCount);
 
-    // Nobody answers for the primary, so that what it restarts with can be seen.
+    // No answer arrives for the primary, so the test can see the state that it restarts with.
     await client.setFaults({ refuse: true });
     harness.master.verdicts.started = status.UNAVAILABLE;
     const again = await harness.node("n2");

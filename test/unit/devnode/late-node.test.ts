@@ -35,8 +35,8 @@ function danglingOn(nodeId: string): readonly DanglingShard[] {
 }
 
 /**
- * After the backup each primary is lost, one after the other, so that the last one is in a term
- * that nobody else knows, and alone has the document "late". Gives its node.
+ * After the backup the primaries are lost one by one, so the last one has a term that no other node
+ * knows, and only it has the document "late". Gives its node.
  */
 async function outgrowBackup(): Promise<string> {
   const gone = new Set<string>();

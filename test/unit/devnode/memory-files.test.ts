@@ -22,7 +22,7 @@ beforeEach(async () => {
   await files.makeDirectory("/data");
 });
 
-/** What is in a file after the power failed, over many seeds. */
+/** Tests file contents after a power failure, over many seeds. */
 async function afterPowerCut(prepare: () => Promise<void>): Promise<Set<string>> {
   const seen = new Set<string>();
   for (let seed = 1; seed <= 40; seed += 1) {

@@ -24,7 +24,7 @@ async function doneAt(clock: VirtualClock, work: Promise<void>): Promise<number 
 }
 
 describe("the pace of a recovery", () => {
-  it("takes no time unless it is told to", async () => {
+  it("takes no time unless a duration is configured", async () => {
     const { clock, pace } = paceOf({});
     expect(await doneAt(clock, pace.advance(5, 10, signal))).toBe(0);
     expect(await doneAt(clock, pace.finish(signal))).toBe(0);
@@ -52,7 +52,7 @@ describe("the pace of a recovery", () => {
     expect(await doneAt(clock, pace.advance(1, 1, signal))).toBe(2_000);
   });
 
-  it("fails where it is told to, and not before", async () => {
+  it("fails at the configured point and not before", async () => {
     const { clock, pace } = paceOf({ minMs: 1_000, failPercent: 40 });
     expect(await doneAt(clock, pace.advance(30, 100, signal))).toBe(300);
     expect(await doneAt(clock, pace.advance(30, 100, signal))).toContain("at 40 %");

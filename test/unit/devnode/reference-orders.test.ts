@@ -43,7 +43,7 @@ describe("a leadership that asks what is here", () => {
     expect(await client.stats()).toMatchObject({ epoch: 7, shards: [] });
   });
 
-  it("only gets its answer when it is over, or leads another cluster", async () => {
+  it("only gets an answer if it is outdated or leads another cluster", async () => {
     await client.create(createEmpty("a1"));
     const { cluster_uuid = "", epoch } = order("a1");
     for (const leader of [
@@ -66,7 +66,7 @@ describe("an order to create an empty copy", () => {
     expect((await client.put("d1", "x")).primary_term).toBe(1);
   });
 
-  it("gives way to another one as long as its start was not committed", async () => {
+  it("is replaced by another one as long as its start was not committed", async () => {
     await client.create(createEmpty("a1"));
     await restart();
     await client.create(createEmpty("a2"));

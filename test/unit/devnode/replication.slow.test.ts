@@ -124,7 +124,7 @@ describe("a recovery from the primary", () => {
     expect(await replica.shard()).toMatchObject({ allocation_id: "b2" });
   });
 
-  it("goes on by itself after a restart", async () => {
+  it("resumes automatically after a restart", async () => {
     harness.master.verdicts.started = status.UNAVAILABLE;
     await primary.update(update("a1", 2, [peer("b1", second, false)]));
     await replica.create(createReplica("b1", first));

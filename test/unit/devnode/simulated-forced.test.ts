@@ -33,7 +33,7 @@ interface Lost {
   readonly third: string;
 }
 
-/** Nobody has every document any more: the replica went first, then the primary, for now. */
+/** No live node has all documents: the replica was lost first, then temporarily the primary. */
 async function lose(): Promise<Lost> {
   await write("early");
   const [complete, stale] = [copyOf("primary"), copyOf("replica")];

@@ -73,7 +73,7 @@ describe("simulated data nodes", () => {
     expect(cluster.losses("books")).toEqual([]);
   });
 
-  it("begin again with a copy whose node crashed in the middle of its recovery", async () => {
+  it("restart the recovery of a copy whose node crashed during it", async () => {
     await write("a");
     const away = replicaNode();
     cluster.node(away).crash();
@@ -129,7 +129,7 @@ describe("simulated data nodes", () => {
     expect(node.isUp).toBe(false);
   });
 
-  it("set no timer beside their heartbeats while nothing is asked of them", async () => {
+  it("set no timer other than heartbeats while idle", async () => {
     cluster.controller.close();
     await cluster.clock.advance(20_000);
     let most = 0;

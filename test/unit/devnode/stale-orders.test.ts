@@ -72,7 +72,8 @@ describe("an order to open the files that are here", () => {
     await restart();
     await client.create(createStale("a2", { primary_term: 2 }));
     expect(await client.shard()).toMatchObject({ allocation_id: "a2", docs_count: 1, failure: "" });
-    // The files count as a started copy's: no empty copy takes their place by itself.
+    // The files count as those of a started copy, so an empty copy never replaces them
+    // automatically.
     await expect(client.create(createEmpty("a3", { primary_term: 3 }))).rejects.toMatchObject({
       code: status.ALREADY_EXISTS,
     });
@@ -229,7 +230,7 @@ describe("a copy that is filled again", () => {
     await other.create(createEmpty("b1"));
     await other.update(update("b1", 1, []));
     for (const body of ["two", "three", "four"]) await other.put("d1", body);
-    // The first node's copy is made primary, though the other one had written more.
+    // The first node's copy becomes primary, although the other one had written more.
     await client.update(update("a1", 2, [peer("b2", second, false)], { primary_term: 2 }));
     await other.create(createReplica("b2", node, { primary_term: 2 }));
     await harness.master.until(() => harness.master.started.length > 0);

@@ -1,6 +1,6 @@
 /**
- * A primary whose process is back before the masters miss it goes on in the same term: nothing
- * tells its copies that another process speaks, so what it writes must not look older to them.
+ * A primary that restarts before the masters notice continues in the same term. Its copies cannot
+ * detect the new process, so its writes must not appear older to them.
  */
 import { expect, it } from "vitest";
 
@@ -30,7 +30,7 @@ async function write(cluster: DevNodeCluster, id: string, body: string): Promise
   expect(await writeDocument(cluster, "books", id, body)).toBe(true);
 }
 
-/** What each copy holds, in one line each. */
+/** The content of each copy, one line per copy. */
 function contents(cluster: DevNodeCluster): string[] {
   const { uuid } = cluster.plane.cluster.index("books");
   return cluster.shard("books").copies.map(({ nodeId }) =>

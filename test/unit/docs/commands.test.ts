@@ -19,7 +19,7 @@ const pages = [
   ),
 ];
 
-/** How many blocks of a page nothing runs yet. The numbers only become smaller. */
+/** Number of blocks per page that no test runs yet. The numbers only become smaller. */
 const unrunCounts: Readonly<Record<string, number>> = {
   "docs/performance.md": 2,
 };

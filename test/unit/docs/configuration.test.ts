@@ -44,7 +44,7 @@ describe("the table of settings", () => {
 });
 
 describe("docs/configuration.md", () => {
-  it("shows how to look at a configuration", async () => {
+  it("shows how to inspect a configuration", async () => {
     const { stdout } = await runBlock("docs/configuration.md", "config check");
     expect(stdout).toMatch(/^raft_port: \d+ +# /m);
   });

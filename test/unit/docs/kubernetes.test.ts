@@ -1,8 +1,8 @@
 /**
  * The commands of docs/kubernetes.md, run in their order with stand-ins for helm, kubectl and
- * docker that write down how they were called. What they name has to exist: values of the chart,
- * files, kinds of objects, and commands of quidditch-admin. test/kubernetes and test/packaging do
- * these things with an API server and the chart.
+ * docker that write down how they were called. Everything that they name must exist: chart values,
+ * files, object kinds, and commands of quidditch-admin. test/kubernetes and test/packaging run
+ * these steps with an API server and the chart.
  */
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -46,7 +46,7 @@ it("sets values that the chart has", () => {
   }
 });
 
-it("calls quidditch-admin as it wants to be called", () => {
+it("calls quidditch-admin with valid arguments", () => {
   const commands = calls
     .map((call) => call.slice(call.indexOf("--") + 1))
     .filter(([program]) => program === "quidditch-admin");

@@ -40,7 +40,7 @@ function filesNamed(cell: string): readonly (readonly string[])[] {
   );
 }
 
-/** What comes after `npm run NAME --`. */
+/** The arguments after `npm run NAME --`. */
 function runsOf(name: string): readonly (readonly string[])[] {
   const runs = calls.filter(([program, verb, script]) => {
     return program === "npm" && verb === "run" && script === name;

@@ -9,7 +9,7 @@ import { scratchDirectory } from "../../support/storage/scratch.js";
 it("does not wait for a call that never returns", () => {
   const pipe = join(scratchDirectory(), "pipe");
   expect(spawnSync("mkfifo", [pipe]).status).toBe(0);
-  // Opening a pipe that nobody writes to holds a thread of the pool for good.
+  // Opening a pipe without a writer blocks a pool thread forever.
   const program = [
     'import { open } from "node:fs";',
     'import { endAtOnce } from "./src/host/exit.ts";',

@@ -1,4 +1,4 @@
-/** What a process says and with which code it ends, by what was thrown. */
+/** Tests the message and exit status of a process for each kind of thrown value. */
 import { describe, expect, it } from "vitest";
 import { exitCode, FatalError, MasterError } from "../../../src/base/errors.js";
 import { failureOf } from "../../../src/host/exit.js";

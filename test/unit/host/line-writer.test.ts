@@ -21,7 +21,7 @@ function scripted(answers: Answer[]): { writer: LineWriter; text: () => string; 
 }
 
 describe("a line writer", () => {
-  it("goes on with the rest of a line that was taken in parts", () => {
+  it("continues with the rest of a partly written line", () => {
     const { writer, text } = scripted([2, 1]);
     expect(writer.write("äbcd\n")).toBe(true);
     expect(text()).toBe("äbcd\n");

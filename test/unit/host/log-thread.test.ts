@@ -1,6 +1,6 @@
 /**
- * The thread of the log on real descriptors: a full device, a pipe that nobody reads, a pipe whose
- * reader has gone, and a file. Whoever logs never waits.
+ * Tests the log thread on real descriptors: a full device, an unread pipe, a pipe whose reader has
+ * exited, and a file. Logging never blocks the caller.
  */
 import { spawnSync } from "node:child_process";
 import { closeSync, constants, openSync, readFileSync, readSync, writeSync } from "node:fs";
@@ -53,9 +53,9 @@ it("counts what a pipe without a reader does not take", () => {
   expect(log.droppedCount).toBe(1);
 });
 
-it("lets lines wait for a pipe that nobody reads, drops the rest, and tells so later", async () => {
+it("queues lines for an unread pipe, drops the excess, and reports that later", async () => {
   const path = pipePath();
-  // A pipe that is opened for both has a reader, which is this test when it wants to be.
+  // A pipe opened for reading and writing has a reader: this test, which reads when it needs to.
   const pipe = opened(path, "r+");
   let told: number | undefined;
   const log = new LogThread((count) => {

@@ -1,4 +1,4 @@
-/** What a log line looks like, and that level and priority hold for every child. */
+/** Tests the format of log lines, and that level and priority apply to every child. */
 import { closeSync, fstatSync, openSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import type { LogFields } from "../../../src/base/log.js";

@@ -1,6 +1,6 @@
 /**
- * What is sent to systemd, seen through a program that writes down its argument and its
- * environment instead of systemd-notify, and what happens when that program fails.
+ * Tests the messages to systemd, and failures to send them. A program that records its argument and
+ * environment replaces systemd-notify.
  */
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -87,7 +87,7 @@ describe("a notifier", () => {
     expect(errors).toEqual([]);
   });
 
-  it("reports a message that could not be sent and goes on", async () => {
+  it("reports a message that could not be sent and continues", async () => {
     await notifier("exit 1", "/run/n.sock").ready();
     expect(errors).toEqual([expect.stringContaining("READY=1")]);
   });

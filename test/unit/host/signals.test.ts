@@ -50,7 +50,7 @@ describe("other signals", () => {
 });
 
 describe("warnings of the runtime", () => {
-  it("reach the caller in place of whoever printed them", () => {
+  it("reach the caller instead of the previous listener that printed them", () => {
     const source = new EventEmitter();
     const heard: string[] = [];
     source.on("warning", () => heard.push("printed"));

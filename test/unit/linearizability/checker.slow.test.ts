@@ -313,7 +313,7 @@ describe("a model that leaves the next state open", () => {
 });
 
 describe("a counterexample", () => {
-  it("tells what fits, what cannot come next, and what was under way", () => {
+  it("reports the valid prefix, the call that cannot follow, and the pending calls", () => {
     const history = [write(0, 1, 1), write(2, 3, 2), write(4, 90, 5), read(10, 20, 1)];
     const { counterexample } = checkLinearizable(registerModel, history);
     expect(counterexample).toBeDefined();

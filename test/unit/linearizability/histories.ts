@@ -5,15 +5,15 @@
 import { createRandom, type Random } from "../../../src/base/random.js";
 import { neverReturned, type Model, type Operation } from "../../linearizability/model.js";
 
-/** How a simulated history looks. */
+/** Parameters of a simulated history. */
 export interface HistoryShape<State, Input, Output> {
   readonly model: Model<State, Input, Output>;
   readonly clientsCount: number;
   readonly operationsCount: number;
-  /** Percent of calls whose outcome nobody learns. */
+  /** Percentage of calls with an unknown outcome. */
   readonly unknownPercent: number;
   readonly input: (random: Random, position: number) => Input;
-  /** What the object does and answers. */
+  /** Applies a call to the object and returns its answer. */
   readonly run: (state: State, input: Input) => { readonly state: State; readonly output: Output };
 }
 
@@ -23,9 +23,9 @@ interface Call<Input> {
 }
 
 /**
- * Clients call, one object serves them in a random order, and answers come late: every call takes
- * effect at one moment between its call and its return, or, when nobody learns its outcome, at one
- * moment after its call or never.
+ * Clients call one object, which serves them in random order and answers late. Every call takes
+ * effect at one moment between its start and its return. A call with an unknown outcome takes
+ * effect at one moment after its start, or never.
  */
 export function simulatedHistory<State, Input, Output>(
   shape: HistoryShape<State, Input, Output>,

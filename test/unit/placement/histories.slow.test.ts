@@ -49,7 +49,7 @@ function indexOf(random: Random, name: string): ReturnType<typeof indexCreate> {
   });
 }
 
-/** Moves that no sane planner would want. */
+/** Moves that no reasonable planner would choose. */
 function nonsense(random: Random, { view }: AllocationLife): DesiredMove[] {
   const nodes = view.dataNodes.map((node) => node.nodeId);
   const kinds = ["relocate", "swap", "place"] as const;
@@ -148,7 +148,7 @@ function relocations(steps: readonly Step[]): Step[] {
   return steps.filter(({ assignment }) => assignment.action === "relocate");
 }
 
-/** Where copies are, whatever their roles. */
+/** Locations of the copies, regardless of their roles. */
 function places(state: ClusterState): string[] {
   return state.indices.sortedValues().flatMap((index) =>
     index.shards.map((shard) => {

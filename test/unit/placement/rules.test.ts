@@ -66,7 +66,7 @@ function objections(question: NodeQuestion): Decision[] {
 }
 
 describe("all rules", () => {
-  it("every rule is asked by its name and has a table of cases", () => {
+  it("every rule is called by its name and has a table of cases", () => {
     const cluster = started();
     const asked = new Set([
       ...names(copyAnswers(askCopy(cluster, { slot: 0 }))),
@@ -114,7 +114,7 @@ describe("all rules", () => {
   });
 });
 
-/** The replica of `started` looks at n2, which stands in its way in these ways. */
+/** The replica of `started` is checked against n2, which blocks it in these ways. */
 function objectionable(kinds: readonly Verdict[]): NodeQuestion {
   const cluster = started();
   if (kinds.includes("throttle")) {
@@ -133,7 +133,7 @@ function objectionable(kinds: readonly Verdict[]): NodeQuestion {
 interface SeverityCase {
   readonly kinds: readonly Verdict[];
   readonly verdict: Verdict;
-  /** Of all objections, in the order in which the rules are asked. */
+  /** All objections, in the order in which the rules are evaluated. */
   readonly codes: readonly DeciderCode[];
 }
 

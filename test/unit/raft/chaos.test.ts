@@ -10,7 +10,7 @@ const seedCount = 200;
 const stepCount = 1200;
 const groupCount = 20;
 
-/** What the suite as a whole must reach; a run in which it never happens proves nothing. */
+/** Events that the whole suite must reach. Without them the runs prove nothing. */
 const expected = [
   "became-leader",
   "append-rejected",

@@ -54,7 +54,7 @@ function termsOf(cluster: RaftCoreCluster, id: MemberId): readonly (number | und
   );
 }
 
-/** What a member has applied, empty entries left out. */
+/** The entries that a member has applied, without empty ones. */
 function textsOf(cluster: RaftCoreCluster, id: MemberId): readonly string[] {
   const entries = [...cluster.member(id).state.values()].filter(({ data }) => data.length > 0);
   return entries.map(({ data }) => new TextDecoder().decode(data));
@@ -118,7 +118,7 @@ describe.each(preVoting)("an election with %j (5.2, 9.6)", (config) => {
 });
 
 describe("replication in a cluster (5.3)", () => {
-  it("brings every proposal to everybody, in one order", () => {
+  it("delivers every proposal to all members in the same order", () => {
     const cluster = clusterOf(3, {});
     campaign(cluster, 1);
     for (const text of ["a", "b"]) expect(propose(cluster, 1, text)).toBe(true);
@@ -239,7 +239,7 @@ describe("candidates that compete (5.2)", () => {
     expect(viewOf(cluster, 3).term).toBeLessThanOrEqual(1);
   });
 
-  it("give way to a leader of their term", () => {
+  it("yield to a leader of their term", () => {
     const cluster = clusterOf(3, { preVote: false, checkQuorum: false });
     isolate(cluster, 1);
     campaign(cluster, 1);
@@ -334,7 +334,7 @@ describe("a member that was away (4.2.3, 6.2, 9.6)", () => {
     expect(viewOf(cluster, 3).leader).toBe(cluster.leader?.id);
   });
 
-  it("that nobody hears goes on asking for pre-votes without any effect", () => {
+  it("whose messages are lost keeps requesting pre-votes without effect", () => {
     const cluster = clusterOf(3, safe);
     campaign(cluster, 1);
     for (const id of [1, 2]) cluster.setCut(id, 3, "cut");
@@ -380,7 +380,7 @@ describe("a partial partition", () => {
 });
 
 describe("a cluster of one", () => {
-  it.each([true, false])("leads and commits by itself, pre-vote %s", (preVote) => {
+  it.each([true, false])("leads and commits alone, pre-vote %s", (preVote) => {
     const cluster = clusterOf(1, { preVote });
     tick(cluster, 25);
     expect(propose(cluster, 1, "x")).toBe(true);

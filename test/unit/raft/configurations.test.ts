@@ -15,7 +15,7 @@ function settledLeader(options: SoloOptions = {}): Solo {
   return solo;
 }
 
-/** Proposes a change and lets everybody acknowledge it. */
+/** Proposes a change and lets all members acknowledge it. */
 function carryOut(solo: Solo, words: string, transition?: MembershipChange["transition"]): void {
   expect(solo.node.proposeMembership(changeOf(words, transition)).ok).toBe(true);
   solo.settle();
@@ -157,7 +157,7 @@ describe("a leader that a change removes", () => {
 });
 
 describe("a joint configuration", () => {
-  it("is left by itself once, behind the change that entered it", () => {
+  it("is left automatically once, after the change that entered it", () => {
     const solo = settledLeader();
     solo.node.proposeMembership(changeOf("v4 r3"));
     solo.propose(1, 1, 1);
@@ -178,7 +178,7 @@ describe("a joint configuration", () => {
   it.each([
     ["jointImplicit", true],
     ["jointExplicit", false],
-  ] as const)("entered with %s is left by itself: %s", (transition, byItself) => {
+  ] as const)("entered with %s is left automatically: %s", (transition, byItself) => {
     const solo = settledLeader();
     carryOut(solo, "v4", transition);
     solo.acknowledgeAll();
@@ -291,7 +291,7 @@ describe("a removed member", () => {
     const made = new RaftCoreCluster({ voters: ids, seed: 4 });
     made.member(1).node.stepLocal({ kind: "hup" });
     made.settle();
-    // Member 3 never learns that it was removed, so it goes on campaigning.
+    // Member 3 never learns that it was removed, so it keeps campaigning.
     made.setCut(1, 3, "cut");
     made.leader?.node.proposeMembership(changeOf("r3"));
     for (let tick = 0; tick < 100; tick += 1) made.tickAll();

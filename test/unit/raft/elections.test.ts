@@ -1,7 +1,7 @@
 /**
- * Elections, by section of the Raft paper (5.1 terms, 5.2 elections, 5.4.1 who may lead) and of
- * the dissertation (4.2.3 disruptive members, 6.2 a leader without a quorum, 9.6 pre-votes). One
- * member is looked at; what the others say is scripted. Clusters are in cluster.test.ts.
+ * Elections, by section of the Raft paper (5.1 terms, 5.2 elections, 5.4.1 who may lead) and of the
+ * dissertation (4.2.3 disruptive members, 6.2 a leader without a quorum, 9.6 pre-votes). Tests one
+ * member. The messages of the others are scripted. Clusters are in cluster.test.ts.
  */
 import { describe, expect, it } from "vitest";
 import type { MemberId, Role } from "../../../src/raft/types.js";
@@ -68,7 +68,7 @@ describe("a member (5.1, 5.2)", () => {
     ["candidate", "heartbeat"],
     ["candidate", "snapshot"],
     ["preCandidate", "heartbeat"],
-  ] as const)("as %s gives way to the leader of its own term that sends %s", (role, kind) => {
+  ] as const)("as %s yields to the leader of the same term that sends %s", (role, kind) => {
     const solo = inRole(role, { term: 3 });
     if (kind === "append") solo.hearAppend(2, {});
     else if (kind === "heartbeat") solo.heartbeat(2);
@@ -92,7 +92,7 @@ describe("an election timeout (5.2)", () => {
     ]);
   });
 
-  it.each([1, 5, 14])("begins anew with each sign of the leader, here after %i ticks", (ticks) => {
+  it.each([1, 5, 14])("restarts with each message from the leader, here after %i ticks", (ticks) => {
     const solo = inRole("follower", { drawnTicks: 5 });
     for (let round = 0; round < 5; round += 1) {
       solo.tick(ticks);
@@ -278,7 +278,7 @@ describe("a vote (5.2, 5.4.1)", () => {
     ]);
   });
 
-  it("is given to nobody else once a leader of the term is known", () => {
+  it("is not granted to another member once the term has a known leader", () => {
     const solo = new Solo({ term: 1 });
     solo.heartbeat(2);
     const request = { lastLogIndex: 0, lastLogTerm: 0, transfer: false };
@@ -485,7 +485,7 @@ describe("a member that hears a leader (4.2.3)", () => {
     expect(ofKind(sent, "voteResponse")).toMatchObject([{ term: 6, reject: false }]);
   });
 
-  it("answers it again once it was told to forget the leader", () => {
+  it("answers it again after it is ordered to forget the leader", () => {
     const solo = new Solo({ term: 3, config: { checkQuorum: true, preVote: true } });
     solo.heartbeat(2);
     solo.node.stepLocal({ kind: "forgetLeader" });

@@ -127,7 +127,7 @@ describe("a vote", () => {
     ]);
   });
 
-  it("is refused while a leader is heard of, except for a transfer", () => {
+  it("is refused while a leader is active, except for a transfer", () => {
     const node = nodeOf([1, 2, 3]);
     node.step({ kind: "heartbeat", from: 2, to: 1, term: 1, commit: 0, readRound: 0 });
     settle(node);

@@ -96,7 +96,7 @@ describe("a replicating member", () => {
   it.each([
     { rejected: 4, changed: false, next: 9 },
     { rejected: 8, changed: true, next: 5 },
-  ])("rejected at $rejected goes on at $next", (row) => {
+  ])("rejected at $rejected continues at $next", (row) => {
     const progress = replicating(4, 9);
     expect(progress.maybeDecrementTo(row.rejected, 2)).toBe(row.changed);
     expect(progress.next).toBe(row.next);
@@ -119,7 +119,7 @@ describe("a replicating member", () => {
     expect(progress.view().inflightBytes).toBe(0);
   });
 
-  it("is told a commit position once", () => {
+  it("receives each commit position once", () => {
     const progress = replicating(4, 9);
     expect(progress.canBumpCommit(3)).toBe(true);
     progress.sentCommit(3);

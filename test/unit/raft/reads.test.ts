@@ -1,6 +1,6 @@
 /**
- * Linearizable reads (section 6.4 of the dissertation): what a position must be confirmed by
- * before it is answered, here and for a follower. What the others say is scripted.
+ * Linearizable reads (section 6.4 of the dissertation): what a position must be confirmed by before
+ * it is answered, here and for a follower. The messages of the other members are scripted.
  */
 import { describe, expect, it } from "vitest";
 import { readWaitingCountMax } from "../../../src/raft/limits.js";
@@ -99,7 +99,7 @@ describe("a read at a leader", () => {
     expect(solo.readStates).toEqual([{ requestId: 1, logIndex: 1 }]);
   });
 
-  it("that is asked for twice under one name is confirmed twice", () => {
+  it("that is requested twice under one name is confirmed twice", () => {
     const solo = settledLeader();
     solo.node.readIndex(5);
     solo.settle();
@@ -131,7 +131,7 @@ describe("a read at a leader", () => {
     expect(solo.readStates).toEqual([{ requestId: 2, logIndex: 3 }]);
   });
 
-  it("is confirmed anew by who is left when a change makes the quorum smaller", () => {
+  it("is confirmed again by the remaining members when a change shrinks the quorum", () => {
     const solo = settledLeader({ voters: [1, 2] });
     solo.node.proposeMembership(changeOf("r2"));
     solo.settle();

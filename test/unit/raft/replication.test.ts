@@ -1,7 +1,7 @@
 /**
  * Log replication, by section of the Raft paper: 5.3 appending and repairing logs, 5.4.2 what a
- * leader may commit; and the flow of appends to one member. One member is looked at; what the
- * others say is scripted. Clusters are in cluster.test.ts.
+ * leader may commit; and the flow of appends to one member. Tests one member. The messages of the
+ * others are scripted. Clusters are in cluster.test.ts.
  */
 import { describe, expect, it } from "vitest";
 import type { Message } from "../../../src/raft/types.js";
@@ -16,7 +16,7 @@ function settledLeader(options: SoloOptions = {}): Solo {
 }
 
 describe("a leader's heartbeat (5.2)", () => {
-  it("goes to everybody once an interval, learners included", () => {
+  it("is sent to all members once per interval, including learners", () => {
     const solo = Solo.leader({
       learners: [4],
       config: { heartbeatTicks: 3, electionTimeoutTicks: 20 },
@@ -40,7 +40,7 @@ describe("a leader's heartbeat (5.2)", () => {
 });
 
 describe("a leader's proposal (5.3)", () => {
-  it("is appended, sent to everybody, and not committed by that", () => {
+  it("is appended and sent to all members, but not yet committed", () => {
     const solo = settledLeader();
     expect(solo.propose(1)).toEqual({ ok: true, firstLogIndex: 2, term: 1 });
     const sent = solo.settle();
@@ -78,7 +78,7 @@ describe("a leader's proposal (5.3)", () => {
     expect(solo.view.commit).toBe(1);
   });
 
-  it("is told to be committed at once", () => {
+  it("is announced as committed at once", () => {
     const solo = settledLeader();
     solo.propose(1);
     solo.settle();
@@ -86,7 +86,7 @@ describe("a leader's proposal (5.3)", () => {
     expect([appendTexts(sent, 2), appendTexts(sent, 3)]).toEqual([["2/1 [] 2"], ["2/1 [] 2"]]);
   });
 
-  it("is refused by everybody else, and by a leader that a change removed", () => {
+  it("is rejected by all other members, and by a leader that a change removed", () => {
     for (const solo of [new Solo(), new Solo({ voters: [2, 3], learners: [1] })]) {
       expect(solo.propose(1)).toEqual({ ok: false, reason: "noLeader" });
       solo.heartbeat(2, 0);
@@ -158,7 +158,7 @@ describe("a new leader (5.4.2)", () => {
     expect(solo.take().committed.map(({ logIndex }) => logIndex)).toEqual([2]);
   });
 
-  it("applies what is durable here and no more, when others are ahead of its own disk", () => {
+  it("applies only locally durable entries when others are ahead of its disk", () => {
     const solo = settledLeader();
     solo.propose(1);
     const first = solo.take();
@@ -493,7 +493,7 @@ describe("the flow of appends", () => {
     }
   });
 
-  it("with a full window and everything lost goes on after a heartbeat", () => {
+  it("with a full window and all messages lost resumes after a heartbeat", () => {
     const solo = settledLeader({ config: { inflightCountMax: 2 } });
     for (let round = 0; round < 4; round += 1) {
       solo.propose(1);

@@ -1,6 +1,6 @@
 /**
  * Snapshots (section 7 of the Raft paper): when a leader offers one, what it does meanwhile, and
- * how the receiver takes it or leaves it. What the others say is scripted.
+ * how the receiver takes it or leaves it. The messages of the other members are scripted.
  */
 import { describe, expect, it } from "vitest";
 import { emptyMembership } from "../../../src/raft/membership.js";
@@ -105,7 +105,7 @@ describe("an offered snapshot", () => {
     expect(appendTexts(sent, 2)).toEqual(["11/11 [12] 11"]);
   });
 
-  it("older than what the leader has forgotten meanwhile is offered anew", () => {
+  it("older than what the leader has since compacted is offered again", () => {
     const solo = offeringLeader();
     solo.propose(1, 1);
     solo.settle();
@@ -132,7 +132,7 @@ describe("an offered snapshot", () => {
   });
 
   it.each(["unreachable", "snapshotStatus"] as const)(
-    "is not disturbed by a report of %s about somebody else",
+    "is not affected by a report of %s about another member",
     (kind) => {
       const solo = offeringLeader();
       const before = solo.progressOf(2);

@@ -108,7 +108,7 @@ describe("a transfer", () => {
     expect(solo.propose(1).ok).toBe(true);
   });
 
-  it("to the same member again does not begin anew", () => {
+  it("to the same member again does not restart", () => {
     const solo = settledLeader();
     solo.node.transferLeadership(2);
     solo.settle();
@@ -198,7 +198,7 @@ describe("a member that is ordered to campaign", () => {
     expect(solo.role).toBe("follower");
   });
 
-  it("before it knows that it was promoted refuses, and the leader goes on after a while", () => {
+  it("before it knows of its promotion refuses, and the leader resumes after a while", () => {
     const leader = settledLeader({ voters: [1, 3], learners: [2] });
     const target = new Solo({ id: 2, voters: [1, 3], learners: [2], term: 1 });
     leader.node.proposeMembership(changeOf("v2"));
@@ -225,7 +225,7 @@ describe("a cluster's transfer", () => {
     }
   });
 
-  it("may be asked for at a follower, by the target or another one", () => {
+  it("may be requested at a follower, by the target or another member", () => {
     for (const at of [2, 3]) {
       const three = cluster();
       expect(three.member(at).node.transferLeadership(3)).toEqual({ ok: true });
@@ -234,7 +234,7 @@ describe("a cluster's transfer", () => {
     }
   });
 
-  it("may be asked for by a learner, but never ends there", () => {
+  it("may be requested by a learner, but never makes it the leader", () => {
     const four = cluster([1, 2, 3], [4]);
     expect(four.member(4).node.transferLeadership(2)).toEqual({ ok: true });
     four.settle();
@@ -244,7 +244,7 @@ describe("a cluster's transfer", () => {
     expect(four.leader?.id).toBe(2);
   });
 
-  it("works however recently the others heard of the leader", () => {
+  it("works however recently the others had contact with the leader", () => {
     const three = cluster();
     for (let tick = 0; tick < 5; tick += 1) three.tickAll();
     three.leader?.node.transferLeadership(2);

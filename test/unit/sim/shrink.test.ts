@@ -5,7 +5,7 @@ import { reduce } from "../../sim/shrink.js";
 
 const hundred = Array.from({ length: 100 }, (_, at) => at + 1);
 
-/** Fails exactly when all of `needed` are there; counts how often it is asked. */
+/** Fails exactly when all of `needed` are present, and counts its calls. */
 function failing(needed: readonly number[]): {
   asked: number;
   fails: (rest: readonly number[]) => Promise<boolean>;

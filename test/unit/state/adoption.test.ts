@@ -34,7 +34,7 @@ describe("index.adopt", () => {
     expect(cluster.copies("logs", 1)).toEqual(["0 primary UNASSIGNED g1 index_adopted"]);
   });
 
-  it("lets a primary be resumed in a later term, and never be made empty", () => {
+  it("lets a primary resume in a later term, but never be created empty", () => {
     const cluster = begin();
     const shards = [{ nodeId: "n1", allocationId: "a", primaryTerm: 7 }];
     cluster.ok(indexAdopt("logs", ["n1"], { shards }));

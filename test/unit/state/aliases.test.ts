@@ -135,7 +135,7 @@ describe("aliases", () => {
     expect(indexNamesOfAlias(state, "fine")).toEqual([]);
   });
 
-  it("stay hidden on all indices or on none, whoever comes later", () => {
+  it("stay hidden on all indices or on none, including indices added later", () => {
     const cluster = withIndices("a", "b");
     cluster.ok(indexAliases(aliasAdd("a", "x", { isHidden: true })));
     cluster.rejects(indexAliases(aliasAdd("b", "x")), "invalid_argument");

@@ -80,7 +80,7 @@ describe("cluster.move", () => {
     none.rejects({ kind: "cluster.move", to: "kubernetes" }, "wrong_state");
   });
 
-  it("finds a cluster that was founded on the Kubernetes API at home there", () => {
+  it("treats the Kubernetes API as the home of a cluster that was founded there", () => {
     const cluster = new StateFixture();
     cluster.home = "kubernetes";
     cluster.ok({ ...init, featureVersion: featureVersionMax });

@@ -160,7 +160,7 @@ describe("command codec", () => {
 describe("the canonical command", () => {
   const kinds = Object.entries(commandArbitraries) as readonly [string, Arbitrary<Command>][];
 
-  it.each(kinds)("is what everybody else reads from the log: %s", (_, arbitrary) => {
+  it.each(kinds)("equals what other members read from the log: %s", (_, arbitrary) => {
     fc.assert(
       fc.property(arbitrary, (command) => {
         const { text, canonical } = canonicalCommand(command);

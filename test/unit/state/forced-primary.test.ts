@@ -243,7 +243,7 @@ describe("stalePrimary", () => {
     expect(cluster.shard("logs").superseded).toEqual([]);
   });
 
-  it("does not supersede the files that it was made from, when they are those of the lost one", () => {
+  it("does not supersede its source files if they are those of the lost one", () => {
     const cluster = lost();
     cluster.ok(nodeRegister("n2"));
     const { allocationId } = cluster.copy("logs", 1);
@@ -353,7 +353,7 @@ describe("shard.retry", () => {
     cluster.unchanged(retry);
   });
 
-  it("judges each shard by itself", () => {
+  it("evaluates each shard separately", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs"));
     const allocationId = cluster.assign("logs", 0, "n1");

@@ -201,7 +201,7 @@ describe("health", () => {
     expect(indexNamesOfAlias(cluster.state, "none")).toEqual([]);
   });
 
-  it("is the same whether carried along or counted anew", () => {
+  it("is the same whether updated incrementally or recomputed", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 2, 4);
     cluster.startedIndex("books", 1, 2);

@@ -1,4 +1,4 @@
-/** What a new index has to expect, against the plain look at every node. */
+/** Compares the outlook for a new index with a scan of all nodes. */
 import { expect, it } from "vitest";
 import { assertDefined } from "../../../src/base/assert.js";
 import { counted } from "../../../src/base/counted.js";
@@ -47,7 +47,7 @@ function randomState(random: Random): ClusterState {
   return { ...cluster.state, tombstones: PersistentMap.from(graves) };
 }
 
-it("is the same as by a look at every node, whatever nodes there are", () => {
+it("matches a scan of all nodes, for any set of nodes", () => {
   const seen = { refused: 0, warned: 0, hopeless: 0 };
   for (let seed = 1; seed <= 400; seed += 1) {
     const random = createRandom(seed);
@@ -105,7 +105,7 @@ it.each([
     tiering: { defaultTier: "frozen", tierRules: {} },
     custom: { "index.routing.allocation.include._tier_preference": "warm,cold,hot" },
   },
-])("looks at the first preferred tier that has a healthy node: %j", (tiers) => {
+])("uses the first preferred tier that has a healthy node: %j", (tiers) => {
   const cluster = new PlannedCluster();
   cluster.addNode("n1", { tier: "warm", status: "offline" });
   cluster.addNode("n2", { tier: "cold" });

@@ -68,7 +68,7 @@ describe("index.create", () => {
 });
 
 describe("index.delete", () => {
-  it("remembers nobody when no copy was ever ordered", () => {
+  it("remembers no node if no copy was ever ordered", () => {
     const cluster = new StateFixture();
     cluster.ok(indexCreate("logs"));
     cluster.ok({ kind: "index.delete", name: "logs" });
@@ -262,7 +262,7 @@ describe("index.state", () => {
     expect(cluster.index("logs")).toMatchObject({ state: "open", version: version + 2 });
   });
 
-  it("goes on to be tended while it is closed", () => {
+  it("is still maintained while it is closed", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     cluster.ok(set("closed"));

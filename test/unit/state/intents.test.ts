@@ -1,4 +1,4 @@
-/** What operators want of nodes: set, said again, noted, expired and taken back. */
+/** Tests operators' intents for nodes: set, repeated, noted, expired and cancelled. */
 import { describe, expect, it } from "vitest";
 import { apply, type Command, validateCommand } from "../../../src/state/commands.js";
 import type { NodeIntentClear } from "../../../src/state/commands/node-intents.js";
@@ -46,7 +46,7 @@ describe("node.intent", () => {
     expect(changes).toEqual([{ kind: "intent", key: "drain/n1", before, after: undefined }]);
   });
 
-  it("goes on under new words, and keeps since when and how much there was to do", () => {
+  it("continues with new text, and keeps its start time and initial amount of work", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(intentSet("n1"));
     cluster.ok(noted("n1", 12, 3_400));
@@ -63,7 +63,7 @@ describe("node.intent", () => {
     });
   });
 
-  it("begins anew after its expiry, and with another replacement", () => {
+  it("restarts after it expired, and with another replacement", () => {
     const cluster = StateFixture.withNodes(1);
     const expiresAtMs = cluster.nowMs + 50;
     cluster.ok(intentSet("n1", { expiresAtMs }));

@@ -247,7 +247,7 @@ describe("checkDelta", () => {
     expect(checkDelta({ before: state, after: back, changes }).join()).toContain("went back");
   });
 
-  it("finds a forced primary without a term of its own, or with others in-sync", () => {
+  it("finds a forced primary without a new term, or with other in-sync copies", () => {
     const cluster = forced();
     const started = cluster.shard("logs").copies.map((copy): ShardCopy => {
       const { slot, role, nodeId, allocationId } = copy;

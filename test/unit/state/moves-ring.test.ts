@@ -31,7 +31,7 @@ function chain(cluster: StateFixture, name: string, shard = 0): readonly MoveRec
 }
 
 describe("a record", () => {
-  it("says what, of which copy, from where to where, when, why, by whom and for which plan", () => {
+  it("records action, copy, source, target, time, reason, initiator and plan", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0);
     const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId: "target" } as const;
@@ -151,7 +151,7 @@ describe("the chain of a shard", () => {
     ]);
   });
 
-  it("begins anew with a new index of the same name", () => {
+  it("starts over for a new index of the same name", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     cluster.ok({ kind: "index.delete", name: "logs" });

@@ -64,7 +64,7 @@ describe("the registered process", () => {
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
   });
 
-  it("is nobody when the node is not registered, or gave no name", () => {
+  it("is absent if the node is not registered or gave no name", () => {
     const cluster = creating();
     cluster.rejects(started(cluster, { nodeId: "n9", processUuid: "first" }), "node_not_found");
     cluster.rejects(started(cluster, { nodeId: "n2", processUuid: "first" }), "wrong_state");

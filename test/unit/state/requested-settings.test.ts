@@ -43,7 +43,7 @@ const texts = [
   ...["500ms", "1h", "90d", "10", "7.5", "0-all"],
 ];
 
-/** What the master goes by; a changed setting that is not in here does nothing. */
+/** The settings that the master uses. Changing any other setting has no effect. */
 function goesBy(state: ClusterState): string {
   const index = state.indices.get("logs");
   if (index === undefined) throw new Error("the index is there");

@@ -25,7 +25,7 @@ const move = (slot: number, nodeId: string): Decision => ({
   allocationId: `moved-to-${nodeId}`,
 });
 
-/** Two nodes, and one index of a primary and a replica that nobody ordered yet. */
+/** Two nodes, and one index with a primary and a replica that are not ordered yet. */
 function fresh(): StateFixture {
   const cluster = StateFixture.withNodes(2);
   cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
@@ -39,7 +39,7 @@ function started(replicas = 1, nodes = 3): StateFixture {
 }
 
 describe("assign", () => {
-  it("orders an empty primary in a term of its own", () => {
+  it("orders an empty primary in a new term", () => {
     const cluster = fresh();
     cluster.ok(cluster.decide("logs", toNode(0, "n1", "empty")));
     expect(cluster.shard("logs")).toMatchObject({
@@ -147,7 +147,7 @@ describe("assign", () => {
     cluster.rejects(cluster.decide("logs", again), "wrong_state");
   });
 
-  it("judges each item by itself, and versions within one entry too", () => {
+  it("evaluates each item separately, including versions within one entry", () => {
     const cluster = fresh();
     cluster.ok(indexCreate("books"));
     const item = (name: string, decision: Decision): Assignment =>

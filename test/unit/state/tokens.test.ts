@@ -38,7 +38,7 @@ describe("a token", () => {
     ["not beyond the expiry of the new one", { formerUntilMs: 7_000, expiresAtMs: 6_000 }, 6_000],
     ["no longer when nothing was said", {}, undefined],
     ["no longer when that time is over", { formerUntilMs: 1 }, undefined],
-  ])("that is made again keeps its former secret %s", (_, overrides, expiresAtMs) => {
+  ])("that is created again keeps its previous secret %s", (_, overrides, expiresAtMs) => {
     const cluster = upgraded();
     cluster.ok(tokenSet("ci", "a", { expiresAtMs: 8_000 }));
     cluster.ok(tokenSet("ci", "b", overrides));

@@ -1,4 +1,4 @@
-/** The log of the daemon on a disk that takes its time, stands still or fails: nobody waits for it. */
+/** Tests the daemon's log on a slow, stalled or failing disk. No caller blocks on it. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 

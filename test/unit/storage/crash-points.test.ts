@@ -20,7 +20,7 @@ import {
 } from "../../support/storage/storage-workload.js";
 import { pictureOf } from "../../support/storage/wal-fixtures.js";
 
-/** Fewer points than these mean that a test looks at less than it says. */
+/** Fewer points than these mean that a test covers less than it claims. */
 const pointsFloors = { cutOff: 1500, killed: 250, recovering: 500 };
 
 /** The moment before a call: the disk as it was, and what had been promised by then. */
@@ -197,7 +197,7 @@ function isStoreOpening({ call, path }: Pick<Point, "call" | "path">): boolean {
   return call === "sync" && /^\/data\/state\/gen-[0-9]+\/batches$/.test(path);
 }
 
-/** A failed log reports nothing and touches nothing, however often it is asked. */
+/** A failed log reports nothing and changes nothing, however often it is called. */
 function expectSilence(member: StorageMember, disk: MemoryDisk): void {
   const { acknowledgedCount } = member;
   const { mutations } = disk;

@@ -241,7 +241,7 @@ describe("the process lock", () => {
     },
   );
 
-  it("is made anew when a power cut left its files empty, and has one holder all the same", async () => {
+  it("is recreated if a power cut left its files empty, and still has only one holder", async () => {
     const lock = join(scratchDirectory(), "lock");
     await (await acquireProcessLock(lock, openLevel)).release();
     const empty = (): void => {

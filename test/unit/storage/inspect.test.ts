@@ -1,4 +1,4 @@
-/** What inspection shows is what is on the disk, and what it judges is what opening would do. */
+/** Inspection shows the content of the disk, and its verdict matches what opening would do. */
 import { describe, expect, it } from "vitest";
 import { assertDefined } from "../../../src/base/assert.js";
 import { createRandom } from "../../../src/base/random.js";

@@ -140,7 +140,7 @@ describe("the store of keys and values in memory", () => {
     expect(outcomes.size).toBeGreaterThan(5);
   });
 
-  it("goes on after a crash, and keeps what is written then", async () => {
+  it("continues after a crash and keeps later writes", async () => {
     const disk = (await written()).crash(createRandom(11));
     const store = await memoryKeyValue(disk)(directory, "existing");
     const before = await contentOf(store);

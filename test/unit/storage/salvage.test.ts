@@ -1,4 +1,4 @@
-/** What is intact of a damaged log is found, and nothing that the log did not hold so at once. */
+/** Salvage finds the intact part of a damaged log, and never a state that the log did not have. */
 import { describe, expect, it } from "vitest";
 
 import { assertDefined } from "../../../src/base/assert.js";
@@ -215,7 +215,7 @@ describe("a segment that is missing", () => {
   });
 });
 
-describe("a segment of somebody else", () => {
+describe("a segment of another member", () => {
   it.each([
     { ...identity, memberId: 5 },
     { ...identity, clusterUuid: "c" },

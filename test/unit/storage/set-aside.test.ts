@@ -41,7 +41,7 @@ const plan: IdentityReplacementPlan = {
 };
 const place = `${paths.setAside}/2026-01-02T03-04-05Z-suspect-tail`;
 
-/** Every part that a member's directory can have, with a byte of its own in each. */
+/** Every part that a member's directory can have, each with a distinct byte. */
 function grown(): MemoryDisk {
   const disk = new MemoryDisk();
   prepareDataDirectory(disk, directory);
@@ -77,7 +77,7 @@ function thrownBy(work: () => unknown): unknown {
   throw new Error("nothing was thrown");
 }
 
-/** What must be there of the old member, wherever it is. */
+/** The data of the old member that must exist, in any location. */
 function expectAllOf(disk: MemoryDisk, base: string): void {
   const contents = new Map([
     ["wal/000001.wal", 1],
@@ -93,7 +93,7 @@ function expectAllOf(disk: MemoryDisk, base: string): void {
 }
 
 describe("a member that becomes another one", () => {
-  it("leaves everything in a place of its own and begins with nothing but its identity", () => {
+  it("moves everything to a separate place and starts with only its identity", () => {
     const disk = grown();
     expect(replaceIdentity(disk, directory, plan)).toBe(place);
     expectAllOf(disk, place);
@@ -134,7 +134,7 @@ describe("a member that becomes another one", () => {
     expect(newCount).toBeGreaterThan(0);
   });
 
-  it("goes on after any number of power cuts in a row", () => {
+  it("resumes after any number of consecutive power cuts", () => {
     const random = createRandom(5);
     for (let round = 0; round < 50; round += 1) {
       let disk = grown();
@@ -210,7 +210,7 @@ describe("a member that becomes another one", () => {
     }
   });
 
-  it("says what cannot be moved, and goes on once it can", () => {
+  it("reports what cannot be moved, and resumes once it can", () => {
     const disk = grown();
     const unmountLog = mountLog(disk);
     const error = thrownBy(() => replaceIdentity(disk, directory, plan));
@@ -221,7 +221,7 @@ describe("a member that becomes another one", () => {
     expectAllOf(disk, place);
   });
 
-  it("goes on when the content of a mount point was moved by hand", () => {
+  it("resumes after the content of a mount point was moved by hand", () => {
     const disk = grown();
     mountLog(disk);
     expect(() => replaceIdentity(disk, directory, plan)).toThrow(/move its content there manually/);

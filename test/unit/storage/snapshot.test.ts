@@ -189,7 +189,7 @@ describe("snapshots", () => {
     expect(disk.openCount).toBe(0);
   });
 
-  it("counts a damaged one, which nobody could read, not among the two it keeps", async () => {
+  it("does not count a damaged, unreadable one among the two it keeps", async () => {
     const disk = new MemoryDisk();
     await take(storeOn(disk), 10);
     const { id } = await take(storeOn(disk), 20);

@@ -112,7 +112,7 @@ describe("recovery of a log that was closed", () => {
     }
   });
 
-  it("goes on appending after each reopening", () => {
+  it("continues appending after each reopening", () => {
     const disk = new MemoryDisk();
     const batches = sampleBatches();
     for (const batch of batches) {

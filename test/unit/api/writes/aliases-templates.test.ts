@@ -32,7 +32,7 @@ function index(name: string): IndexRecord {
   return found;
 }
 
-/** Sends what has to be taken. */
+/** Sends a request that must be accepted. */
 async function done(request: string, body?: unknown): Promise<void> {
   const { status, json } = await http.ask(request, body);
   expect({ status, json }).toEqual({ status: 200, json: { acknowledged: true } });
@@ -138,7 +138,7 @@ describe("an index template", () => {
     expect((await create("other")).settings.numberOfShards).toBe(9);
   });
 
-  it("applies to an index that is made over gRPC, too", async () => {
+  it("also applies to an index created over gRPC", async () => {
     const context = {
       caller: plainCaller(["admin"]),
       peerHost: "127.0.0.1",

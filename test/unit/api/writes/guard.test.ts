@@ -1,4 +1,6 @@
-/** Who may change something over HTTP without proving anything, and which pages are answered. */
+/**
+ * Tests which callers may write over HTTP without credentials, and which web pages get an answer.
+ */
 import { request, type IncomingHttpHeaders } from "node:http";
 
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
@@ -33,7 +35,7 @@ describe("a caller is on this host", () => {
     expect(isFromThisHost({ peer, headers: { host } })).toBe(expected);
   });
 
-  it("unless a proxy asks for somebody else", () => {
+  it("unless a proxy forwards the request for another client", () => {
     const headers = { host: "localhost:9400", "x-forwarded-for": "10.0.0.9" };
     expect(isFromThisHost({ peer: "127.0.0.1", headers })).toBe(false);
   });

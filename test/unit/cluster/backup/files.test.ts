@@ -72,7 +72,7 @@ interface Made {
   readonly terminal: RecordedTerminal;
 }
 
-/** What `backup create` does with what a master sends. */
+/** Tests how `backup create` handles the data from a master. */
 async function create(
   disk: MemoryDisk,
   path: string,
@@ -218,7 +218,7 @@ describe("a backup file", () => {
     expect(disk.list(folder).map((name) => /v\d+/.exec(name)?.[0])).toEqual(["v101", "v102"]);
   });
 
-  it("is made although an old one has just gone, or cannot be removed", async () => {
+  it("is created even if an old one has just disappeared or cannot be removed", async () => {
     const disk = emptyFolder();
     const at = (version: number): ReadBackupResponse__Output[] =>
       backupOf({ ...stateOf("c1"), version }, version * 1_000);

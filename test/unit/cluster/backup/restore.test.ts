@@ -62,12 +62,12 @@ async function formed(size = 3): Promise<SimCluster> {
   }
   await write(cluster, 0, "first");
   await write(cluster, size - 1, "second");
-  // Whoever is looked at next has applied it.
+  // The member that is checked next has applied it.
   await cluster.agreement();
   return cluster;
 }
 
-/** Writes a backup as whoever gets it from a master does; gives where it is. */
+/** Downloads a backup from a master and returns its path. */
 async function save({ pieces }: RunningBackup): Promise<string> {
   const self = { hostName: "here", processId: 1, isRunning: () => true };
   const file = BackupFile.begin(createDisk(), folder, self);
@@ -87,7 +87,7 @@ async function backUp(members: SimCluster, at: number): Promise<string> {
 const nobody = (): Promise<readonly MasterOutcome[]> => Promise.resolve([]);
 let nextId = 5_000_000;
 
-/** What an operator does on the machine of a stopped master; gives what it said. */
+/** Runs an operator's command on the machine of a stopped master and returns its output. */
 async function restore(
   members: SimCluster,
   at: number,
@@ -171,7 +171,7 @@ describe("two restores at the same time", { timeout }, () => {
 });
 
 describe("a cluster whose masters all lost their data", { timeout }, () => {
-  it("begins again from a backup on one, and the others need nothing but a start", async () => {
+  it("is restored from a backup on one master, and the others only need a start", async () => {
     const members = await formed();
     const before = members.plane(2).local().state;
     await backUp(members, 2);
@@ -359,7 +359,7 @@ describe("a backup of a cluster on the Kubernetes API", { timeout }, () => {
     expect(source.knows(5)?.members).toMatchObject([{ nodeId: "m6" }]);
   });
 
-  it("begins again on masters with disks", async () => {
+  it("is restored on masters with disks", async () => {
     const there = await KubernetesCluster.start(new ModelWorld(), { size: 2 });
     try {
       const at = await there.leader();
@@ -431,7 +431,7 @@ describe("a backup is not restored", { timeout }, () => {
 });
 
 describe("what a backup holds", { timeout }, () => {
-  it("is one version, while the cluster goes on", async () => {
+  it("contains one version while the cluster keeps changing", async () => {
     const members = await formed();
     await members.agreement();
     const { state } = members.plane(0).local();

@@ -1,6 +1,6 @@
 /**
- * Masters are lost twice. The second time they begin again from data that knows nothing of the
- * first new beginning, as when an operator finds a better disk: data nodes tell of it.
+ * Masters are lost twice. The second restore uses data that has no record of the first, as when an
+ * operator finds a better disk. Data nodes report the first restore.
  */
 import { describe, expect, it } from "vitest";
 
@@ -16,7 +16,7 @@ async function restored<T>({ clock }: DevNodeCluster, restoring: Promise<T>): Pr
   return ended;
 }
 
-describe("a cluster that begins again twice from the same data", { timeout: 30_000 }, () => {
+describe("a cluster that is restored twice from the same data", { timeout: 30_000 }, () => {
   it("is obeyed by data nodes, and has what was written in between", async () => {
     const cluster = await DevNodeCluster.withNodes(1, 3);
     await cluster.createIndex("logs", 2, 1);
@@ -36,7 +36,7 @@ describe("a cluster that begins again twice from the same data", { timeout: 30_0
 });
 
 describe("a restore that meets the data nodes of another cluster", { timeout: 30_000 }, () => {
-  it("names them while it waits, and tells them from a node that is down", async () => {
+  it("names them while it waits, and distinguishes them from a node that is down", async () => {
     const cluster = await DevNodeCluster.withNodes(1, 3);
     await cluster.createIndex("logs", 3, 1);
     expect(await cluster.untilComplete("logs")).toBe(true);

@@ -1,7 +1,7 @@
 /**
  * Data nodes whose masters come back from a backup that is older than what happened to the copies:
- * no acknowledged document is lost by promoting, overwriting or deleting. Where nobody can know the
- * newest copy, an operator chooses, and until then all of them stay.
+ * no acknowledged document is lost by promoting, overwriting or deleting. If the newest copy cannot
+ * be determined, all copies are kept until an operator chooses one.
  */
 import { describe, expect, it } from "vitest";
 
@@ -11,7 +11,7 @@ describe("data nodes in a storm, then a backup from the middle of it", { timeout
   it("lose nothing and become complete, or wait for an operator", async () => {
     let undecidedCount = 0;
     // 10 ends while a new primary was not told yet. In 63 a lost master has just consented to the
-    // removal of a replica. In 66 nobody is chosen, and there are more copies than places.
+    // removal of a replica. In 66 no copy is chosen, and there are more copies than places.
     const seeds = [1, 2, 4, 10, 63, 66];
     for (const seed of seeds) {
       const times = { stormMs: 40_000, backupAtMs: 5_000 * (seed % 8) };

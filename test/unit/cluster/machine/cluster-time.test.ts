@@ -17,7 +17,7 @@ describe("the time of the cluster", () => {
     expect(time.nowMs()).toBe(clock.wallMs());
   });
 
-  it("goes on from the last stamp when the clock was set back, until that has caught up", () => {
+  it("continues from the last timestamp until a clock that was set back catches up", () => {
     const clock = new VirtualClock();
     const machine = { state: { timeMs: 0 } };
     const time = new ClusterTime(clock, machine);
@@ -33,7 +33,7 @@ describe("the time of the cluster", () => {
   });
 });
 
-describe("an intent that ends by itself", () => {
+describe("an intent that expires", () => {
   let cluster: SimCluster;
   afterEach(() => cluster.close());
 

@@ -1,4 +1,4 @@
-/** Whose log it is: who may write what behind which state. */
+/** Tests log ownership: which writer may append which command in which state. */
 import { type Home, homeField, initialState } from "../../../../src/state/model.js";
 import { describe, expect, it } from "vitest";
 

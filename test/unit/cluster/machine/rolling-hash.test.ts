@@ -1,4 +1,4 @@
-/** The hash of the state, and the items that are stored, at whatever moment they are asked for. */
+/** Tests the state hash and the stored items, read at arbitrary moments. */
 import { describe, expect, it } from "vitest";
 
 import { createRandom, type Random } from "../../../../src/base/random.js";
@@ -24,7 +24,7 @@ import {
 
 const founders = [{ memberId: 1, nodeId: "m1", address: "h1:1" }];
 
-/** A machine whose items somebody stores. */
+/** A machine whose items are stored. */
 class StoredMachine {
   readonly machine: Machine;
   readonly stored: Map<string, string>;

@@ -166,7 +166,7 @@ describe("the weight of the history", () => {
 });
 
 describe("versions that have passed", () => {
-  it("are told without their states, which nobody keeps", async () => {
+  it("are delivered without their states, which are not retained", async () => {
     const { hub, publish } = hubAt(1);
     const passed = new WeakRef(assertDefined(stateOf(hub), "a state"));
     for (let n = 0; n < 3; n += 1) publish();

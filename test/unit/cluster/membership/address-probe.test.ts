@@ -1,4 +1,4 @@
-/** A name server that is slow, silent, outdated or wrong costs nobody their cluster. */
+/** A slow, silent, outdated or wrong name server never makes a member lose its cluster. */
 import { describe, expect, it } from "vitest";
 
 import { AddressProbe } from "../../../../src/cluster/raft/membership/member-addresses.js";
@@ -6,14 +6,14 @@ import { nameLookupPatienceMs } from "../../../../src/cluster/limits.js";
 import type { ProbeAnswer } from "../../../../src/net/peers/types.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 
-/** What the name server says next; "silent" = nothing, for as long as anybody waits. */
+/** The next answer of the name server; "silent" = it never answers. */
 type Reply = readonly string[] | "fails" | "silent";
 
 interface Scene {
   readonly clock: VirtualClock;
   reply: Reply;
   lookUpsCount: number;
-  /** The addresses at which somebody answered when `address` was asked for. */
+  /** The addresses that answered a probe of `address`. */
   ask(address: string): Promise<readonly string[] | undefined>;
 }
 
@@ -43,7 +43,7 @@ function scene(reply: Reply): Scene {
 }
 
 describe("who is at an address", () => {
-  it("is asked of every host that its name leads to", async () => {
+  it("is queried on every host that its name resolves to", async () => {
     const one = scene(["192.0.2.1", "10.0.0.2", "10.0.0.3"]);
     expect(await one.ask("master-2:9300")).toEqual(["10.0.0.2:9300", "10.0.0.3:9300"]);
   });
@@ -67,7 +67,7 @@ describe("who is at an address", () => {
     },
   );
 
-  it("is not known without a name server, which is asked once at a time", async () => {
+  it("is unknown without a name server, which gets one query at a time", async () => {
     const one = scene("silent");
     for (let n = 0; n < 3; n += 1) {
       const asked = one.ask("master-2:9300");

@@ -187,14 +187,14 @@ describe("a newcomer", () => {
     }
   });
 
-  it("replaces nobody who is not there, or is being replaced already", () => {
+  it("does not replace a member that is unknown or already being replaced", () => {
     const nobody = planReplace(three, newcomer(5), { ...replaceThird, memberId: 9 });
     expect(refusal(nobody)).toBe("node_not_found: there is no member 9");
     const second = planReplace(replacing, newcomer(5), { ...replaceThird, peerAddress: "h5:1" });
     expect(refusal(second)).toContain("wrong_state: m4 already replaces m3");
   });
 
-  it("takes the place of a learner at once, and what was asked of it", () => {
+  it("replaces a learner at once and inherits its pending change", () => {
     const request = { kind: "replace", memberId: 4, peerAddress: "h5:1" } as const;
     const { directory } = after(replacing, planReplace(replacing, newcomer(5), request));
     expect(directory.membership).toMatchObject({ voters: [1, 2, 3], learners: [5] });
@@ -299,7 +299,7 @@ describe("promoting and removing", () => {
     expect(refusal(planPromote(learnerOnly, memberId, progress, 1000))).toContain(text);
   });
 
-  it("a learner that replaces nobody is added to the voters, any other takes a place", () => {
+  it("a learner is added to the voters, or takes the place of the member it replaces", () => {
     const fourth = withFourth.directory.members.at(-1);
     const added = after(withFourth, planPromotion(withFourth, fourth ?? fail()));
     expect(added.directory.membership).toMatchObject({ voters: [1, 2, 3, 4], learners: [] });
@@ -470,7 +470,7 @@ describe("a removed member", () => {
     expect(canStop({ directory, selfId: 1 }, new Set(refusers))).toBe(false);
   });
 
-  it("does not go because a learner refuses it, which elects nobody", () => {
+  it("does not leave when a learner rejects it, because learners do not vote", () => {
     expect(canStop(fourth, new Set([4]))).toBe(false);
     expect(canStop(fourth, new Set([4, 2]))).toBe(true);
   });

@@ -31,7 +31,7 @@ function placed(address = ""): { readonly peerAddress: string; readonly listenAd
   return { peerAddress: address, listenAddress: address };
 }
 
-/** Where a member's log says that all are, in the order of their places. */
+/** Returns the addresses of all members according to one member's log, ordered by place. */
 function recorded(members: SimCluster, by: number): (string | undefined)[] {
   const known = members.transport(by).handlers.describe().members;
   return members.members.map(
@@ -74,7 +74,7 @@ describe("members that all moved", () => {
 });
 
 describe("a member that moved", () => {
-  it("alone is a cluster of its own, whose log says where it is", async () => {
+  it("alone forms a separate cluster whose log has its address", async () => {
     const members = await formed(1);
     await write(members, "before");
     await members.stop(0);
@@ -99,7 +99,7 @@ describe("a member that moved", () => {
     expect(recorded(members, dead)[moved]).toBe(elsewhere[moved]);
   });
 
-  it("is found with another one that moved, though the third stayed and was told nothing", async () => {
+  it("is found with another moved member, although the third stayed and was not reconfigured", async () => {
     const members = await formed();
     const addresses = [members.addressOf(0), elsewhere[1] ?? "", elsewhere[2] ?? ""];
     for (const at of [1, 2]) await members.stop(at);

@@ -18,7 +18,7 @@ afterEach(async () => {
   await last?.close();
 });
 
-/** Why a member does not list the members; "none" when it does. */
+/** The reason why a member does not list the members; "none" when it does. */
 async function refusalOf(members: SimCluster, at: number): Promise<string> {
   const startMs = members.clock.monotonicMs();
   const asked = members.admin(at).members({ budgetMs });
@@ -50,7 +50,7 @@ describe("a member that cannot list the members", () => {
     expect(said).toBe("this member is in no cluster yet: no response from 10.0.0.2:9300");
   });
 
-  it("because its data is not trusted says that, and whom it waits for", async () => {
+  it("because its data is untrusted says so, and names the members it waits for", async () => {
     cluster = await SimCluster.formed({ size: 3 });
     for (const at of cluster.members) await cluster.stop(at);
     const suspicion = { reason: "state-diverged", detail: "for a test" } as const;
@@ -74,7 +74,7 @@ describe("a member that cannot list the members", () => {
   });
 });
 
-it("a member in no cluster tells whoever reads or writes why, once their time is over", async () => {
+it("a member without a cluster fails reads and writes with the reason at their timeout", async () => {
   cluster = SimCluster.prepared({ size: 3 });
   await cluster.restart(0);
   const reason = "this member is in no cluster yet: no response from 10.0.0.2:9300, 10.0.0.3:9300";

@@ -94,7 +94,7 @@ describe("a member left behind", () => {
     expect(sink.versions).toEqual(Array.from({ length: last - first + 1 }, (_, n) => first + n));
   });
 
-  it("has the others' hash after a restart, and goes on", async () => {
+  it("has the same hash as the others after a restart, and continues", async () => {
     const members = await formed();
     const cut = await pickFollower(members);
     const leader = await leaveBehind(members, cut);

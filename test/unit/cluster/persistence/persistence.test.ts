@@ -78,7 +78,7 @@ class PersistingMember {
     return path;
   }
 
-  /** What a peer gets of the newest snapshot: its size, or why not. */
+  /** Returns the size of the newest snapshot as a peer receives it, or the error. */
   async fetch(): Promise<number | string> {
     const [newest] = this.snapshots.list();
     if (newest === undefined) return "none";
@@ -121,7 +121,7 @@ describe("snapshots", () => {
     expect(scene.compactedTo.at(-1)).toBe(compactedTo);
   });
 
-  it("that do not fit the disk are tried again later; the process goes on", async () => {
+  it("that do not fit on the disk are retried later, and the process keeps running", async () => {
     const scene = new PersistingMember();
     scene.disk.capacityBytes = 100;
     await scene.applyTen();

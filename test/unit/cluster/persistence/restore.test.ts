@@ -1,4 +1,4 @@
-/** What a member starts from, for every combination of what its disk holds. */
+/** Tests the state that a member starts from, for every combination of data on its disk. */
 import { describe, expect, it } from "vitest";
 
 import { FatalError } from "../../../../src/base/errors.js";

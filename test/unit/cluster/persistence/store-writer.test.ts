@@ -152,7 +152,7 @@ describe("the store writer", () => {
     await replaced;
     clock.advanceSync(storeFlushDelayMs);
     await turn();
-    // What was gathered before belongs to the state that is gone.
+    // Data gathered earlier belongs to the discarded state.
     expect(writes).toMatchObject([{ puts: { young: "1" }, deletes: [] }]);
   });
 

@@ -60,7 +60,7 @@ describe("a large state store", () => {
     await store.close();
   });
 
-  it("that is damaged is a doubt, by the hash that was made on the way", async () => {
+  it("that is damaged is marked suspect by the hash computed while reading", async () => {
     const directory = join(scratchDirectory(), "state");
     const items = manyItems();
     const applied = { logIndex: 5, term: 2, hash: hashItems(items, hashText), meta: "" };

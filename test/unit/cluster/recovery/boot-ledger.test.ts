@@ -29,7 +29,7 @@ function open(disk: MemoryDisk, nonce = 1): BootLedger {
 }
 
 describe("own starts", () => {
-  it("are counted from one, durably, before anybody can be told, and name those before", () => {
+  it("are numbered from one, persisted before they are published, and list earlier ones", () => {
     let disk = empty();
     const nonces: number[] = [];
     for (let count = 1; count <= bootNoncesMax + 3; count += 1) {
@@ -53,7 +53,7 @@ describe("own starts", () => {
         open(disk);
         disk.crashAt = call;
         expect(() => open(disk)).toThrow(DiskCrash);
-        // The start that was cut off told nobody: its number may be given again.
+        // The interrupted start never published its number, so the number may be reused.
         expect([2, 3]).toContain(open(disk.crash(createRandom(call), style)).own.count);
       }
     }
@@ -112,7 +112,7 @@ describe("a peer's start", () => {
     expect(errors).toEqual([]);
   });
 
-  it("is told apart from that of other members", () => {
+  it("is distinguished from that of other members", () => {
     const ledger = open(empty());
     expect(ledger.admits(8, { count: 5, nonces: [1] })).toBe(true);
     expect(ledger.admits(9, { count: 1, nonces: [2] })).toBe(true);

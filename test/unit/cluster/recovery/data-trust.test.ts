@@ -1,4 +1,6 @@
-/** What a start finds in a data directory, and the way to another identity, cut off anywhere. */
+/**
+ * Tests the check of a data directory at startup, and an identity change interrupted at any point.
+ */
 import { describe, expect, it } from "vitest";
 
 import { FatalError, exitCode } from "../../../../src/base/errors.js";
@@ -143,7 +145,7 @@ describe("taking a data directory", () => {
     expect(disk.mutations).toBe(before);
   });
 
-  it("that is marked, but without anybody to heal from, is refused", () => {
+  it("that is marked is rejected if there is no peer to heal from", () => {
     const disk = formed(members.slice(0, 1));
     writeSuspicion(disk, dataDir, marked);
     const before = disk.mutations;
@@ -153,7 +155,7 @@ describe("taking a data directory", () => {
     expect(disk.mutations).toBe(before);
   });
 
-  it("with a damaged count that nobody else knows is counted anew", () => {
+  it("with a damaged count that no peer knows restarts the count", () => {
     const disk = formed(members.slice(0, 1));
     const alone = { ...options, peers: [] };
     take(disk, alone);

@@ -67,7 +67,7 @@ const otherServices: readonly ProbedAddress[] = [
   { address: "b:1", answer: undefined },
 ];
 
-describe("one round of probes of a member that is told to join", () => {
+describe("one probe round of a member that is configured to join", () => {
   const joiner = { ...self, joining: true };
   const formation = formationOf(7, 8, 9);
   const theirs = { formation, members: [current("voter", 7)] };
@@ -228,7 +228,7 @@ describe("one round of probes", () => {
     expect(decideFormation(probes(answer(1), different, answer(3)), self).kind).toBe("found");
   });
 
-  it("whoever waits to be added founds nothing, and is a founder all the same", () => {
+  it("a member that waits to be added founds no cluster, but still counts as a founder", () => {
     const seeker = { ...self, nonce: 102, memberId: 2 };
     const step = decideFormation(
       probes(answer(1, { joining: true }), answer(2), answer(3)),

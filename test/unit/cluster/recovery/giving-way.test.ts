@@ -1,7 +1,7 @@
 /**
- * A cluster of one that was founded because no peers were configured gives way to founders that
- * list its member, as long as nothing was ever in it; and whoever meets one that stays is told how
- * to become its member.
+ * A cluster of one that was founded without configured peers yields to founders that list its
+ * member, provided that it was always empty. A member that meets one that stays reports how to join
+ * it.
  */
 import { readdirSync } from "node:fs";
 import { afterEach, describe, expect, it } from "vitest";
@@ -24,7 +24,7 @@ function prepared(): SimCluster {
   return cluster;
 }
 
-/** Starts a member without peers, which founds a cluster of its own, and gives its id. */
+/** Starts a member without peers, which founds a separate cluster, and returns its id. */
 async function foundsAlone(members: SimCluster, at: number): Promise<number> {
   await members.restart(at, { peers: [] });
   await members.settle(members.joined(at));
@@ -50,7 +50,7 @@ async function areOne(members: SimCluster, gaveWay: readonly number[]): Promise<
 }
 
 describe("a cluster of one that holds nothing", () => {
-  it("gives way to founders that list its member, which joins them under a new id", async () => {
+  it("yields to founders that list its member, which joins them under a new id", async () => {
     const members = prepared();
     const former = await foundsAlone(members, 0);
     for (const at of [1, 2]) await members.restart(at);
@@ -61,7 +61,7 @@ describe("a cluster of one that holds nothing", () => {
     ]);
   });
 
-  it("gives way as soon as its member is started with peers", async () => {
+  it("yields as soon as its member is started with peers", async () => {
     const members = prepared();
     await foundsAlone(members, 0);
     await members.stop(0);
@@ -69,7 +69,7 @@ describe("a cluster of one that holds nothing", () => {
     await areOne(members, [0]);
   });
 
-  it("gives way when all three did the same, and one of them is corrected", async () => {
+  it("yields when all three did the same and one of them is corrected", async () => {
     const members = prepared();
     for (const at of members.members) await foundsAlone(members, at);
     await members.stop(2);
@@ -100,7 +100,7 @@ describe("a cluster of one that holds nothing", () => {
     await areOne(members, [0]);
   });
 
-  it("gives way to a cluster that its member is told to join", async () => {
+  it("yields to a cluster that its member is configured to join", async () => {
     const members = prepared();
     const peers = [members.addressOf(0), members.addressOf(1)];
     for (const at of [0, 1]) await members.restart(at, { peers });

@@ -1,4 +1,4 @@
-/** When a member that is not trusted may start anew, from what its peers answer. */
+/** Tests when the answers of its peers allow an untrusted member to start over. */
 import { describe, expect, it } from "vitest";
 
 import { healingProbeIntervalMs } from "../../../../src/cluster/limits.js";
@@ -148,7 +148,7 @@ describe("a member that is not trusted", () => {
     expect(step.kind === "wait" && step.why).toMatch(why);
   });
 
-  it("that was removed meanwhile does not come back by itself", () => {
+  it("that was removed in the meantime does not rejoin automatically", () => {
     const probed = [at("m2:1", { leaderEpoch: 4, members: members.slice(1), removed: [1] })];
     expect(decideHealing(probed, old)).toEqual({ kind: "removed", leader: "m2:1" });
     // Only a leader's word counts.

@@ -40,7 +40,7 @@ function eventsNamed(members: SimCluster, event: string): Record<string, unknown
   return members.events.filter((fields) => fields["event"] === event);
 }
 
-/** Waits until the member at `at` votes under a new id, and nobody knows the old one. */
+/** Waits until the member at `at` votes under a new id and no member knows the old one. */
 async function comesBack(members: SimCluster, at: number, oldId: number): Promise<number> {
   await members.settle(members.joined(at));
   const newId = members.idOf(at);
@@ -203,7 +203,7 @@ describe("a log whose tail is suspect", () => {
     await members.agreement([0, 1, 2]);
   });
 
-  it("of a member that was stopped while it healed goes on at the next start", async () => {
+  it("of a member that was stopped while healing resumes at the next start", async () => {
     const members = await formed();
     const oldId = members.idOf(2);
     await members.stop(2);
@@ -258,7 +258,7 @@ describe("one member after the other", () => {
 });
 
 describe("a data directory that is an older copy of itself", () => {
-  it("is noticed by a peer, answers nobody any more, and comes back as another one", async () => {
+  it("is detected by a peer, stops answering, and rejoins with a new identity", async () => {
     const members = await formed();
     await members.stop(1);
     const putBack = copyDirectory(members.paths(1).directory);
@@ -358,7 +358,7 @@ describe("a state that is not what the entries made", () => {
       "stopping",
       "stopping",
     ]);
-    // What can be looked at without a call is as before it joined: health is not good.
+    // The locally readable state is the same as before it joined: health is not good.
     expect(plane.local().state.indices.size).toBe(0);
     expect(plane.leader().nodeId).toBe("");
     const [fatal] = members.takeFatal();
@@ -399,7 +399,7 @@ describe("a state that is not what the entries made", () => {
     await comesBack(members, at, oldId);
   });
 
-  it("without a majority on either side is said, and nobody acts on it", async () => {
+  it("without a majority on either side is reported, and no member acts on it", async () => {
     const members = await formed();
     const at = members.others(await members.leader())[0] ?? 0;
     const third = members.others(at).find((one) => !members.plane(one).leader().isSelf) ?? 0;

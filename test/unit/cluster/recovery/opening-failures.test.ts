@@ -155,7 +155,7 @@ describe("a disk that is full at any call of a life", () => {
       }
       await lifeOn(disk.restart());
     }
-    // A state store that cannot be opened is made anew.
+    // A state store that cannot be opened is rebuilt.
     expect(wentOn.filter((call) => !/^sync \/data\/state\/gen-\d+\/batches$/.test(call))).toEqual(
       [],
     );

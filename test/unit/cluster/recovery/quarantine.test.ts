@@ -1,4 +1,4 @@
-/** How a member ends that learns that its data cannot be trusted. */
+/** Tests the shutdown of a member that finds that its data cannot be trusted. */
 import { describe, expect, it } from "vitest";
 
 import { exitCode, type FatalError } from "../../../../src/base/errors.js";
@@ -69,7 +69,7 @@ function held(successor?: number): Held {
 }
 
 describe("a member in quarantine", () => {
-  it("serves nobody, marks its directory, stops, and asks to be started again", () => {
+  it("stops serving, marks its directory, stops, and requests a restart", () => {
     const one = held(3);
     one.begin(diverged);
     expect(one.done.map((step) => step.split(":")[0])).toEqual([...["begin", "stop", "fatal"]]);

@@ -1,4 +1,4 @@
-/** Clusters that lost most of their voters' data begin again from what one member has. */
+/** Clusters that lost the data of most voters restart from the data of one member. */
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
@@ -65,7 +65,7 @@ function namesAt(members: SimCluster, at: number): string[] {
 
 let nextId = 1_000_000;
 
-/** What an operator does on the machine of a stopped member. */
+/** Runs an operator's command on the machine of a stopped member. */
 async function revive(
   members: SimCluster,
   at: number,
@@ -131,7 +131,7 @@ describe("a revival of a path without data", () => {
 });
 
 describe("a cluster of which most logs have a suspect tail", { timeout }, () => {
-  it("begins again from the most complete one, and the others come back by themselves", async () => {
+  it("restarts from the most complete one, and the others rejoin automatically", async () => {
     const members = await formed();
     await members.agreement();
     const { version } = members.plane(0).local().state;
@@ -183,7 +183,7 @@ describe("a cluster of which most logs have a suspect tail", { timeout }, () => 
     }
   });
 
-  it("begins again from a suspect one, and a trusted one that has less follows", async () => {
+  it("restarts from a suspect one, and a trusted one with less data follows", async () => {
     const members = await formed({ snapshot: { entriesCount: 5, logBytes: 2 ** 30 } });
     const trusted = members.idOf(0);
     await members.stop(0);
@@ -225,7 +225,7 @@ describe("a cluster of which most logs have a suspect tail", { timeout }, () => 
 });
 
 describe("a cluster whose data nodes may know later primaries", { timeout }, () => {
-  it("begins again with what comes of comparing its data with theirs", async () => {
+  it("restarts with the result of comparing its data with theirs", async () => {
     const members = await formed();
     await members.agreement();
     for (const at of members.members) await members.stop(at);
@@ -281,7 +281,7 @@ describe("the command that looks first", { timeout }, () => {
 });
 
 describe("a member that was removed", { timeout }, () => {
-  it("is called so before a cluster begins again from its data", async () => {
+  it("is reported as such before a cluster restarts from its data", async () => {
     const members = await formed();
     const remove = { kind: "remove", memberId: members.idOf(2) } as const;
     await members.settle(members.admin(0).administer(remove, { budgetMs: 20_000 }));
@@ -295,7 +295,7 @@ describe("a member that was removed", { timeout }, () => {
 });
 
 describe("a single member whose tail is suspect", { timeout }, () => {
-  it("begins again from what reads well", async () => {
+  it("restarts from the readable data", async () => {
     const members = await formed({ size: 1 });
     await members.stop(0);
     damageTail(members.paths(0));
@@ -339,7 +339,7 @@ describe("a single member whose log is damaged in the middle", { timeout }, () =
     expect(namesAt(members, 0)).toHaveLength(51);
   });
 
-  it("begins again with what comes before a segment that is gone", async () => {
+  it("restarts with the entries before a missing segment", async () => {
     const members = await formed({ size: 1, walSegmentBytes: 32 * sectorBytes });
     for (let n = 0; n < 80; n += 1) await write(members, 0, `more-${String(n)}`);
     await members.stop(0);
@@ -354,7 +354,7 @@ describe("a single member whose log is damaged in the middle", { timeout }, () =
     expect(namesAt(members, 0).length).toBeGreaterThan(20);
   });
 
-  it("begins again from a snapshot when the log is gone", async () => {
+  it("restarts from a snapshot when the log is missing", async () => {
     const members = await formed({ size: 1, snapshot: { entriesCount: 20, logBytes: 2 ** 30 } });
     for (let n = 0; n < 50; n += 1) await write(members, 0, `more-${String(n)}`);
     await members.stop(0);
@@ -376,8 +376,8 @@ describe("a single member whose log is damaged in the middle", { timeout }, () =
   });
 });
 
-describe("a member that is to begin again", { timeout }, () => {
-  it("although somebody leads, comes back into its place and nothing is lost", async () => {
+describe("a member that is ordered to restart the cluster", { timeout }, () => {
+  it("although there is a leader, rejoins in its place without data loss", async () => {
     const members = await formed();
     await members.stop(1);
     await revive(members, 1);
@@ -388,7 +388,7 @@ describe("a member that is to begin again", { timeout }, () => {
     for (const at of members.members) expect(namesAt(members, at)).toEqual(["first", "meanwhile"]);
   });
 
-  it.each(["that", "no"])("is not left out by new machines told of %s cluster", async (named) => {
+  it.each(["that", "no"])("is not left out by new machines configured with %s cluster", async (named) => {
     const members = await formed();
     await nameWithoutSpares(members);
     const clusterUuid = named === "that" ? members.member(0).clusterUuid : undefined;
@@ -590,7 +590,7 @@ describe("a new beginning that is cut off", { timeout }, () => {
     expect(verifyWal(disk, `${paths.setAside}/${place}/wal`)?.lastLogIndex).toBe(lastLogIndex);
   }
 
-  it("at any call goes on at the next start, and keeps the old data", async () => {
+  it("at any call resumes at the next start and keeps the old data", async () => {
     const whole = stopped();
     const before = whole.mutations;
     const reasons = await beginAgain(whole);

@@ -1,4 +1,4 @@
-/** What a member tells its peers each second, and what it makes of what they tell. */
+/** Tests the reports that a member sends to its peers each second, and how it handles theirs. */
 import { describe, expect, it } from "vitest";
 
 import type { LogFields, Logger } from "../../../../src/base/log.js";
@@ -161,7 +161,7 @@ describe("a report", () => {
       diskCritical: false,
       bootCount: 6,
     });
-    // One that is not there yet tells what it has.
+    // A member that is behind reports its current position.
     one.told(2, 12);
     one.clock.advanceSync(1000);
     expect(one.sent.at(-1)).toMatchObject({ hashLogIndex: 9 });
@@ -170,7 +170,7 @@ describe("a report", () => {
     expect(one.sent.at(-1)).toMatchObject({ hashLogIndex: 12 });
   });
 
-  it("of a leader tells its newest position, whatever others told it", () => {
+  it("of a leader contains its newest position, whatever others reported", () => {
     const one = watched();
     one.apply(9);
     one.told(2, 7);
@@ -226,7 +226,7 @@ describe("a different state", () => {
     expect(one.eventsNamed("peer-state-differs")).toHaveLength(1);
     expect(one.watch.figures().differingMembersCount).toBe(1);
     expect(one.suspicions).toEqual([]);
-    // That one starts over, and tells what the others have.
+    // That member starts over and reports the same as the others.
     one.apply(7);
     one.told(2, 7);
     one.told(3, 7);
@@ -255,7 +255,7 @@ describe("a different state", () => {
     expect(stays.watch.figures().differingMembersCount).toBe(1);
   });
 
-  it("of somebody who is no member any more is forgotten", () => {
+  it("of a former member is forgotten", () => {
     const one = watched();
     one.apply(5);
     one.told(9, 5, wrong);
@@ -266,7 +266,7 @@ describe("a different state", () => {
 });
 
 describe("the lag of members", () => {
-  it("is told by a leader, in entries and in how long ago it had no more itself", () => {
+  it("is reported by a leader, in entries and as the time since the leader was at that position", () => {
     const one = watched();
     one.role = "leader";
     one.leader = 1;

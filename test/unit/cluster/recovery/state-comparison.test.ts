@@ -1,4 +1,4 @@
-/** Whose state is wrong, for who knows what of whom. */
+/** Tests which member's state counts as wrong, for each combination of known hashes. */
 import { describe, expect, it } from "vitest";
 
 import { comparedChangesMax, comparedPositionsCount } from "../../../../src/cluster/limits.js";
@@ -69,7 +69,7 @@ describe("comparing the states of members", () => {
         const verdict = compareStates({ self, membership: five, hashes: known });
         return verdict.kind === "selfDiffers";
       });
-      // Those who doubt themselves are a minority, and the rest of a quorum is of one mind.
+      // The members that suspect their own state are a minority, and the rest of a quorum agrees.
       expect(suspects.length).toBeLessThanOrEqual(2);
       const rest = [...known.keys()].filter((member) => !suspects.includes(member));
       if (suspects.length > 0) {
@@ -101,7 +101,7 @@ describe("remembered hashes", () => {
     expect(known.compare(7, three)?.hashes).toEqual(new Map([[1, "h7"]]));
   });
 
-  it("are not computed until somebody asks, and hold on to a bounded number of changes", () => {
+  it("are computed on demand and retain a bounded number of changes", () => {
     const known = new StateHashes(1);
     const read: number[] = [];
     for (let logIndex = 1; logIndex <= 4; logIndex += 1) {
@@ -128,7 +128,7 @@ describe("remembered hashes", () => {
     expect(known.compare(4, three)?.hashes).toEqual(new Map([[1, "h4"]]));
   });
 
-  it("are compared with what peers told of the same position only", () => {
+  it("are compared only with peer reports for the same position", () => {
     const known = new StateHashes(1);
     applyTo(known, 1);
     applyTo(known, 2);

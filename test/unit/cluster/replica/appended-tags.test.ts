@@ -1,10 +1,10 @@
-/** What a leader remembers of the proposals that it appended. */
+/** Tests the leader's record of the proposals that it appended. */
 import { describe, expect, it } from "vitest";
 
 import { AppendedTags } from "../../../../src/cluster/raft/replica/proposals.js";
 
 describe("the tags of appended proposals", () => {
-  it("are told apart by member, process start and number", () => {
+  it("are distinguished by member, process start and number", () => {
     const tags = new AppendedTags(10);
     tags.add({ member: 1, boot: 2, sequence: 3 });
     expect(tags.has({ member: 1, boot: 2, sequence: 3 })).toBe(true);

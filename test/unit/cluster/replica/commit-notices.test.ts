@@ -38,7 +38,7 @@ it("is spared when entries follow, and goes along with anything else", () => {
   expect(late).toEqual([]);
 });
 
-it("goes at once to a member whose caller waits for it, until all that it waits for is told", () => {
+it("is sent at once to a member with waiting callers, until all their entries are covered", () => {
   const { notices } = opened();
   notices.noteAwaited(2, 5);
   notices.noteAwaited(2, 7);

@@ -1,4 +1,4 @@
-/** What follows from a nearly full disk, here and elsewhere. */
+/** Tests the effects of a nearly full disk on this member and on others. */
 import { describe, expect, it } from "vitest";
 
 import type { LogFields, Logger } from "../../../../src/base/log.js";
@@ -189,7 +189,7 @@ describe("the watch on the disk", () => {
     readonly watch: DiskWatch;
     readonly clock: VirtualClock;
     readonly handed: number[];
-    /** How often those who follow this member were sent away. */
+    /** Number of times that this member's watchers were disconnected. */
     endedCount: number;
     freeBytes: number | Error;
     role: Role;
@@ -297,7 +297,7 @@ describe("the watch on the disk", () => {
     expect(one.watch.drops(append)).toBe(false);
   });
 
-  it("hands a leader's place over, and refuses with path and bytes when nobody has room", () => {
+  it("transfers leadership, and rejects with path and bytes if no member has free space", () => {
     const one = watched();
     one.role = "leader";
     one.watch.check();

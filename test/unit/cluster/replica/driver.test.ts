@@ -1,6 +1,5 @@
 /**
- * What the loop around the core does when the core itself fails, when much is committed, and which
- * of its answers go out.
+ * Tests the loop around the core: failures of the core, large commits, and which answers are sent.
  */
 import { describe, expect, it, vi } from "vitest";
 
@@ -22,7 +21,7 @@ import { VirtualClock } from "../../../support/virtual-clock.js";
 
 const founders = [{ memberId: 1, nodeId: "m1", address: "10.0.0.1:9300" }];
 
-/** A core that fails whatever it is asked for. */
+/** A core that fails every call. */
 class FailingNode extends RaftNode {
   override hasReady(): boolean {
     throw new Error("the core asserts");
@@ -44,9 +43,9 @@ interface Loop {
   readonly driver: Driver;
   readonly machine: Machine;
   readonly fatal: unknown[];
-  /** What is to run in the next turn. */
+  /** Callbacks for the next iteration. */
   readonly later: (() => void)[];
-  /** Positions of changes of the members that were told. */
+  /** Positions of the reported membership changes. */
   readonly told: number[];
   readonly sent: Message[];
   readonly clock: VirtualClock;
@@ -220,7 +219,7 @@ describe("answers to a leader", () => {
   const first = { kind: "append", prevLogIndex: 0, prevLogTerm: 0, commit: 0 } as const;
   const next = { ...first, prevLogIndex: 1, prevLogTerm: 1, entries: [] };
 
-  it("are not repeated for news of what is committed", () => {
+  it("are not repeated for commit updates", () => {
     const { hear, fatal } = follower();
     expect(hear({ ...first, entries: [entry] })).toMatchObject([{ logIndex: 1, reject: false }]);
     expect(hear({ ...next, commit: 1 })).toEqual([]);
@@ -395,7 +394,7 @@ describe("the commit of a membership change", () => {
 });
 
 describe("a core that fails", () => {
-  it("ends the loop as a fatal error, once, and throws at nobody", () => {
+  it("ends the loop once with a fatal error, and does not throw to callers", () => {
     const { driver, fatal, later } = loopOf(failingNode());
     driver.start();
     for (const callback of later.splice(0)) callback();

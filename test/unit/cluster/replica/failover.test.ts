@@ -84,7 +84,7 @@ describe("fast failover", () => {
     expect(campaigns).toHaveLength(before);
   });
 
-  it("closed, it campaigns no more; lost twice, it counts anew", () => {
+  it("stops campaigning when closed, and restarts its count after a second loss", () => {
     const { clock, failover, campaigns } = harness(6);
     failover.onLeaderLost(0);
     failover.onLeaderLost(0);

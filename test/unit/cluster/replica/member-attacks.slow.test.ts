@@ -92,7 +92,7 @@ describe("forwarded proposals", () => {
 });
 
 describe("a leader that stood still", () => {
-  it("does not answer a linearizable read from before the others went on", async () => {
+  it("does not answer a linearizable read with state older than that of the others", async () => {
     for (let seed = 1; seed <= 5; seed += 1) {
       const members = await formed({ seed });
       const old = await members.leader();
@@ -146,7 +146,7 @@ describe("storms", () => {
     await members.settle(plane.propose(indexCreate("after"), caller));
   });
 
-  it("reads that nobody waits for any more do not count against those that come", async () => {
+  it("abandoned reads do not count against the limit for new ones", async () => {
     const members = await formed();
     const follower = await pickFollower(members);
     members.isolate(follower);
@@ -166,7 +166,7 @@ describe("storms", () => {
     await members.settle(plane.read("linearizable", caller));
   });
 
-  it("a flood of messages is dropped and counted, and the member goes on", async () => {
+  it("a flood of messages is dropped and counted, and the member keeps running", async () => {
     const members = await formed();
     const leader = await members.leader();
     const to = members.status(leader).memberId;
@@ -194,7 +194,7 @@ class Callers {
   }
 }
 
-/** Well-formed, from nobody in the cluster, of terms that are over. */
+/** Well-formed messages of past terms from senders outside the cluster. */
 function strangeMessage(random: Random, to: number): Message {
   const below = (bound: number): number => random.below(bound);
   const base = { from: 1 + below(1000), to, term: 0 };

@@ -21,7 +21,7 @@ afterEach(async () => {
 
 async function formed(size = 3): Promise<SimCluster> {
   cluster = await SimCluster.formed({ size });
-  // The first report of everybody has come.
+  // The first report of every member has arrived.
   await cluster.pass(2500);
   return cluster;
 }
@@ -46,7 +46,7 @@ function followersOf(members: SimCluster, leader: number): [number, number] {
 }
 
 describe("a nearly full disk", () => {
-  it("costs a leader its place, and nobody a write", async () => {
+  it("makes a leader step down without failing any write", async () => {
     const members = await formed();
     const leader = await members.leader();
     members.freeBytes.set(leader, lowBytes - 1);
@@ -63,7 +63,7 @@ describe("a nearly full disk", () => {
     }
   });
 
-  it("lets a follower fall behind, and catch up by itself once there is room", async () => {
+  it("lets a follower fall behind and catch up automatically once space is free", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [full, other] = followersOf(members, leader);
@@ -71,7 +71,7 @@ describe("a nearly full disk", () => {
     members.plane(full).watch(undefined, watcher);
     members.freeBytes.set(full, lowBytes - 1);
     await members.pass(2000);
-    // A watch would be silent from here on: it goes on elsewhere.
+    // A watch would receive nothing from now on, so it moves to another member.
     expect(watcher.got).toEqual(["end"]);
     expect(() => members.plane(full).watch(undefined, new RecordingSink())).toThrow("use another");
     const before = members.status(full).lastLogIndex;
@@ -116,7 +116,7 @@ describe("a nearly full disk", () => {
       await write(members, other, "before");
       const [dies, stays] = who === "the leader" ? [leader, other] : [other, leader];
       await members.stop(dies);
-      // What it said of its disk is old by then.
+      // Its disk report is outdated by then.
       await members.pass(10_000);
       for (const at of [stays, full]) {
         expect((await write(members, at, `after-${String(at)}`)).result.ok).toBe(true);
@@ -171,7 +171,7 @@ describe("a nearly full disk", () => {
     expect(members.plane(next).local().state.indices.size).toBe(3);
   });
 
-  it("of everybody, then of all but one: the leader's place and the writes follow", async () => {
+  it("on all members, then on all but one: leadership and writes follow the free space", async () => {
     const members = await formed();
     const leader = await members.leader();
     for (const at of members.members) members.freeBytes.set(at, lowBytes - 1);
@@ -275,7 +275,7 @@ describe("a follower with a nearly full disk", () => {
   });
 });
 
-it("a leader that gives its place up for want of room sends those who write there on", async () => {
+it("a leader that steps down for lack of disk space redirects its writers", async () => {
   const members = await formed();
   const leader = await members.leader();
   const codes = new Set<string>();

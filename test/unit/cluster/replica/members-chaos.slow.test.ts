@@ -20,7 +20,7 @@ afterEach(async () => {
   await last?.close();
 });
 
-/** What happens to a cluster of three and two more places, one thing after the other. */
+/** A sequence of events for a cluster of three members and two spare places. */
 class Story {
   readonly members: SimCluster;
   readonly acknowledged: string[] = [];
@@ -98,7 +98,7 @@ class Story {
     return there;
   }
 
-  /** A new member asks to come in; it may take the place of one that is there. */
+  /** A new member requests to join. It may replace an existing one. */
   async #comes(kind: "add" | "replace"): Promise<void> {
     const { members } = this;
     const free = places.filter((at) => !this.#running.has(at));

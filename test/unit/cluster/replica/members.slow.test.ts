@@ -135,7 +135,7 @@ describe("a member that joins", () => {
     await becomesVoter(members, 3);
   });
 
-  it("that is not heard of is not promoted, with the reason", async () => {
+  it("that is silent is not promoted, and the reason is given", async () => {
     const members = await formed();
     await members.startJoining(3);
     const peerAddress = members.addressOf(3);
@@ -302,7 +302,7 @@ describe("a cluster", () => {
     await members.agreement(rest);
   });
 
-  it("of one grows to three and goes on without its founder", async () => {
+  it("of one grows to three and continues without its founder", async () => {
     const members = await formed({ size: 1 });
     await write(members, 5);
     await grow(members, 1);
@@ -421,7 +421,7 @@ describe("a cluster", () => {
     await members.agreement([...rest, 3]);
   });
 
-  it("removes its leader, asked of anybody", async () => {
+  it("removes its leader through any member", async () => {
     const members = await formed();
     const old = await members.leader();
     const [at = 0, third = 0] = members.others(old);
@@ -436,7 +436,7 @@ describe("a cluster", () => {
     await members.agreement([at, third]);
   });
 
-  it("hands leadership to whom it is told, and to somebody when it is not", async () => {
+  it("transfers leadership to the named member, or to any member if none is named", async () => {
     const members = await formed();
     const old = await members.leader();
     const [at = 0] = members.others(old);
@@ -496,7 +496,7 @@ describe("a member that was removed", () => {
     const memberId = members.idOf(gone);
     await administer(members, leader, { kind: "remove", memberId });
     await endsRemoved(members, gone);
-    // It knows by itself, but not that nobody needs its vote any more: that a peer has to say.
+    // It knows this locally, but only a peer can confirm that its vote is no longer needed.
     await members.restart(gone);
     members.isolate(gone);
     await members.settle(members.joined(gone));
@@ -504,7 +504,7 @@ describe("a member that was removed", () => {
     expect(members.takeFatal()).toEqual([]);
     members.network.heal();
     await endsRemoved(members, gone);
-    // An older copy of its directory would not, and is told.
+    // An older copy of its directory would not know, so a peer informs it.
     members.wipe(gone);
     await members.startJoining(gone);
     expect(members.idOf(gone)).not.toBe(memberId);
@@ -544,7 +544,7 @@ describe("a member that was removed", () => {
 });
 
 describe("a change of the members", () => {
-  it("whose outcome is unknown when the time is over is not said to have failed", async () => {
+  it("whose outcome is unknown at the timeout is not reported as failed", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [gone = 0, asked = 0] = members.others(leader);
@@ -643,7 +643,7 @@ describe("a change of the members", () => {
     }
   });
 
-  it("a replacement goes on under the next leader, joint configuration and all", async () => {
+  it("a replacement continues under the next leader, including its joint configuration", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [old = 0, other = 0] = members.others(leader);
@@ -664,7 +664,7 @@ describe("a change of the members", () => {
 });
 
 describe("a member that was away", () => {
-  it("is as far behind as it said last, until a new leader hears of it", async () => {
+  it("keeps its last reported lag until it reports to a new leader", async () => {
     const members = await formed();
     await write(members, 30, 0);
     await members.pass(2000);
@@ -677,7 +677,7 @@ describe("a member that was away", () => {
     expect(away?.lagEntriesCount).toBeLessThan(5);
   });
 
-  it("while the others were exchanged is found by a leader that it never heard of", async () => {
+  it("while the others were replaced is found by a leader that it does not know", async () => {
     const members = await formed();
     const away = members.others(await members.leader())[0] ?? 0;
     const others = members.others(away);

@@ -1,6 +1,6 @@
 /**
- * One proposal through changes of leader: what is offered to whom and when, and which error a
- * caller is told. The host is a script; nothing here has a log.
+ * Tests one proposal across leader changes: where and when it is sent, and which error the caller
+ * gets. The host is a script; nothing here has a log.
  */
 import { describe, expect, it } from "vitest";
 
@@ -152,7 +152,7 @@ describe("a proposal", () => {
     expect(await outcome).toMatchObject({ version: 9 });
   });
 
-  it("overloaded, the caller is told at once", async () => {
+  it("when overloaded, the caller gets the error at once", async () => {
     const { host, outcome } = await start(other(3));
     host.last.answer(full);
     expect(await outcome).toBe("overloaded");
@@ -285,7 +285,7 @@ describe("a proposal's budget", () => {
     expect(await outcome).toBe("no_leader");
   });
 
-  it("is over before it began for a caller that has gone", async () => {
+  it("is not started if its caller has already cancelled", async () => {
     const { host, outcome } = await start(self(1), { signal: AbortSignal.abort() });
     expect(await outcome).toBe("no_leader");
     expect(host.appends).toEqual([]);
@@ -303,7 +303,7 @@ describe("a proposal for one epoch", () => {
     expect([...host.forwards, ...host.appends]).toEqual([]);
   });
 
-  it("is appended here, and not offered to anybody else afterwards", async () => {
+  it("is appended locally and not forwarded afterwards", async () => {
     const { host, outcome } = await start(self(3), { epoch: 3 });
     expect(host.appends).toHaveLength(1);
     await host.lead(other(4));

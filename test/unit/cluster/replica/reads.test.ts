@@ -55,7 +55,7 @@ describe("read rounds", () => {
     expect(reads.waitingCount).toBe(0);
   });
 
-  it("goes on only when this member has applied that far", () => {
+  it("continues only after this member has applied up to that position", () => {
     const { reads, state, done, ask } = harness();
     ask("a");
     reads.startRound();
@@ -67,7 +67,7 @@ describe("read rounds", () => {
     expect(done).toEqual(["a"]);
   });
 
-  it("without a leader it waits, and is asked when there is one", () => {
+  it("waits without a leader, and is sent once there is one", () => {
     const { reads, asked, state, ask } = harness();
     state.hasLeader = false;
     ask("a");
@@ -89,7 +89,7 @@ describe("read rounds", () => {
     expect(done).toEqual(["a"]);
   });
 
-  it("a lost answer is asked for again, and the first one that comes counts", () => {
+  it("a lost answer is requested again, and the first answer to arrive counts", () => {
     const { reads, clock, asked, done, ask } = harness();
     ask("a");
     reads.startRound();
@@ -105,7 +105,7 @@ describe("read rounds", () => {
     expect(done).toEqual(["a"]);
   });
 
-  it("goes on over a way that is slower than the pause between two questions", () => {
+  it("completes over a link that is slower than the retry interval", () => {
     const { reads, clock, asked, done, ask } = harness();
     ask("a");
     reads.startRound();

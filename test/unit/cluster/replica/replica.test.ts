@@ -1,4 +1,4 @@
-/** What a member's copy of the state keeps of the past. */
+/** Tests the history that a member's copy of the state retains. */
 import { afterEach, describe, expect, it } from "vitest";
 
 import { assertDefined } from "../../../../src/base/assert.js";

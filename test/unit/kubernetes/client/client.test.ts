@@ -63,7 +63,7 @@ async function plainClient(handler: Handler): Promise<KubeClient> {
   return client;
 }
 
-/** What a watch tells, until it ends. */
+/** Collects the events of a watch until it ends. */
 function record(
   client: KubeClient,
   path = "/things",
@@ -80,7 +80,7 @@ function record(
 }
 
 describe("a call", () => {
-  it("sends what it is told and says what the server answered", async () => {
+  it("sends the given request and returns the server's answer", async () => {
     const client = await plainClient((request, response, body) => {
       const { method, url, headers } = request;
       const said = { message: `${method} ${url} ${headers["content-type"]} ${body}` };

@@ -48,7 +48,7 @@ class EmptyServer implements KubeApi {
 }
 
 describe("the rights of a member", () => {
-  it("are asked for one by one, the Lease by its name", async () => {
+  it("are checked one by one, the Lease by its name", async () => {
     const server = new EmptyServer([]);
     await checkAccess(server, place);
     expect(server.reviews).toHaveLength(neededRights.length);

@@ -1,4 +1,4 @@
-/** What the leader adds to the commands that it writes into the log in Kubernetes mode. */
+/** Tests the fields that the leader adds to logged commands in Kubernetes mode. */
 import { afterEach, describe, expect, it } from "vitest";
 import { batchBytesMax } from "../../../../src/kubernetes/limits.js";
 import type { Command } from "../../../../src/state/commands.js";
@@ -42,7 +42,7 @@ async function aliasesOf(
 }
 
 describe("a command that the leader completes", () => {
-  it("is completed by itself when it shares an object with others", async () => {
+  it("is completed separately when it shares an object with others", async () => {
     const cluster = await started();
     expect(await aliasesOf(cluster, ["a", "b"])).toEqual([["alias-1"], ["alias-2"]]);
   });

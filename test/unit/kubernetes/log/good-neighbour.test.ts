@@ -1,4 +1,4 @@
-/** What a member asks of an API server that belongs to everybody, and when it holds back. */
+/** Tests the load that a member puts on a shared API server, and when it backs off. */
 import { describe, expect, it } from "vitest";
 import {
   busyBatchesCount,

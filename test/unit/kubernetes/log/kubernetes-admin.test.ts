@@ -1,4 +1,4 @@
-/** What operators see of masters that have no votes, and the little that they can do to them. */
+/** Tests the operator's view of masters without votes, and the few actions on them. */
 import { afterEach, describe, expect, it } from "vitest";
 import type { MemberOperation } from "../../../../src/cluster/member.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
@@ -79,7 +79,7 @@ describe("the masters", () => {
 });
 
 describe("operations on masters", () => {
-  it("hand leadership to the one that is named, whoever is asked", async () => {
+  it("transfer leadership to the named master, whichever master gets the request", async () => {
     const masters = await start();
     const leader = await masters.leader();
     const [heir = 0, other = 0] = masters.others(leader);

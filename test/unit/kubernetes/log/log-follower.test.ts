@@ -41,7 +41,7 @@ class LongLog implements KubeApi {
   }
 }
 
-describe("a snapshot that is read while the watch goes on", () => {
+describe("a snapshot that is read while the watch continues", () => {
   it.each([
     ["is taken when it leads further", 3, 9],
     ["is not taken when the watch led as far", 7, 9],

@@ -1,4 +1,4 @@
-/** A log that was damaged is written anew from the master that knows most; all others follow. */
+/** A damaged log is rewritten from the most up-to-date master, and all others follow. */
 import { afterEach, describe, expect, it } from "vitest";
 import { codeOf } from "../../../contract/control-plane.suite.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
@@ -44,7 +44,7 @@ describe("a damaged log", () => {
   it.each([
     ["in its first round", 64],
     ["in a later round, with a snapshot", 8],
-  ])("is written anew by one master, and all go on: %s", async (_, ringSize) => {
+  ])("is rewritten by one master, and all continue: %s", async (_, ringSize) => {
     const masters = await start(ringSize);
     for (let no = 0; no < 20; no += 1) await create(masters, no % 3, `before-${String(no)}`);
     await masters.agreement();
@@ -143,7 +143,7 @@ describe("a damaged log", () => {
     expect(masters.events.map(({ event }) => event)).not.toContain("log-rewritten");
   });
 
-  it("is written anew once, whoever else is asked to, and nothing written since is lost", async () => {
+  it("is rewritten only once despite further requests, and later writes are kept", async () => {
     const masters = await start(64);
     await create(masters, 0, "before");
     await masters.agreement();
@@ -181,7 +181,7 @@ describe("a damaged log", () => {
     );
   });
 
-  it("gives way to a new cluster when the Lease is deleted while no master runs", async () => {
+  it("is replaced by a new cluster if the Lease is deleted while no master runs", async () => {
     const masters = await start(64);
     await create(masters, 0, "one");
     await masters.world.pass(2000);
@@ -236,7 +236,7 @@ describe("a snapshot that was deleted", () => {
     expect(masters.plane(await masters.leader([0])).local().state.indices.size).toBe(25);
   });
 
-  it("is missed for good when nobody can write it", async () => {
+  it("stays missing if no master can write it", async () => {
     const masters = await start(8);
     for (let no = 0; no < 25; no += 1) await create(masters, 0, `i-${String(no)}`);
     for (const at of masters.places) masters.kill(at);

@@ -1,4 +1,4 @@
-/** What callers are told when it is not clear at once what became of their write. */
+/** Tests the results for callers when the outcome of a write is not known at once. */
 import { afterEach, describe, expect, it } from "vitest";
 import type { KubeResponse } from "../../../../src/kubernetes/client/types.js";
 import { codeOf } from "../../../contract/control-plane.suite.js";

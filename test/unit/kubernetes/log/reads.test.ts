@@ -1,4 +1,4 @@
-/** Reads of the newest state when nobody can tell that it is. */
+/** Tests reads of the newest state when it cannot be confirmed to be the newest. */
 import { afterEach, describe, expect, it } from "vitest";
 import { codeOf } from "../../../contract/control-plane.suite.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";

@@ -1,4 +1,4 @@
-/** Large batches do not fill etcd: what is in a snapshot is emptied, and nobody misses it. */
+/** Large batches do not fill etcd: objects covered by a snapshot are emptied without harm. */
 import { afterEach, describe, expect, it } from "vitest";
 import { averageTextLengthMax } from "../../../../src/kubernetes/limits.js";
 import { type LogRing, RingCleaner } from "../../../../src/kubernetes/log/log-ring.js";
@@ -18,7 +18,7 @@ afterEach(async () => {
   await open?.close();
 });
 
-/** What the objects of the log hold now. */
+/** The current content of the log objects. */
 function texts({ server }: ModelWorld): string[] {
   const path = "/apis/quidditch.io/v1/namespaces/default/quidditchlogs";
   const items = server.answer("GET", path).body.items ?? [];

@@ -28,7 +28,7 @@ async function founded(featureVersion: number): Promise<number> {
 }
 
 describe("a cluster that has moved away", () => {
-  it("changes no more, is led by nobody, and shows what it had to who asks for no more", async () => {
+  it("stops changing, has no leader, and serves its last state to reads that accept it", async () => {
     const leader = await founded(featureVersionMax);
     const seen: (string | undefined)[] = [];
     members.plane(leader).onLeaderChange(({ isSelf, movedTo }) => {

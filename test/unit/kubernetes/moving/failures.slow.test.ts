@@ -16,7 +16,7 @@ import { TwoHomes } from "../../../support/kubernetes/moving/two-homes.js";
 import type { Writer } from "../../../support/kubernetes/moving/writer.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
-/** Where the first Raft master is that takes the cluster over. */
+/** Location of the first Raft master that takes over the cluster. */
 const newcomer = 5;
 
 let homes: TwoHomes;
@@ -32,7 +32,7 @@ afterEach(async () => {
   await homes.close();
 });
 
-/** Whether Raft masters have begun to copy their state to the API. */
+/** True if Raft masters have started to copy their state to the API. */
 function copyBegins(): () => boolean {
   let writesCount = 0;
   homes.diesBefore = () => {
@@ -51,7 +51,7 @@ function leaders(): BudgetedPlane[] {
   return all.filter((one) => one.local().state.clusterUuid === "moving" && one.leader().isSelf);
 }
 
-/** The cluster is led in one place, goes on there, and has all that clients were told is done. */
+/** The cluster has a leader in one place, keeps working there, and has all acknowledged writes. */
 async function expectWhole(): Promise<"raft" | "kubernetes"> {
   await homes.until("somebody leads", () => leaders().length > 0);
   await homes.pass(1000);
@@ -75,7 +75,7 @@ async function startNewcomer(crash?: ArrivalCrash): Promise<void> {
   await homes.until("it follows the log", () => why.includes("at position"));
 }
 
-/** Asks until a Raft master leads; whoever is told that a move was taken back begins another. */
+/** Retries until a Raft master leads, and starts another move if one was cancelled. */
 async function moveBack(): Promise<void> {
   const { kubernetes } = homes;
   let view: MoveView | undefined;

@@ -32,7 +32,7 @@ async function kubernetesPlane(): Promise<BudgetedPlane> {
 }
 
 describe("a cluster in Raft masters", () => {
-  it("moves to the Kubernetes API with everything, and goes on there", async () => {
+  it("moves to the Kubernetes API with all its data, and keeps working there", async () => {
     const plane = await homes.raftPlane();
     for (let n = 0; n < 5; n += 1) await homes.change(plane, indexCreate(`before-${String(n)}`));
     await homes.change(plane, { kind: "cluster.backedUp", version: 1 });
@@ -175,9 +175,9 @@ describe("taking a move back", () => {
     return homes.raft.settle(move.cancel({ deadlineMs: undefined }));
   };
 
-  it("opens the masters again, and whoever could have begun on the API does not", async () => {
+  it("reopens the masters, and no master starts on the API afterwards", async () => {
     const writers = homes.write(1);
-    // Whoever asked for the move goes on asking, and is told.
+    // The caller that requested the move keeps polling and gets the result.
     const moving = homes.moveOut().then(
       () => "moved",
       (thrown: unknown) => MasterError.from(thrown).code,
@@ -212,7 +212,7 @@ describe("taking a move back", () => {
     await homes.change(await kubernetesPlane(), indexCreate("after"));
   });
 
-  it("happens by itself when no Raft master takes the cluster over", async () => {
+  it("happens automatically if no Raft master takes over the cluster", async () => {
     await homes.moveOut();
     const { move } = homes.kubernetes.member(await homes.kubernetes.leader());
     const ask = (): Promise<unknown> =>

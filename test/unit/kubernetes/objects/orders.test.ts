@@ -23,7 +23,7 @@ function proposedAbout(name: string): string[] {
   );
 }
 
-describe("an index that somebody creates", () => {
+describe("an index that a user creates", () => {
   it("is created in the cluster, and its status follows", async () => {
     kubectl.create("products", { shards: 3, replicas: 1, refreshInterval: "5s" });
     await kubectl.pass(3_000);
@@ -74,7 +74,7 @@ describe("an index that somebody creates", () => {
     expect(kubectl.index("products").metadata.generation).toBe(1);
   });
 
-  it("has the mappings and settings that were asked for", async () => {
+  it("has the requested mappings and settings", async () => {
     const title = { type: "text", analyzer: "english" };
     const size = { properties: { width: { type: "integer", store: true } } };
     kubectl.create("products", {
@@ -153,7 +153,7 @@ describe("an index that somebody creates", () => {
   });
 });
 
-describe("an index that somebody changes", () => {
+describe("an index that a user changes", () => {
   beforeEach(async () => {
     kubectl.create("products", {
       shards: 2,
@@ -209,7 +209,7 @@ describe("an index that somebody changes", () => {
     expect(kubectl.condition("products", "Synced")).toBe("True InForce");
   });
 
-  it("is not created again by itself when it was deleted elsewhere", async () => {
+  it("is not recreated automatically after it was deleted elsewhere", async () => {
     await kubectl.leader.propose({ kind: "index.delete", name: "products" });
     await kubectl.pass(120_000);
     expect(hasIndex("products")).toBe(false);
@@ -222,7 +222,7 @@ describe("an index that somebody changes", () => {
   });
 });
 
-describe("an index whose object somebody deletes", () => {
+describe("an index whose object a user deletes", () => {
   it("is deleted first, and then the object goes", async () => {
     kubectl.create("products", { shards: 2 });
     await kubectl.pass(3_000);
@@ -298,7 +298,7 @@ describe("an index whose object somebody deletes", () => {
     expect(kubectl.names()).toEqual([]);
   });
 
-  it("stays while nobody can say whether everything is being removed", async () => {
+  it("is kept while it is unknown whether everything is being removed", async () => {
     kubectl.create("products", { shards: 2 });
     await kubectl.pass(3_000);
     const refusal = { status: 500, body: { message: "etcd" }, retryAfterMs: 0, dateMs: undefined };
@@ -315,7 +315,7 @@ describe("an index whose object somebody deletes", () => {
 });
 
 describe("a leader that ends between any two writes", () => {
-  /** Lets the leader do so many writes, then none; another one goes on. */
+  /** Allows the leader this many writes, then blocks it. Another leader continues. */
   async function interruptAfter(writes: number, act: () => void): Promise<void> {
     let left = writes;
     const lost = new MasterError("no_leader", "the connection is gone");

@@ -1,6 +1,6 @@
 /**
- * People, operators, lost connections and changing leaders under a seed: in the end every index has
- * one object that tells the truth, and nothing was deleted that nobody deleted.
+ * Seeded runs with users, operators, lost connections and leader changes. In the end every index
+ * has one accurate object, and only requested deletions happened.
  */
 import { describe, expect, it } from "vitest";
 import { createRandom, type Random } from "../../../../src/base/random.js";
@@ -10,7 +10,7 @@ import { indexCreate } from "../../../support/state/commands.js";
 
 const names = ["a", "b", "c", "d_e"];
 
-/** One thing that somebody does; whoever deletes an index dooms it. */
+/** One user action. A deletion marks the index as expected to disappear. */
 async function act(kubectl: KubectlHarness, random: Random, doomed: Set<string>): Promise<void> {
   const name = names[random.below(names.length)] ?? "a";
   const objectName = name.replace("_", "-");

@@ -63,14 +63,14 @@ describe("a view of an index", () => {
     expect(kubectl.status(odd[1] ?? "")).toMatchObject({ index: "my_logs", state: "ACTIVE" });
   });
 
-  it("has another name while that of its index belongs to somebody's object", async () => {
+  it("gets another name while a user's object has the name of its index", async () => {
     kubectl.create("logs", { index: "products", shards: 1 });
     await kubectl.leader.createIndex("logs", {});
     await kubectl.pass(3_000);
     expect(kubectl.names()).toEqual(["logs", expect.stringMatching(/^logs-[0-9a-f]{8}$/)]);
   });
 
-  it("is made again when somebody deletes it, and says how to delete the index", async () => {
+  it("is recreated when a user deletes it, and says how to delete the index", async () => {
     await kubectl.leader.createIndex("logs", {});
     await kubectl.pass(3_000);
     kubectl.delete("logs");
@@ -86,7 +86,7 @@ describe("a view of an index", () => {
     expect(kubectl.leader.plane.cluster.state.indices.has("logs")).toBe(false);
   });
 
-  it("belongs to whoever changes its spec, and is an order then", async () => {
+  it("becomes an order owned by the user who changes its spec", async () => {
     await kubectl.leader.createIndex("logs", { numberOfReplicas: 0 });
     await kubectl.pass(3_000);
     kubectl.patch("logs", { spec: { replicas: 1 } });
@@ -107,7 +107,7 @@ describe("a view of an index", () => {
     expect(kubectl.leader.plane.cluster.state.indices.has("logs")).toBe(true);
   });
 
-  it("belongs to whoever applies a file that changes nothing", async () => {
+  it("becomes owned by the user who applies a file that changes nothing", async () => {
     await kubectl.leader.createIndex("logs", { numberOfReplicas: 0 });
     await kubectl.pass(3_000);
     const annotations = { "kubectl.kubernetes.io/last-applied-configuration": "{}" };
@@ -145,7 +145,7 @@ describe("nodes and the cluster", () => {
     });
   });
 
-  it("show what an operator wants of a node, and its loss", async () => {
+  it("show an operator's intent for a node, and the loss of the node", async () => {
     await kubectl.leader.propose({
       kind: "node.intent",
       nodeId: "n1",
@@ -193,7 +193,7 @@ describe("nodes and the cluster", () => {
     },
   );
 
-  it("are put right again when somebody writes in them", async () => {
+  it("are corrected when a user edits them", async () => {
     kubectl.patch("n1", { spec: { nodeType: "master" } }, "quidditchnodes");
     kubectl.delete("n2", "quidditchnodes");
     kubectl.delete("quidditch", "quidditchclusters");
@@ -230,7 +230,7 @@ describe("writes to the API server", () => {
     expect(kubectl.writes.splice(0).map(({ what }) => what)).toEqual(Array(12).fill(report));
     await kubectl.changeLeader();
     await kubectl.pass(9_000);
-    // The epoch is news.
+    // The epoch has changed.
     expect(kubectl.writes.map(({ what }) => what)).toEqual([
       report,
       expect.stringMatching(/^POST .*events$/),

@@ -169,7 +169,7 @@ const shared: readonly Row[] = [
   ],
 ];
 
-/** Where the other client is wrong, or waits for what does not come. */
+/** Cases in which the other client is wrong or waits forever. */
 const own: readonly Row[] = [
   [
     "two messages",

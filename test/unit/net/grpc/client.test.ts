@@ -1,4 +1,4 @@
-/** The client of unary calls, against a server's end that sends what it is told to. */
+/** Tests the client for unary calls against a scripted server. */
 import { getEventListeners } from "node:events";
 
 import { status } from "@grpc/grpc-js";
@@ -118,14 +118,14 @@ describe("a call", () => {
     expect(await ask()).toBe("in pieces");
   });
 
-  it("ends at its deadline, and the server is told", async () => {
+  it("ends at its deadline and notifies the server", async () => {
     const asked = ask();
     await settled();
     clock.advanceSync(deadlineMs);
     expect(await asked).toBe("DEADLINE_EXCEEDED: no answer within 2000 ms");
     await settled();
     expect(server.link.resetCodeOf(1)).toBe(errorCode.cancel);
-    // What is still on its way does no harm.
+    // Data that is still in flight does no harm.
     server.link.send(answer(1, "late"));
     server.reply = echoed;
     expect(await ask("next")).toBe("next");
@@ -262,7 +262,7 @@ describe("a server that goes away", () => {
     expect(first?.socket.destroyed).toBe(true);
   });
 
-  it("is dialled anew for the next call when nothing was under way", async () => {
+  it("is reconnected for the next call if no call was in progress", async () => {
     server.reply = echoed;
     expect(await ask("a")).toBe("a");
     server.link.socket.push(null);

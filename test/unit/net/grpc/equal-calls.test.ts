@@ -88,7 +88,7 @@ it("serves equal calls once and answers each", async () => {
   for (const id of [1, 3, 5]) expect(await client.body(id)).toBe(body("answer").toString());
 });
 
-it("serves anew what comes later", async () => {
+it("runs the handler again for a later call", async () => {
   client.send(call(1, "a"));
   await settled();
   settlingId += 2;
@@ -134,7 +134,7 @@ it("takes calls together whose deadlines are as good as equal", async () => {
   expect(await client.body(3)).toBe(body("in time").toString());
 });
 
-it("answers the others when one is cancelled, and tells the handler when nobody waits", async () => {
+it("answers the others when one is cancelled, and cancels the handler when none is left", async () => {
   client.send(call(1, "a"), call(3, "a"), resetFrame(1, 8));
   await settled();
   let isOver = false;
@@ -151,7 +151,7 @@ it("answers the others when one is cancelled, and tells the handler when nobody 
   expect(client.frames.some(({ streamId }) => streamId === 1)).toBe(false);
 });
 
-it("does not add a call to one that nobody waits for any more", async () => {
+it("does not merge a call into one that all its callers have abandoned", async () => {
   client.send(call(1, "a"), resetFrame(1, 8), call(3, "a"));
   await settled();
   expect(served).toHaveLength(2);

@@ -167,7 +167,7 @@ describe("a deadline", () => {
 });
 
 describe("a client", () => {
-  it("that speaks HTTP but not gRPC is told so", async () => {
+  it("that speaks HTTP but not gRPC gets an error that says so", async () => {
     client.send(request(1, true, [["content-type", "application/json"]]));
     expect(await client.body(1)).toContain("gRPC");
     const head = client.frames.find(({ type }) => type === frameType.headers);

@@ -83,7 +83,7 @@ describe("the server", () => {
     await over;
   });
 
-  it("tells that the caller has gone", async () => {
+  it("signals that the caller has disconnected", async () => {
     const events: string[] = [];
     const gone = new Promise<void>((resolve) => {
       service.handlers.many = (call) => {
@@ -121,7 +121,7 @@ describe("the server", () => {
     }
   });
 
-  it("grpc-js leaks handler error text: a client is not told what a handler threw", async () => {
+  it("grpc-js leaks handler error text: a client does not see what a handler threw", async () => {
     const { one } = service.handlers;
     const fail = (): never => {
       throw new Error("canary");

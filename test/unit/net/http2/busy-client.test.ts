@@ -1,6 +1,6 @@
 /**
- * What busy and honest clients do, on connections in memory: calls that are given up, many or large
- * answers, one reader that stands still. No other call on the connection may suffer from it.
+ * Tests busy, well-behaved clients on in-memory connections: cancelled calls, many or large
+ * answers, and one stalled reader. No other call on the connection may suffer from it.
  */
 import { Duplex } from "node:stream";
 

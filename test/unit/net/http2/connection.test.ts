@@ -43,7 +43,7 @@ const turn = (): Promise<void> =>
   });
 
 describe("a connection", () => {
-  it("never fails of what it is sent for a reason of its own", async () => {
+  it("never fails with an internal error, whatever it receives", async () => {
     const block = encodeHeaders(requestHeaders);
     const payload = fc.oneof(
       fc.constant(block),
@@ -86,7 +86,7 @@ describe("a connection", () => {
       }),
       { seed: 9113, numRuns: 400 },
     );
-    // It came to something: many kinds of ends, and connections that went on.
+    // The run had good coverage: many kinds of endings, and connections that stayed open.
     expect(ends.size).toBeGreaterThan(8);
     expect(ends.has("none")).toBe(true);
     client.send(request(1, true));
@@ -193,7 +193,7 @@ describe("a connection", () => {
     expect(late.lastStreams).toEqual([streamIdMax, 1]);
   });
 
-  it("says which requests it has served when its time to close is over", async () => {
+  it("reports which requests it served when its close timeout expires", async () => {
     client.send(request(1, true, [], [":path", "/silent"]));
     await server.hasRead(client.socket);
     server.http2.drain(500);

@@ -1,6 +1,6 @@
 /**
- * Clients that misuse the protocol, each against a server of its own on loopback: the connection,
- * or the stream, ends with the right error, and another client is served meanwhile.
+ * Tests clients that misuse the protocol, each against a separate server on loopback. The
+ * connection or stream ends with the right error, and another client is served meanwhile.
  */
 import { Duplex } from "node:stream";
 
@@ -195,7 +195,7 @@ describe("a client that is slow", () => {
     client.send(request(1, false));
     await server.hasRead(client.socket);
     for (let ms = 0; ms <= limits.requestMsMax; ms += limits.sweepMs) {
-      // Its answers to the signs of life that it is asked for.
+      // Its answers to the pings that it receives.
       client.send(pingFrame(Buffer.alloc(8), true));
       await server.hasRead(client.socket);
       server.clock.advanceSync(limits.sweepMs);
@@ -233,8 +233,8 @@ describe("a client that is slow", () => {
   });
 });
 
-describe("a client that wants too much at once", () => {
-  it("is refused what is over the number of streams", async () => {
+describe("a client that requests too much at once", () => {
+  it("has streams above the limit refused", async () => {
     const client = greeted();
     const { streamsCountMax } = testLimits;
     client.send(times(streamsCountMax + 1, (n) => request(2 * n + 1, false)));

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 
 import { ownBytes } from "../../../../src/net/http2/headers.js";
 
-it("copies a part of a large buffer into memory of its own", () => {
+it("copies part of a large buffer into separate memory", () => {
   const large = Buffer.from("a head, a body");
   const part = large.subarray(2, 6);
   const own = ownBytes(part);

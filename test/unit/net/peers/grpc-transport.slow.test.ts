@@ -184,7 +184,7 @@ describe.each([
     const one = await listen(1, addressOf(formation, 0));
     one.transport.join(formation);
     for (let round = 0; round < 3; round += 1) {
-      // Long enough for the refused attempt to be over; its back-off never ends by itself.
+      // Long enough for the refused attempt to end. Its back-off never expires in this test.
       await one.transport.probe(addressOf(formation, 1), 200).catch(() => undefined);
       const two = await listen(2, addressOf(formation, 1));
       two.transport.join(formation);
@@ -292,7 +292,7 @@ describe.each([
     expect(two.received).toEqual([]);
   });
 
-  it("forward proposals: taken, refused, out of bounds, and to nobody", async () => {
+  it("forward proposals: accepted, rejected, out of bounds, and without a recipient", async () => {
     const { one, two } = await pair();
     const tag = { member: 1, boot: 1, sequence: 1 };
     const request = { from: 1, epoch: 7, command: chunk, tag, origin: "o" };
@@ -324,7 +324,7 @@ describe.each([
       expect(piece.byteLength).toBeGreaterThan(0);
       break;
     }
-    // What a call that nobody reads any more still reports must not end the process.
+    // Late events of an abandoned call must not end the process.
     const answer = await one.transport
       .probe(one.transport.factsOf(1)?.grpcAddress ?? "", 100)
       .catch(() => "none");
@@ -346,14 +346,14 @@ describe.each([
     three.transport.join({ ...cluster, members: moved });
     await eventually("both are told", () => (three.refused.length >= 2 ? true : undefined));
     expect([...three.refused].sort()).toEqual(["1 wrongReceiver", "2 bootRegress"]);
-    // Who looks for a silent member meets others: that is no refusal to be alarmed by.
+    // A search for a silent member reaches other members. Their refusals are no cause for alarm.
     expect(three.logged).toContain("peer-not-there");
     await eventually("it is told", () =>
       one.refused.includes("2 otherCluster") ? true : undefined,
     );
   });
 
-  it("one whose release is too old is told, and not spoken to until it has the new one", async () => {
+  it("one with an outdated release is notified, and gets no messages until it is upgraded", async () => {
     const formation = await formationOf(2);
     const one = await listen(1, addressOf(formation, 0));
     const old = await members.listen(2, addressOf(formation, 1), {
@@ -379,7 +379,7 @@ describe.each([
     );
   });
 
-  it("reports arrive; a member that is removed is told, and heard no more", async () => {
+  it("reports arrive; a removed member is notified and then ignored", async () => {
     const { one, two, formation } = await pair();
     const report = {
       term: 1,
@@ -468,7 +468,7 @@ describe.each([
     await eventually("it arrives", () => (moved.received.length > 0 ? true : undefined));
   });
 
-  it("connect to one that a probe found where nobody said that it is", async () => {
+  it("connect to one that a probe found at an unannounced address", async () => {
     const cluster = await formationOf(4);
     const [first, second, third, fourth] = cluster.members;
     if (!first || !second || !third || !fourth) throw new Error("four addresses");

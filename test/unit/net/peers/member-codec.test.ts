@@ -1,4 +1,4 @@
-/** What members say about members, through its wire form: equal, or refused by the field's name. */
+/** Membership messages survive encoding unchanged, or are rejected with the name of the field. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 

@@ -26,7 +26,7 @@ afterEach(() => {
   server.forceShutdown();
 });
 
-/** Whether a connection is let in: then the server speaks first, by its settings. */
+/** True if a connection is accepted, in which case the server sends its settings first. */
 function isLetIn(localAddress: string): Promise<boolean> {
   const socket = connect({ port, host: "127.0.0.1", localAddress });
   sockets.push(socket);

@@ -1,4 +1,4 @@
-/** Connections that went silent, over a relay on loopback that swallows what it is told to. */
+/** Tests connections that become silent, using a loopback relay that drops data on request. */
 import { createServer, connect, type AddressInfo, type Server, type Socket } from "node:net";
 
 import { Server as GrpcServer, ServerCredentials, credentials, status } from "@grpc/grpc-js";
@@ -9,7 +9,7 @@ import { createDataNodeClient } from "../../../../src/data-nodes/data-node-clien
 import { FreshConnection } from "../../../../src/net/protocol/grpc-client.js";
 import { wire } from "../../../../src/net/protocol/load.js";
 
-/** Whoever makes connections anew after silence. */
+/** The clients that reconnect after silence. */
 interface Asker {
   /** The id of the node, or the kind of the failure. */
   ask(deadlineMs: number): Promise<string>;
@@ -107,7 +107,7 @@ function libraryAsker(): Asker {
   };
 }
 
-/** What comes on this connection is lost from now on, and the sender is not told. */
+/** From now on, data on this connection is dropped without notice to the sender. */
 function swallow(socket: Socket | undefined): void {
   socket?.unpipe();
   socket?.pause();
@@ -143,7 +143,7 @@ describe.each([
     expect(passing).toHaveLength(countWhenHung);
   });
 
-  it("is told from one that is refused", async () => {
+  it("is distinguished from one that is refused", async () => {
     expect(await asker.ask(5_000)).toBe("n1");
     swallow(passing[0]);
     expect(await asker.ask(50)).toBe("timeout");

@@ -1,4 +1,4 @@
-/** The socket for whoever administers a machine: who may open it, and what takes its place. */
+/** Tests the socket for local administrators: who may open it, and what replaces it. */
 import { existsSync, linkSync, statSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
@@ -18,7 +18,7 @@ async function serving(localSocket: string): Promise<GrpcHarness> {
   return harness;
 }
 
-/** The version of the state that somebody on the socket is told. */
+/** The state version that a client of the socket receives. */
 function askedOn(path: string): Promise<number | undefined> {
   const client = new wire.MasterService(`unix:${path}`, credentials.createInsecure());
   return new Promise((resolve) => {

@@ -1,4 +1,4 @@
-/** What a plan does in single situations; what holds of all of them is in properties.test.ts. */
+/** Tests plans in specific situations. General properties are in properties.test.ts. */
 import { describe, expect, it } from "vitest";
 
 import { createRandom } from "../../../../src/base/random.js";
@@ -236,7 +236,7 @@ describe("balance", () => {
     }
   });
 
-  it("has something to do long before the search is over", () => {
+  it("returns work long before the search ends", () => {
     const { cluster, planner } = settled(3, [["a", 900, 1]]);
     planner.feed(cluster.addNode("new"));
     planner.begin({ nowMs: 0 });

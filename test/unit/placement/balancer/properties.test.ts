@@ -1,6 +1,6 @@
 /**
- * What holds of every plan, over random clusters: that the deciders agree with it, that planning
- * comes to rest and leaves nothing undone, and how little is moved for what happens.
+ * Properties of every plan, over random clusters: the deciders accept it, planning converges and
+ * leaves nothing undone, and each event moves few copies.
  */
 import { describe, expect, it } from "vitest";
 
@@ -82,14 +82,14 @@ describe.each([
       const { moves } = planned(plannerOf(cluster));
       const judge = new Judge(cluster);
       const causes = new Set(moves.map(({ cause }) => cause));
-      // Those that are placed may take the room that others would leave for.
+      // Placed copies may use the capacity that others would have moved to.
       const isIdle = !causes.has("place") && !causes.has("must_leave");
       if (isIdle) expect(judge.leavable(), `seed ${String(seed)}`).toEqual([]);
       if (!causes.has("place")) expect(judge.placeable(), `seed ${String(seed)}`).toEqual([]);
     });
   });
 
-  it("planning comes to rest, and stays at rest for a planner that is told all anew", () => {
+  it("planning converges, and a new planner given the full state changes nothing", () => {
     each((seed) => {
       const cluster = mixedCluster(createRandom(seed), engineKinds);
       const planner = plannerOf(cluster);
@@ -111,7 +111,7 @@ describe.each([
     });
   });
 
-  it("a planner that followed the changes plans what one does that is told all at once", () => {
+  it("a planner updated incrementally plans the same as one given the full state", () => {
     each((seed) => {
       const cluster = mixedCluster(createRandom(seed), engineKinds);
       const random = createRandom(seed + 1);
@@ -167,7 +167,7 @@ describe("in a uniform cluster", patient, () => {
     });
   });
 
-  it("a plan carried out piecemeal, and planned anew on the way, moves no copy twice", () => {
+  it("a plan carried out in steps, with replanning in between, moves no copy twice", () => {
     each((seed) => {
       const random = createRandom(seed);
       const cluster = uniformCluster(random);
@@ -182,7 +182,7 @@ describe("in a uniform cluster", patient, () => {
         carryOut(cluster, planner, some);
       }
       expect(movedTwice(done), `seed ${String(seed)}`).toEqual([]);
-      // What was done in another order than planned may leave a copy or two on the way.
+      // Steps done out of the planned order may leave one or two copies unfinished.
       const most = Math.ceil(copies / cluster.nodes.size) + 2;
       expect(done.length, `seed ${String(seed)}`).toBeLessThanOrEqual(most);
     });
@@ -292,7 +292,7 @@ function spreadOf(counts: readonly number[]): number {
   return Math.max(...counts) - Math.min(...counts);
 }
 
-/** Asks the deciders, about the state that a plan was made from. */
+/** Runs the deciders on the state that a plan was computed from. */
 class Judge {
   readonly #cluster: PlannedCluster;
   readonly #view: ClusterView;

@@ -29,7 +29,7 @@ describe("explaining a shard", () => {
     return explainShard(new ClusterView(cluster.state, 0), noLeaderStats, query);
   }
 
-  it("names the rule that keeps a replica off each node, among all that were asked", () => {
+  it("names the rule that keeps a replica off each node, among all evaluated rules", () => {
     const cluster = goCluster(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     cluster.assign("logs", 0, "g1");
@@ -149,7 +149,7 @@ describe("an operator's placement", () => {
     expect(nowhere.kind).toBe("not_found");
   });
 
-  it("moves a started copy only where it may go, and never makes a lost primary anew", () => {
+  it("moves a started copy only to allowed nodes, and never recreates a lost primary", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(nodeRegister("g1", { capabilities: [] }));
     startedOn(cluster, "logs", "n1");

@@ -46,7 +46,7 @@ function afterSteps(count: number): ClusterState {
 }
 
 describe("steps of one shard", () => {
-  it("are told newest first, with why and where", () => {
+  it("are listed newest first, with reason and location", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     createIndex(cluster, "other");
@@ -122,7 +122,7 @@ describe("steps since a version", () => {
     expect(late.moves[0]?.seq).toBe(oldest);
   });
 
-  it("are at most a page, whatever was asked for", () => {
+  it("are limited to one page, whatever was requested", () => {
     const page = movesSince(afterSteps(limits.movesPerPageCountMax + 5), 0, 1_000_000);
     expect(page.moves).toHaveLength(limits.movesPerPageCountMax);
     expect(page.nextCursor).toBe(limits.movesPerPageCountMax + 1);

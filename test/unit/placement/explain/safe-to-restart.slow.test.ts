@@ -94,7 +94,7 @@ describe("a copy that is moving", () => {
   });
 });
 
-/** Whether every shard that is served now is still served without these nodes. */
+/** True if every shard that is served now is still served without these nodes. */
 function survives(state: ClusterState, down: ReadonlySet<string>): boolean {
   for (const index of state.indices.values()) {
     for (const shard of index.shards) {
@@ -231,7 +231,7 @@ describe("one node", () => {
     ]);
   });
 
-  it("that is empty or unknown is told apart, and shards that are down already are listed", () => {
+  it("that is empty or unknown is reported as such, and shards already down are listed", () => {
     const cluster = StateFixture.withNodes(3);
     put(cluster, "a", ["n1"]);
     cluster.ok(nodeOffline("n1"));
@@ -249,7 +249,7 @@ describe("one node", () => {
     expect(advice.alreadyDownCount).toBe(2);
   });
 
-  it("is not covered by a copy whose node is silent, or about to restart by somebody's order", () => {
+  it("is not covered by a copy whose node is silent or has a pending restart", () => {
     const cluster = StateFixture.withNodes(2);
     put(cluster, "a", ["n1", "n2"]);
     expect(ask(cluster, ["n1"]).together).toEqual(["n1"]);
@@ -282,7 +282,7 @@ describe("one node", () => {
 });
 
 describe("the search", () => {
-  it("takes everybody when there is no group, and all but one of a single group", () => {
+  it("includes all nodes if there is no group, and all but one of a single group", () => {
     expect(largestSet(3, [])).toEqual({ members: [0, 1, 2], isLargest: true });
     expect(largestSet(4, [[0, 1, 2]]).members).toHaveLength(3);
     const pairs = Array.from({ length: 24 }, (_, a) => a).flatMap((a) =>

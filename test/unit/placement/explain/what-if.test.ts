@@ -1,4 +1,7 @@
-/** What-if plans: what they foresee, what they refuse, and that applied they do as they said. */
+/**
+ * Tests what-if plans: their predictions, their rejections, and that applying them matches the
+ * prediction.
+ */
 import { describe, expect, it } from "vitest";
 import { Planner } from "../../../../src/placement/balancer/planner.js";
 import { applyPlan, planWhatIf } from "../../../../src/placement/explain/what-if.js";
@@ -131,7 +134,7 @@ describe("a what-if plan", () => {
     expect(unforced.rounds[0]?.shardsAtRiskCount).toBeGreaterThan(0);
   });
 
-  it("of more nodes and more replicas places them there, under ids of their own", () => {
+  it("of more nodes and more replicas places them there, under separate ids", () => {
     const world = settledWorld();
     const plan = ask(world, {
       addNodes: [{ count: 2, tier: "hot", labels: { zone: "c" }, diskBytes: 5_000 }],
@@ -161,7 +164,7 @@ describe("a what-if plan", () => {
     expect(added).toMatchObject({ bytesAtEnd: 100 * (added?.copies ?? 0), diskTotalBytes: 0 });
   });
 
-  it("has an id of what was asked, of when, and of the answer", () => {
+  it("has an id derived from the request, the time and the answer", () => {
     const world = settledWorld();
     const ids = [{ drain: ["n1"] }, { drain: ["n2"] }].map((asked) => ask(world, asked).id);
     expect(new Set(ids).size).toBe(2);

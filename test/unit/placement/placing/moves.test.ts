@@ -61,7 +61,7 @@ beforeEach(() => {
 });
 
 describe("moves for balance", () => {
-  it("are made in order under the plan's id, two at a time, and go on as recoveries end", () => {
+  it("run in order under the plan's id, two at a time, and continue as recoveries end", () => {
     setting(made, "cluster.routing.allocation.node_concurrent_recoveries", "3");
     made.desire([move(0), move(1), move(2), move(3, { toNode: "n4" })]);
     const first = made.actAll();
@@ -143,7 +143,7 @@ describe("moves for balance", () => {
     }
   });
 
-  it("go on when the delay is over, though the node does not come back", () => {
+  it("continue after the delay, although the node does not return", () => {
     made.apply(nodeOffline("n2"));
     setting(made, "cluster.routing.allocation.enable", "primaries");
     made.desire([swap(0)]);
@@ -164,7 +164,7 @@ describe("moves for balance", () => {
     expect(other.actAll()).toEqual([]);
   });
 
-  it("are looked at in slices, however many there are", () => {
+  it("are checked in slices, however many there are", () => {
     const many = Array.from({ length: 20_000 }, (_, i) => move(i % 6, { fromNode: "n4" }));
     made.desire(many);
     let rounds = 0;

@@ -41,7 +41,7 @@ function randomWorld(random: Random): PlacementCluster {
   world.settle();
   world.ok({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
   restrict(world, random, nodesCount);
-  // What the settings keep from a place is parked before the new index comes.
+  // Copies that the settings leave unassigned are parked before the new index is created.
   while (world.placeOnce());
   return world;
 }

@@ -1,4 +1,4 @@
-/** What is placed where and when, and that planning comes to rest. */
+/** Tests where and when copies are placed, and that planning converges. */
 import { describe, expect, it } from "vitest";
 import { ClusterView } from "../../../../src/placement/view/cluster-view.js";
 import { limits } from "../../../../src/placement/limits.js";

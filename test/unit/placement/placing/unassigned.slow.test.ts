@@ -1,4 +1,7 @@
-/** What is nowhere is placed first, evenly from the start, and nothing waits for what can wait. */
+/**
+ * Unassigned copies are placed first and evenly from the start, and less urgent work never delays
+ * them.
+ */
 import { describe, expect, it } from "vitest";
 import { createRandom } from "../../../../src/base/random.js";
 import { ClusterView } from "../../../../src/placement/view/cluster-view.js";
@@ -71,7 +74,7 @@ describe("first placement", () => {
     expect(life.steps).toHaveLength(3);
   });
 
-  it("goes on when the node that a copy was meant for goes away", () => {
+  it("continues when the target node of a copy leaves", () => {
     const life = new AllocationLife(StateFixture.withNodes(3));
     life.apply(indexCreate("docs", { numberOfReplicas: 1, tiering: anyTier }));
     life.act();
@@ -177,7 +180,7 @@ class LargeLife {
     }
   }
 
-  /** Plans until nothing is left to look at; the most that one plan cost. */
+  /** Plans until nothing is left to check, and returns the highest cost of one plan. */
   exhaust(): number {
     let most = 0;
     for (;;) {
@@ -220,7 +223,7 @@ describe("while 100 000 replicas wait", () => {
     expect(life.view.unassigned.size).toBe(20_000);
   });
 
-  it("a change of nodes has all looked at again, in slices, and a new primary goes first", () => {
+  it("a node change rechecks all of them in slices, and a new primary goes first", () => {
     life.apply(nodeRegister("n4"));
     expect(life.plan().more).toBe(true);
     life.apply(indexCreate("new", { tiering: anyTier }));
@@ -233,7 +236,7 @@ describe("while 100 000 replicas wait", () => {
     expect(life.exhaust()).toBeLessThanOrEqual(unitsMax(4, 6));
   });
 
-  it("the end of one recovery has a few looked at, and its place is taken", () => {
+  it("the end of one recovery rechecks only a few, and its slot is reused", () => {
     const under = [...life.view.load("n4").incoming][0] ?? "";
     const place = life.view.place(under);
     const copy = place?.shard.copies.find((one) => one.state === "INITIALIZING");

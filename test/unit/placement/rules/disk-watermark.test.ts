@@ -203,7 +203,7 @@ describe("disk_watermark: what stays", () => {
     expect(planned(["logs/0", "logs/1"])).toBe("yes");
   });
 
-  it("a node that is being relieved goes on below high, until it is below low", () => {
+  it("a node that is being relieved keeps shedding copies below high, until it is below low", () => {
     const cluster = primaries();
     moving(cluster, 0);
     const relieved = "n1 is moving copies away, but still uses 87.0 % of its 100.0 GiB disk";

@@ -10,7 +10,7 @@ type Row = readonly [what: string, settings: Settings, expected: string];
 const cluster = "cluster.routing.allocation";
 const index = "index.routing.allocation";
 
-/** What is said about node `node-a1`, tier hot, host 10.0.1.7, in zone z1. */
+/** Returns the decision for node `node-a1`, tier hot, host 10.0.1.7, in zone z1. */
 function answer(clusterSettings: Settings, custom: Settings = {}): string {
   const made = new StateFixture();
   const labels = { zone: "z1", rack: "r-12" };

@@ -6,7 +6,7 @@ import { createIndex, startedOn } from "../../../support/data-nodes/pictures.js"
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
-/** What a node says that registered for so many shards and has so many. */
+/** Returns the decision for a node with the given registered limit and shard count. */
 function answer(maxShards: number, held: number): string {
   const cluster = new StateFixture();
   cluster.ok(register("n1", { maxShards }));

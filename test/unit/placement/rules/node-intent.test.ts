@@ -46,13 +46,13 @@ describe("node_intent", () => {
     expect(said(decideNodeIntentRemain(askNode(cluster, "n2", { slot: 1 })))).toBe("yes");
   });
 
-  it("nothing is wanted of any node", () => {
+  it("no node has an intent", () => {
     const cluster = started();
     expect(said(decideNodeIntent(askNode(cluster, "n3")))).toBe("yes");
     expect(said(decideNodeIntentRemain(askNode(cluster, "n1")))).toBe("yes");
   });
 
-  it("says nothing of a reason that nobody gave", () => {
+  it("omits the reason if none was given", () => {
     const cluster = started();
     intend(cluster, "n3", "drain", { reason: "" });
     const text = "no node_drain: n3 is being drained (requested by ops)";

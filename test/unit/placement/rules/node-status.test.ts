@@ -33,7 +33,7 @@ describe("node_status", () => {
     expect(answer(nodeType, status, isReady)).toBe(expected);
   });
 
-  it("says nothing of a reason that nobody gave", () => {
+  it("omits the reason if none was given", () => {
     const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
     const question = askNode(cluster, "n1");

@@ -73,7 +73,7 @@ describe("node_version", () => {
     expect(said(decideNodeVersion(askNode(cluster, "n2", { slot })))).toBe(expected);
   });
 
-  it("a new primary copies from nobody, and a replica without a primary has no source", () => {
+  it("a new primary needs no source, and a replica without a primary has none", () => {
     const cluster = versions("2.0.0", "1.9.0", false);
     expect(said(decideNodeVersion(askNode(cluster, "n2", { slot: 0 })))).toBe("yes");
     expect(said(decideNodeVersion(askNode(cluster, "n2", { slot: 1 })))).toBe("yes");

@@ -11,7 +11,7 @@ import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const setting = "index.allocation.max_retries";
 
-/** An index whose primary failed so many times, the last of them after the view was made. */
+/** An index whose primary failed this many times, the last time after the view was created. */
 function failing(tries: number, custom: Record<string, string> = {}): StateFixture {
   const cluster = StateFixture.withNodes(1);
   createIndex(cluster, "logs", { custom });
@@ -23,7 +23,7 @@ function failing(tries: number, custom: Record<string, string> = {}): StateFixtu
   return cluster;
 }
 
-/** The view was made at 0, so that all failures and changes of nodes are seen as of that time. */
+/** The view was created at 0, so all failures and node changes are seen as of that time. */
 function answer(cluster: StateFixture, nowMs: number): string {
   return said(decideRetry(askCopy(cluster, { leaderStats: { nowMs } })));
 }

@@ -58,7 +58,7 @@ describe("total_shards_per_node", () => {
     expect(stays(made)).toBe(stay);
   });
 
-  it("what moves away takes room until it is gone, but drives nobody else away", () => {
+  it("an outgoing copy counts until it is gone, but forces no other copy out", () => {
     const made = cluster("1", "2");
     expect(stays(made)).toMatch(/^no total_shards_per_node/);
     const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId: "m1" } as const;

@@ -1,4 +1,4 @@
-/** Long questions in threads of their own: that the answer is the one that would be given here. */
+/** Long computations in separate threads give the same answer as in the main thread. */
 import { describe, expect, it } from "vitest";
 import { noLeaderStats, type LeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { limits } from "../../../../src/placement/limits.js";
@@ -60,7 +60,7 @@ describe("a question in a thread", () => {
     );
   }, 20_000);
 
-  it("is given up with its caller, and refused when too many are asked", async () => {
+  it("is cancelled with its caller, and rejected if too many are pending", async () => {
     const state = startedState();
     const threads = new WhatIfThreads(setImmediate);
     const caller = new AbortController();

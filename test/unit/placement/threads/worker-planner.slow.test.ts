@@ -29,7 +29,7 @@ describe.each(kinds)("a planner %s", (_, create) => {
     return port;
   };
 
-  it("plans what a planner that is asked directly plans", async () => {
+  it("plans the same as a planner that is called directly", async () => {
     const port = open();
     for (let seed = 1; seed <= casesCount({ fast: 3, all: 6, long: 20 }); seed += 1) {
       const cluster = mixedCluster(createRandom(seed));
@@ -97,7 +97,7 @@ describe.each(kinds)("a planner %s", (_, create) => {
     expect(counts[0]).toBeGreaterThan(0);
   });
 
-  it("calls nobody after its end", async () => {
+  it("makes no callback after it is closed", async () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(3);
     cluster.addIndex("a", 5);
@@ -119,7 +119,7 @@ describe.each(kinds)("a planner %s", (_, create) => {
 });
 
 describe("news of single writes", () => {
-  it("wakes the thread when much of it waits, or when a plan is wanted", async () => {
+  it("wakes the thread when much of it is queued or a plan is requested", async () => {
     const turns: (() => void)[] = [];
     const port = new WorkerPlanner((callback) => turns.push(callback));
     opened.push(port);

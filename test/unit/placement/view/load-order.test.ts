@@ -11,7 +11,7 @@ import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const nodes = StateFixture.withNodes(12).state.nodes.sortedValues();
 
-/** The plain way: all of them sorted anew. */
+/** Reference implementation: sorts all of them again. */
 function sortedIds(copiesOn: (nodeId: string) => number, of = nodes): string[] {
   const ids = of.map(({ nodeId }) => nodeId);
   return ids.sort((a, b) => copiesOn(a) - copiesOn(b) || compareStrings(a, b));
@@ -60,7 +60,7 @@ describe("an order of nodes", () => {
     }
   });
 
-  it("is the same as sorted anew when its equals are kept sorted", () => {
+  it("matches a full sort when equal entries are kept sorted", () => {
     for (let seed = 1; seed <= 8; seed += 1) {
       const counts = new Counts(createRandom(seed));
       const order = LoadOrder.of([...nodes].reverse(), counts.on);
@@ -84,7 +84,8 @@ describe("the order that a plan begins with", () => {
       cluster.isThorough = false;
       const life = new AllocationLife(cluster);
       for (let n = 1; n <= 6; n += 1) life.apply(nodeRegister(`n${String(n)}`));
-      // The list outlives changes of its nodes here: the loads count, whoever asks.
+      // Here the list outlives changes of its nodes: only the loads count, whichever caller reads
+      // it.
       const listed = life.view.dataNodes;
       for (let step = 0; step < 30; step += 1) {
         happen(random, life);

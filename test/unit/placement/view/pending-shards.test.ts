@@ -70,7 +70,7 @@ describe("pending shards", () => {
     expect(drain(pending)).toEqual(["x/0"]);
   });
 
-  it("come up when their time has come, unless they were looked at before", () => {
+  it("become due at their time, unless they were checked earlier", () => {
     const pending = new PendingShards();
     for (const [key, atMs] of [
       ["a/0", 30],

@@ -55,7 +55,7 @@ it("closes an HTTP route that has no permission", async () => {
   expect([statusCode, body.includes("secret")]).toEqual([403, false]);
 });
 
-/** What docs/security.md says of each role. */
+/** The permissions of each role according to docs/security.md. */
 const mayDo: Readonly<Record<string, string>> = {
   admin: "open metrics read index node operate administer",
   operator: "open metrics read index operate",

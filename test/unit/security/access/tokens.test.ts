@@ -1,4 +1,4 @@
-/** Who shows a secret: the one it was made for, as long as it counts. */
+/** A secret identifies the holder that it was created for, as long as it is valid. */
 import { describe, expect, it } from "vitest";
 
 import { hashOfSecret, newSecret, TokenReader } from "../../../../src/security/access/tokens.js";
@@ -35,7 +35,7 @@ it("speaks for one data node only", () => {
   });
 });
 
-it("is nobody for anything else", () => {
+it("identifies no caller for any other value", () => {
   const secret = newSecret();
   const { state } = clusterWith("ci", secret);
   const others = ["", "qm_", secret.slice(0, -1), `${secret}a`, ` ${secret}`, newSecret()];

@@ -1,4 +1,4 @@
-/** What the audit log writes, keeps and refuses, on a disk that works and on one that does not. */
+/** Tests what the audit log writes, keeps and rejects, on a working and on a failing disk. */
 import { existsSync, readFileSync, renameSync, rmSync, statSync } from "node:fs";
 import { symlinkSync, truncateSync } from "node:fs";
 import { join } from "node:path";
@@ -73,7 +73,7 @@ function untilLines(path: string, count: number): Promise<Record<string, unknown
   });
 }
 
-it("tells of each request who, from where, what, on what, and what came of it", async () => {
+it("records caller, origin, action, target and result of each request", async () => {
   const { audit, path } = opened();
   const request = { index_name: "logs", expected_version: 3, settings: { password: "canary" } };
   audit.write({ ...entry, request, version: 41 });
@@ -122,7 +122,7 @@ it("begins a new file when one is full, and keeps so many", async () => {
   expect(existsSync(`${path}.3`)).toBe(false);
 });
 
-it("goes on in a new file when another program moved the old one", async () => {
+it("continues in a new file after another program moved the old one", async () => {
   const { audit, path } = opened();
   await untilLines(path, 1);
   renameSync(path, `${path}.moved`);

@@ -56,7 +56,7 @@ async function open(port: number): Promise<TLSSocket> {
   onTestFinished(() => {
     socket.destroy();
   });
-  // The client's side of a handshake is over before the server's.
+  // The client finishes a handshake before the server does.
   await once(socket, "data");
   return socket;
 }
@@ -88,7 +88,7 @@ it("keeps what it has while the new files do not fit together, and says so once"
   expect(log.lines[0]?.fields["reason"]).toMatch(/m1\/tls\.crt: .* is not the key of this/);
 });
 
-it("ends the connections of somebody whose certificate is revoked", async () => {
+it("closes the connections of a client whose certificate is revoked", async () => {
   const tls = await opened();
   const harness = new GrpcHarness({ security: tls.of("grpc") });
   await harness.start();

@@ -1,4 +1,7 @@
-/** Who may connect to each listener in each mode, and what goes on inside such connections. */
+/**
+ * Tests which clients may connect to each listener in each mode, and the calls on those
+ * connections.
+ */
 import { readFileSync, writeFileSync } from "node:fs";
 
 import { afterAll, afterEach, describe, expect, it } from "vitest";
@@ -65,7 +68,7 @@ describe.each(["members", "gRPC", "HTTP"] as const)("the listener %s", (kind) =>
 });
 
 describe("a secured listener", () => {
-  it("is asked for its health with its own certificate", async () => {
+  it("gets health checks that use its own certificate", async () => {
     const { port } = await started("HTTP", await daemon("required"));
     const target = { http: { host: "127.0.0.1", port }, timeoutMs: 3_000 };
     const tls = {
@@ -92,7 +95,7 @@ describe("a secured listener", () => {
     );
   });
 
-  it("says whom it refused and why, once a while for each reason", async () => {
+  it("logs whom it rejected and why, once per interval for each reason", async () => {
     const log = new FakeLog();
     const { port, protocol } = await started("members", await daemon("required", log));
     for (const caller of ["node", "node", "stranger", "revoked"] as const) {

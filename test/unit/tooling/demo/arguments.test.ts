@@ -29,7 +29,7 @@ describe("the demo's command line", () => {
     });
   });
 
-  it("takes TLS with masters that have a cluster of their own", () => {
+  it("accepts TLS with masters that have their own cluster", () => {
     expect(parseDemoArguments(["--tls"], "/")).toMatchObject({ tls: true });
     expect(() => parseDemoArguments(["--tls", "--mode=k8s"], "/")).toThrow("--tls requires");
   });

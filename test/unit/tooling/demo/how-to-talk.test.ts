@@ -1,4 +1,4 @@
-/** What the demo tells people to try. */
+/** Tests the commands that the demo suggests. */
 import { describe, expect, it } from "vitest";
 
 import { exampleCommands } from "../../../../src/tooling/demo/cluster-view.js";

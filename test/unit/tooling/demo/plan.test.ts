@@ -62,7 +62,7 @@ describe("the folder of a demo", () => {
       Promise.resolve(folders[directory] ?? { kind: "nothing" }),
     );
 
-  it("is the wanted one when nothing is there", async () => {
+  it("is the preferred one if it is free", async () => {
     expect(await place({})).toMatchObject({ directory: "/d/demo", reused: false });
   });
 

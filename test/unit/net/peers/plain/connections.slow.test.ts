@@ -75,7 +75,7 @@ async function dial(address: string): Promise<{ socket: Socket; received: () => 
   return { socket, received: () => Buffer.concat(pieces) };
 }
 
-/** Byte by byte, each in a packet of its own as far as the system allows. */
+/** Sends each byte in a separate packet, as far as the system allows. */
 async function trickle(socket: Socket, bytes: Buffer): Promise<void> {
   for (const byte of bytes) {
     await new Promise((resolve) => {
@@ -209,7 +209,7 @@ describe("a token", () => {
 });
 
 describe("a plain connection that breaks the rules", () => {
-  it("is ended with one line, and its stream goes on", async () => {
+  it("is closed with one log line, and its stream continues", async () => {
     const { two, address } = await memberTwo();
     const { token = "", end } = await greet(address);
     const plain = await dial(address);
@@ -226,7 +226,7 @@ describe("a plain connection that breaks the rules", () => {
   });
 });
 
-/** A peer that takes plain connections and does with them what a test wants. */
+/** A peer that accepts plain connections and lets the test handle them. */
 async function fakePeer(
   onConnection: (socket: Socket) => void,
 ): Promise<{ link: PlainLink; clock: VirtualClock; taken: Socket[] }> {

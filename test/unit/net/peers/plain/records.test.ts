@@ -1,4 +1,4 @@
-/** What crosses a plain connection: whole in any pieces, or refused; never anything else. */
+/** Records on a plain connection either arrive intact, however they are split, or are rejected. */
 import { crc32 } from "node:zlib";
 
 import fc from "fast-check";
@@ -201,7 +201,7 @@ describe("bounds", () => {
     expect(refusedField(() => receive([frameOf([last])]))).toBe("log_index");
   });
 
-  it("what speaks for somebody else, or describes a snapshot, goes over gRPC", () => {
+  it("messages that name another sender or describe a snapshot use gRPC", () => {
     const transfer: Message = { kind: "transferLeader", from: 3, to: 2, term: 0 };
     expect(isPlain(transfer, 1)).toBe(false);
     expect(isPlain({ ...transfer, from: 1 }, 1)).toBe(true);
