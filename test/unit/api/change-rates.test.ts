@@ -37,14 +37,14 @@ it("rejects a caller that exceeds the rate, says when to retry, and accepts the 
   expect(ask(ann)).toBeDefined();
 });
 
-it("tells callers without a name by their hosts", () => {
+it("distinguishes unnamed callers by their hosts", () => {
   const rates = new ChangeRates(new VirtualClock());
   for (let n = 0; n < changesPerCaller.burst; n += 1) rates.refusalOf(somebody, "index", here);
   expect(rates.refusalOf(somebody, "index", here)).toBeDefined();
   expect(rates.refusalOf(somebody, "index", elsewhere)).toBeUndefined();
 });
 
-it("remembers only so many names, those that asked last", () => {
+it("remembers a limited number of names, the most recent ones", () => {
   const buckets = new TokenBuckets({ burst: 1, perSecond: 0 });
   expect(buckets.take("first", 0)).toBe(true);
   expect(buckets.take("first", 0)).toBe(false);

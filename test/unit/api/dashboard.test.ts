@@ -90,7 +90,7 @@ describe("the page", () => {
     expect(readdir).toHaveBeenCalledTimes(2);
   });
 
-  it("is not what programs get there", async () => {
+  it("is not served to programs at the root", async () => {
     const response = await fetchFrom("/", { accept: "application/json" });
     expect(response.headers.get("content-type")).toContain("application/json");
   });
@@ -111,7 +111,7 @@ it("has exactly the pictures that its page shows", () => {
 });
 
 describe("the overview", () => {
-  it("tells a spare from a learner", async () => {
+  it("distinguishes a spare from a learner", async () => {
     const memberAdmin = new FakeMemberAdmin();
     memberAdmin.edit(102, { suffrage: "learner" });
     memberAdmin.edit(103, { suffrage: "learner", spare: true });
@@ -245,7 +245,7 @@ describe("lists", () => {
     expect(rows[1]?.advice?.text).not.toBe("");
   });
 
-  it("tell who did what, newest first", async () => {
+  it("show the caller and action of each change, newest first", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
     scene.moveCopy("logs", "n1", "n2");
@@ -255,7 +255,7 @@ describe("lists", () => {
     expect((await get<Page<HistoryRow>>("history?find=other")).rows).toEqual([]);
   });
 
-  it("refuse what is no part of them, and say why", async () => {
+  it("reject invalid requests with the reason", async () => {
     for (const query of [
       "from=x",
       "from=99999",

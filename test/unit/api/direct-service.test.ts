@@ -37,7 +37,7 @@ beforeEach(() => {
 const node = { node_id: "n1", node_type: "NODE_TYPE_DATA", bind_addr: "0.0.0.0", grpc_port: 9303 };
 
 describe("the service without gRPC", () => {
-  it("registers a node by where its call comes from", async () => {
+  it("registers a node with the source address of its call", async () => {
     expect(await call("RegisterNode", node, caller)).toMatchObject({
       acknowledged: true,
       cluster_uuid: "cluster-uuid",
@@ -93,7 +93,7 @@ describe("the service without gRPC", () => {
     expect(forwarded).toHaveLength(1);
   });
 
-  it("has the leader answer while its disk takes no more entries", async () => {
+  it("lets the leader answer while its disk accepts no more entries", async () => {
     plane.fallsBehind = true;
     plane.setLeader({ ...plane.leaderView, isSelf: false, grpcAddress: "10.0.0.2:9301" });
     expect(await call("RegisterNode", node, caller)).toMatchObject({ acknowledged: true });

@@ -4,7 +4,7 @@ import { explainShard } from "../../../src/api/grpc/explain-shard.js";
 import { stuckIndex, stuckWorld } from "../../support/placement/stuck-situations.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
-it("looks for advice between other work", async () => {
+it("computes advice between other work", async () => {
   const clock = new VirtualClock();
   const leaderQueries = { reportedCopies: () => undefined };
   clock.ticks = true;

@@ -159,7 +159,7 @@ describe("probes", () => {
 });
 
 describe("/metrics", () => {
-  it("says how many documents there are only where data nodes report", async () => {
+  it("reports document counts only if data nodes report them", async () => {
     const count = "\nquidditch_master_cluster_documents_total ";
     deps.nodeReports.figures = [];
     expect((await get("/metrics")).text).toContain(`${count}0\n`);
@@ -243,7 +243,7 @@ describe("/metrics", () => {
     expect(await figures()).toEqual(as(0, 0, 1, 1));
   });
 
-  it("counts how long there was no leader", async () => {
+  it("counts the time without a leader", async () => {
     controlPlane.setLeader({ ...controlPlane.leaderView, nodeId: "" });
     clock.advanceSync(700);
     controlPlane.setLeader({ ...controlPlane.leaderView, nodeId: "master-2", epoch: 2 });
@@ -354,7 +354,7 @@ describe("/_cluster/health", () => {
     expect(await delayed(sinceMs + 60_000)).toBe(0);
   });
 
-  it("goes down to indices and shards", async () => {
+  it("has index and shard levels", async () => {
     const indices = await get("/_cluster/health?level=indices");
     expect(indices.json).toMatchObject({
       indices: { logs: { status: "yellow", number_of_shards: 2, number_of_replicas: 1 } },
@@ -372,7 +372,7 @@ describe("/_cluster/health", () => {
     });
   });
 
-  it("waits for a status, and says when it came too late", async () => {
+  it("waits for a status and reports a timeout", async () => {
     const late = get("/_cluster/health?wait_for_status=green&timeout=5s");
     while (controlPlane.watchCount === 0) await turn();
     clock.advanceSync(5_000);
@@ -456,7 +456,7 @@ describe("/_cluster/health", () => {
   });
 
   it.each(["level=indices", "wait_for_status=red", "wait_for_no_relocating_shards=true"])(
-    "is red, and late, when an index that %s waits for does not come",
+    "is red and timed out if an index that %s waits for never appears",
     async (wish) => {
       const late = get(`/_cluster/health/never?${wish}&timeout=5s&level=indices`);
       while (controlPlane.watchCount === 0) await turn();
@@ -489,7 +489,7 @@ describe("/_cluster/health", () => {
     expect(Object.keys((json as { indices: object }).indices).sort()).toEqual([...names].sort());
   });
 
-  it("shows only what filter_path asks for", async () => {
+  it("shows only what filter_path selects", async () => {
     const of = async (path: string): Promise<unknown> => (await get(path)).json;
     expect(await of("/_cluster/health?filter_path=status,*_nodes")).toEqual({
       status: "yellow",
@@ -505,7 +505,7 @@ describe("/_cluster/health", () => {
     expect(await of("/_cluster/health?filter_path=nothing")).toEqual({});
   });
 
-  it("says that there is no leader, and shows what was last applied only when asked", async () => {
+  it("reports that there is no leader, and shows the last applied state only on request", async () => {
     controlPlane.hasLeader = false;
     const waiting = get("/_cluster/health?timeout=1s");
     await controlPlane.someoneWaits();
@@ -599,7 +599,7 @@ describe("tables", () => {
     ]);
   });
 
-  it("can be sorted, and say which columns there are", async () => {
+  it("can be sorted and list their columns", async () => {
     controlPlane.accept(indexCreate("b", { numberOfShards: 11 }));
     const { text } = await get("/_cat/shards?h=i,s&s=idx,shard:desc");
     expect(text).toMatch(/^b {4}10\nb {4}9\n[^]*b {4}0\nlogs 1\nlogs 0\n$/);
@@ -608,7 +608,7 @@ describe("tables", () => {
     expect(await get("/_cat/shards?s=nothing")).toMatchObject({ status: 500 });
   });
 
-  it("leave out columns that there are not, as OpenSearch does", async () => {
+  it("omit unknown columns, as OpenSearch does", async () => {
     const { text } = await get("/_cat/shards?h=nothing,shard,segments.codec,prirep&v");
     expect(text).toBe("shard prirep\n0     p\n1     p\n");
     const { json } = await get("/_cat/shards?h=nothing,pri*&format=json");
@@ -633,7 +633,7 @@ describe("a format", () => {
     "/_cluster/health?level=shards",
     "/_cluster/health?filter_path=nothing",
     "/_dangling",
-  ])("of %s may be YAML, with what the JSON says", async (path) => {
+  ])("of %s may be YAML, with the same content as the JSON", async (path) => {
     const joint = path.includes("?") ? "&" : "?";
     const { json } = await get(`${path}${joint}format=json`);
     const { text, type, status } = await get(`${path}${joint}format=yaml`);
@@ -675,7 +675,7 @@ describe("a format", () => {
   });
 });
 
-describe("what is not served", () => {
+describe("an unsupported request", () => {
   const ask = async (
     method: string,
     path: string,
@@ -695,7 +695,7 @@ describe("what is not served", () => {
     },
   );
 
-  it("is a mistake where a path cannot be read", async () => {
+  it("is a 400 if the path cannot be parsed", async () => {
     const error = expect.stringContaining("/%zz") as string;
     expect(await ask("GET", "/%zz")).toMatchObject({ status: 400, json: { error, status: 400 } });
   });
@@ -705,7 +705,7 @@ describe("what is not served", () => {
     ["PUT", "/_cluster/health/logs", "GET"],
     ["DELETE", "/_cluster/health/", "GET"],
     ["POST", "/metrics?x", "GET, HEAD"],
-  ])("is another method: %s %s says which there are", async (method, path, methods) => {
+  ])("with the wrong method: %s %s lists the allowed methods", async (method, path, methods) => {
     const { status, allow, json } = await ask(method, path);
     expect({ status, allow }).toEqual({ status: 405, allow: methods });
     expect(json).toEqual({ error: expect.stringContaining(`[${method}]`) as string, status: 405 });
@@ -731,7 +731,7 @@ describe("what is not served", () => {
   });
 });
 
-describe("a path that no master serves says what fits it", () => {
+describe("the error for an unserved path suggests an alternative", () => {
   it.each([
     ["POST", "/logs/_clone/copy", "PUT /{index}"],
     ["POST", "/logs/_clone/copy", "PUT /{index}"],
@@ -801,7 +801,7 @@ describe("?pretty", () => {
   );
 
   it.each(["/_cluster/health", "/_cluster/health?pretty=false"])(
-    "is not asked by %s",
+    "is not requested by %s",
     async (path) => {
       const { text } = await get(path);
       expect(text).not.toContain("\n");

@@ -43,7 +43,7 @@ it("drops unused entries and keeps those in use", () => {
   expect(madeCount).toBe(3);
 });
 
-it("keeps no more than there is room for", () => {
+it("stays within its capacity", () => {
   const half = "x".repeat(keptTextsLengthMax / 2);
   for (let round = 0; round < 2; round += 1) {
     for (const name of ["a", "b", "c"]) ask(name, [], half);

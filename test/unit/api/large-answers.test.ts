@@ -44,14 +44,14 @@ async function turn(): Promise<void> {
 }
 
 describe("large answers", () => {
-  it("do not keep small ones, and what is no bytes, waiting", () => {
+  it("do not delay small answers or answers that are not bytes", () => {
     const call = { origin: "a", signal: new AbortController().signal };
     expect(answers.waitToSend(Buffer.alloc(largeAnswerBytes - 1), call)).toBeUndefined();
     expect(answers.waitToSend({ acknowledged: true }, call)).toBeUndefined();
     expect(answers.waitToSend(large, { ...call, signal: AbortSignal.abort() })).toBeUndefined();
   });
 
-  it("leave one in a turn, and past connections that have not read theirs", async () => {
+  it("are sent one per iteration, skipping connections that have not read theirs", async () => {
     for (const origin of ["a", "a", "a", "b", "c"]) answer(origin);
     await Promise.resolve();
     expect(gone).toEqual(["a"]);
@@ -62,7 +62,7 @@ describe("large answers", () => {
     expect(gone).toEqual(["a", "a", "b", "c"]);
   });
 
-  it("leave together when they are small enough for one turn", async () => {
+  it("are sent together if they are small enough for one iteration", async () => {
     for (let n = 0; n < 10; n += 1) answer("a", Buffer.alloc(largeAnswerBytes));
     await Promise.resolve();
     expect(gone).toHaveLength(10);

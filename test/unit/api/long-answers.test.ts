@@ -55,7 +55,7 @@ it("ends unread answers so that waiting requests can run", async () => {
   await (await next).body?.cancel();
 });
 
-it("ends them with their callers, those who wait as well", async () => {
+it("ends them when their callers leave, including those that wait", async () => {
   const aborter = new AbortController();
   const { signal } = aborter;
   const ask = (): Promise<Response> => fetch(url, { signal });

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 
 import { isCollectingGarbage } from "../../../src/api/grpc/slicer.js";
 
-it("tells when V8 begins to look for old garbage, and when it has found it", async () => {
+it("reports the start and end of a major garbage collection", async () => {
   expect(isCollectingGarbage()).toBe(false);
   const kept: object[][] = [];
   const grow = async (until: () => boolean): Promise<void> => {

@@ -72,7 +72,7 @@ describe("the OpenAPI document", () => {
     }
   });
 
-  it("says of each what it does, takes and answers", () => {
+  it("describes the purpose, input and answer of each operation", () => {
     for (const [route, { summary, parameters = [], responses }] of operations()) {
       expect(summary, route).toMatch(/^[A-Z`].{3,}/);
       const { content } = responses["200"] ?? responses["202"] ?? responses["404"] ?? {};
@@ -101,7 +101,7 @@ describe("the OpenAPI document", () => {
     }
   });
 
-  it("tells the form of every answer", async () => {
+  it("gives the schema of every answer", async () => {
     expect(answers.map(({ route }) => route).sort()).toEqual(
       operations()
         .map(([route]) => route)

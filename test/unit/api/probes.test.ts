@@ -13,7 +13,7 @@ function reasons(controlPlane: FakeControlPlane, status: Partial<MemberStatus>):
   return checks.flatMap(({ reason }) => (reason === "" ? [] : [reason]));
 }
 
-it("a member without a leader says what keeps it from having one", () => {
+it("a member without a leader reports why it has none", () => {
   const controlPlane = new FakeControlPlane(new VirtualClock());
   expect(reasons(controlPlane, {})).toEqual([]);
   controlPlane.leaderView = { ...controlPlane.leaderView, nodeId: "", isSelf: false };

@@ -84,7 +84,7 @@ describe("index expressions", () => {
     expect(select(`${"*a".repeat(60)}*`, [name])).toEqual([name]);
   });
 
-  it("name what does not exist", () => {
+  it("report names that do not exist", () => {
     expect(() => select("metrics,nothing", names)).toThrow("no such index [nothing]");
   });
 });

@@ -18,7 +18,7 @@ it("leaves a message as it is that has few fields, or is none", () => {
   }
 });
 
-it("cuts after so many fields of any kind", () => {
+it("stops at the limit on fields of any kind", () => {
   const fields = [
     [0x08, 0x80, 0x01],
     [0x12, 0x02, 0x08, 0x08],

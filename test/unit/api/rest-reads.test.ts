@@ -52,7 +52,7 @@ afterEach(async () => {
 });
 
 describe("the root", () => {
-  it("says who it is, as clients check it", async () => {
+  it("identifies the server in the form that clients check", async () => {
     const { json, headers } = await ask("/");
     const three = expect.stringMatching(/^\d+\.\d+\.\d+$/) as string;
     expect(json).toMatchObject({
@@ -77,7 +77,7 @@ describe("indices", () => {
     expect((await ask("/gone", { method: "HEAD" })).status).toBe(404);
   });
 
-  it("that are not there are an error of OpenSearch's shape", async () => {
+  it("that do not exist give an error in OpenSearch's format", async () => {
     for (const path of ["/gone", "/gone/_settings", "/_cat/indices/gone", "/gone/_stats"]) {
       const { status, json } = await ask(path);
       expect(status, path).toBe(404);
@@ -87,7 +87,7 @@ describe("indices", () => {
     expect((await ask("/gone*?allow_no_indices=false")).status).toBe(404);
   });
 
-  it("have settings whose values are texts, nested or flat, with defaults when asked", async () => {
+  it("have settings with string values, nested or flat, and defaults on request", async () => {
     const { json } = await ask("/logs/_settings");
     const settings = { index: { number_of_shards: "2", number_of_replicas: "1" } };
     expect(json).toMatchObject({ logs: { settings } });
@@ -197,7 +197,7 @@ describe("the health of a pattern", () => {
 });
 
 describe("numbers", () => {
-  it("of copies are told by the labels that they are spread over", async () => {
+  it("of copies are grouped by the awareness labels", async () => {
     const changes = { "cluster.routing.allocation.awareness.attributes": "zone" };
     controlPlane.accept({ kind: "cluster.settings", changes });
     const { attributes } = nodeRegister("n2");
@@ -253,7 +253,7 @@ describe("numbers", () => {
     expect(json).toMatchObject({ nodes: { n1: docs(5), n2: docs(0) } });
   });
 
-  it("of nodes are there for the asked one", async () => {
+  it("of nodes are returned for the requested node", async () => {
     const { json } = await ask("/_nodes/_local/stats");
     const ofSelf = { roles: ["master", "cluster_manager"], jvm: { mem: {} }, process: {} };
     expect(json).toMatchObject({ _nodes: { total: 1 }, nodes: { "master-1": ofSelf } });
@@ -302,7 +302,7 @@ it.each([
   ["/_snapshot", {}],
   ["/_recovery", {}],
   ["/_aliases", { logs: { aliases: {} }, other: { aliases: {} } }],
-])("%s is well-formed while there is nothing", async (path, body) => {
+])("%s is well-formed while there is no data", async (path, body) => {
   const { status, json } = await ask(path);
   expect(status).toBe(200);
   expect(json).toMatchObject(body);

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { prioritizeWrite, Slicer } from "../../../src/api/grpc/slicer.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
-it("gives one task a slice in each turn of the event loop, in order", async () => {
+it("gives one task a slice in each iteration of the event loop, in order", async () => {
   const clock = new VirtualClock();
   clock.ticks = true;
   const slices: string[] = [];
@@ -48,7 +48,7 @@ it("lets short work overtake long work, which still progresses", async () => {
   expect(shortBefore).toBeLessThan(120);
 });
 
-it("lets few begin in one turn, however many ask at once", async () => {
+it("starts only a few tasks per iteration, however many arrive at once", async () => {
   const clock = new VirtualClock();
   clock.ticks = true;
   const countsByTurn = new Map<number, number>();

@@ -10,7 +10,7 @@ import {
 } from "../../../src/base/sorted.js";
 
 describe("assertions", () => {
-  it("throw when what they state does not hold", () => {
+  it("throw if the condition is false", () => {
     expect(() => {
       assert(false, "it holds");
     }).toThrow(new AssertionError("it holds"));
@@ -21,7 +21,7 @@ describe("assertions", () => {
     }).toThrow('unknown: {"kind":"x"}');
   });
 
-  it("give back what holds, falsy values too", () => {
+  it("return the checked value, including falsy values", () => {
     expect(() => {
       assert(true, "it holds");
     }).not.toThrow();
@@ -30,7 +30,7 @@ describe("assertions", () => {
 });
 
 describe("orders", () => {
-  it("go by code unit and by value", () => {
+  it("sort by code unit and by value", () => {
     expect(sortedStrings(["b", "B", "ä", "a", "10", "9", ""])).toEqual([
       "",
       "10",

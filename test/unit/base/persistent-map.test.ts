@@ -104,7 +104,7 @@ describe("PersistentMap", () => {
     );
   });
 
-  it("is the very same map when a key to delete is not there", () => {
+  it("returns the same map when a missing key is deleted", () => {
     const map = PersistentMap.from([["a", 1]]);
     expect(map.delete("b")).toBe(map);
     for (const key of colliding) {

@@ -31,7 +31,7 @@ describe("bars", () => {
     expect(verdicts.map((verdict) => verdict.met)).toEqual(met);
   });
 
-  it("counts as missed what needs a peer when there is none", () => {
+  it("counts a bar as missed if it needs a peer and there is none", () => {
     const met = [
       ...judgeWrites(standing(1, 1000), undefined),
       ...judgeReads(standing(1, 1000), undefined),

@@ -1,4 +1,4 @@
-/** Any count that grows by one is over budget. Values that vary between runs are not. */
+/** One more in any count exceeds the budget. Values that vary between runs are not. */
 import { describe, expect, it } from "vitest";
 
 import { budgetsFor, judgeWork } from "../../bench/work/budgets.js";
@@ -20,7 +20,7 @@ describe("budgets of work", () => {
     expect(verdicts.flatMap(({ met }, i) => (met === true ? [] : [i]))).toEqual(over);
   });
 
-  it("misses what is no longer counted", () => {
+  it("fails for a figure that is no longer counted", () => {
     expect(judgeWork({ "write: messages": 6 }, budgets).map(({ met }) => met)).toEqual([
       true,
       false,

@@ -74,7 +74,7 @@ describe("medians over rounds", () => {
 });
 
 describe("a ratio by round", () => {
-  it("compares what met the same noise", () => {
+  it("compares measurements taken under the same noise", () => {
     const ratio = ratioByRound([10, 200, 31], [10, 100, 30], (ms) => ms);
     expect(ratio).toBeCloseTo(31 / 30);
   });

@@ -14,7 +14,7 @@ describe("a member's log", () => {
     ["error", "peer-state-differs"],
     ["error", "states-differ"],
     ["error", "grpc-call-failed"],
-  ])("tells against it: %s %s", (level, event) => {
+  ])("reports a problem: %s %s", (level, event) => {
     const bad = line(level, event);
     expect(logFindings([line("info", "starting"), bad, ""].join("\n"))).toEqual([bad]);
   });

@@ -27,7 +27,7 @@ const index = (version: number, mark: string): { a: IndexView } => ({
   a: { uuid: "u", version, mark },
 });
 
-describe("what was acknowledged", () => {
+describe("acknowledged writes", () => {
   it.each([
     ["is there", [created], index(5, "c")],
     ["was changed by a later write", [updated, created], index(7, "d")],
@@ -50,7 +50,7 @@ describe("what was acknowledged", () => {
     ["a deletion", [created, deleted], index(5, "c")],
     ["an update, though a later one may have come", [created, updated, lostUpdate], index(6, "x")],
     ["a create, though an update may have come", [created, lostUpdate], {}],
-    ["a create, for a mark that nobody wrote", [created, lostUpdate], index(8, "y")],
+    ["a create, for a mark that was never written", [created, lostUpdate], index(8, "y")],
   ])("is lost: %s", (_, operations, catalogue) => {
     const problems = lostWrites({ operations }, catalogue);
     expect(problems).toHaveLength(1);

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { parseOptions } from "../../chaos/options.js";
 
 describe("the command line", () => {
-  it("takes minutes, a seed, and what is left out", () => {
+  it("accepts minutes, a seed, and exclusions", () => {
     const args = ["--minutes", "0.5", "--seed", "3", "--keep", "--without", "replace,transfer"];
     expect(parseOptions(args, 99)).toEqual({
       kind: "faults",

@@ -12,7 +12,7 @@ describe("the longest time without an acknowledged write", () => {
     ["after the last", [10, 20, 30], { startMs: 30, lengthMs: 70 }],
     ["in no order of arrival", [80, 10, 70, 20], { startMs: 20, lengthMs: 50 }],
     ["of no writes at all", [], { startMs: 0, lengthMs: 100 }],
-    ["of writes outside of the time looked at", [-50, 150], { startMs: 0, lengthMs: 100 }],
+    ["of writes outside the checked period", [-50, 150], { startMs: 0, lengthMs: 100 }],
   ])("is found %s", (_, moments, gap) => {
     expect(longestGap(moments.map(ms), 0, ms(100))).toEqual(gap);
   });
@@ -22,7 +22,7 @@ describe("the recorder", () => {
   const get = { kind: "get", name: "a" } as const;
   const create = { kind: "create", name: "a", mark: "1" } as const;
 
-  it("keeps what was answered and writes of unknown outcome, and counts everything", () => {
+  it("keeps answered calls and writes of unknown outcome, and counts all calls", () => {
     const recorder = new Recorder();
     const call = (
       input: typeof get | typeof create,

@@ -16,7 +16,7 @@ describe("network faults as rules", () => {
     expect(output).not.toContain("saddr");
   });
 
-  it("are gone when there are none, and replace what was there", () => {
+  it("are removed if there are no faults, and replace earlier rules", () => {
     const text = firewall([]);
     expect(text).not.toContain("drop");
     expect(text.indexOf("delete table inet chaos")).toBeLessThan(
@@ -24,7 +24,7 @@ describe("network faults as rules", () => {
     );
   });
 
-  it("count what they keep back", () => {
+  it("count the packets that they block", () => {
     const listed = [
       "chain input {",
       "  ip saddr { 10.0.0.1, 10.0.0.2 } counter packets 12 bytes 800 drop",

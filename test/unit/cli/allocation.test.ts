@@ -154,7 +154,7 @@ describe("node", () => {
     });
   });
 
-  it("drain and its like are set in the name of the user, and taken back", async () => {
+  it("drain and similar intents are set in the user's name, and can be cancelled", async () => {
     scene.nodes("n1", "n2");
     expect(await run("node drain n1")).toBe("draining n1: all copies move to other nodes");
     expect(await run("node exclude n1 --owner bob")).toContain("receives no new copies");
@@ -214,7 +214,7 @@ describe("node", () => {
     expect(await run("node list")).not.toMatch(/^n1 /m);
   });
 
-  it("intents shows how far they are, and what is stuck with what would help", async () => {
+  it("intents shows progress, and advice for stuck copies", async () => {
     expect(await run("node intents")).toBe("no intents");
     scene.nodes("n1");
     scene.startedIndex("logs", ["n1"]);
@@ -263,7 +263,7 @@ describe("node drain --wait", () => {
     expect(intents()).toEqual(["drain n1 eve"]);
   });
 
-  it("is refused when the drain is taken back meanwhile", async () => {
+  it("fails if the drain is cancelled in the meantime", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("a", ["n1"]);
     const done = failure("node drain n1 --wait");
@@ -318,7 +318,7 @@ describe("node drain --wait", () => {
 });
 
 describe("shard", () => {
-  it("explain says where copies are, why, and what would help", async () => {
+  it("explain shows where copies are, why, and advice", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     await run("node exclude n2");
@@ -367,7 +367,7 @@ describe("shard", () => {
     expect(await run("shard retry wide")).toBe("retrying the failed copies of 2 shards");
   });
 
-  it("moves tells the history", async () => {
+  it("moves shows the history", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
     await run("shard move logs 0 n1 n2 --reason because --owner bob");
@@ -490,7 +490,7 @@ describe("plan", () => {
 });
 
 describe("settings", () => {
-  it("are set, shown and taken back", async () => {
+  it("are set, shown and reset", async () => {
     const key = "cluster.routing.allocation.enable";
     expect(await run(`settings set ${key}=primaries note=x=y`)).toMatch(/primaries +all +yes/);
     expect(harness.controlPlane.state.settings).toEqual({ [key]: "primaries", note: "x=y" });
@@ -520,7 +520,7 @@ describe("index create", () => {
     });
   });
 
-  it("takes both counts as settings, too, and has a replica unless told otherwise", async () => {
+  it("also accepts both counts as settings, and defaults to one replica", async () => {
     expect(await run("index create a --set number_of_shards=2 --json")).toContain('"index_uuid"');
     expect(harness.controlPlane.state.indices.get("a")?.settings).toMatchObject({
       numberOfShards: 2,
@@ -531,7 +531,7 @@ describe("index create", () => {
     expect(twice.message).toContain("index.number_of_shards is given twice");
   });
 
-  it("warns when no data node is there, and of replicas that none can take", async () => {
+  it("warns if there is no data node, and about replicas that no node can hold", async () => {
     await run("index create early --replicas 0");
     expect(terminal.stderr.join("\n")).toMatch(/^warning: .*data node/);
     terminal.stderr.length = 0;
@@ -562,7 +562,7 @@ describe("index create", () => {
     );
   });
 
-  it("says that there is one already", async () => {
+  it("reports that the index already exists", async () => {
     await run("index create logs");
     expect((await failure("index create logs")).message).toContain("logs");
   });
@@ -613,7 +613,7 @@ describe("index", () => {
     expect((await failure("index settings logs")).message).toContain("index not found: logs");
   });
 
-  it("can be given what an advice asks for", async () => {
+  it("accepts the changes that advice suggests", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     await run("index settings logs index.routing.allocation.total_shards_per_node=1");

@@ -43,7 +43,7 @@ describe("a command on members", () => {
     expect(parse(line)).toMatchObject({ kind: "command", options: command, json: false });
   });
 
-  it("asks the member on this machine unless told otherwise", () => {
+  it("contacts the local member by default", () => {
     expect(parse("member list")).toMatchObject({
       connection: { endpoints: ["127.0.0.1:9301"], timeoutMs: undefined },
     });
@@ -60,7 +60,7 @@ describe("a command on members", () => {
     });
   });
 
-  it("prints JSON when asked", () => {
+  it("prints JSON on request", () => {
     expect(parse("member list --json")).toMatchObject({ json: true });
   });
 });
@@ -117,7 +117,7 @@ describe("a command on files", () => {
     expect(parse(`${line} --json`)).toMatchObject({ isOnline: false, options, json: true });
   });
 
-  it("takes a name that looks like a flag behind two dashes", () => {
+  it("accepts a name that looks like a flag after two dashes", () => {
     const options = { subject: "wal", verb: "verify", path: "-x" };
     expect(parse("wal verify -- -x")).toMatchObject({ options });
   });
@@ -186,7 +186,7 @@ describe("a wrong command line", () => {
     expect(refusal(line).message).toMatch(new RegExp(`; see 'quidditch-admin ${help}'$`));
   });
 
-  it("names nothing by an empty word", () => {
+  it("does not accept an empty argument as a name", () => {
     expect(() => parseAdminArguments(["member", "remove", ""])).toThrow("an argument is empty");
   });
 
@@ -267,7 +267,7 @@ describe("units", () => {
 });
 
 describe("help", () => {
-  it("is there for the program, each group and each command", () => {
+  it("exists for the program, each group and each command", () => {
     expect(parse("--help")).toEqual({ kind: "help", text: overviewText() });
     expect(parse("-h")).toEqual({ kind: "help", text: overviewText() });
     expect(parse("member --help")).toEqual({ kind: "help", text: overviewText("member") });
@@ -287,7 +287,7 @@ describe("help", () => {
     expect(overviewText().split("\n").length).toBeLessThanOrEqual(24);
   });
 
-  it("lists all commands by their groups, or those of a group with what they do", () => {
+  it("lists all commands by group, or the commands of one group with descriptions", () => {
     const lines = overviewText().split("\n");
     for (const { group, name, summary } of commands) {
       const groups = (line: string): string[] => line.slice(2, 16).split(/[ ,]+/);
@@ -303,7 +303,7 @@ describe("help", () => {
     expect(overviewText("wal")).not.toContain("member list");
   });
 
-  it("goes before the version, which needs no command", () => {
+  it("takes precedence over the version, which needs no command", () => {
     expect(parse("--version")).toEqual({ kind: "version" });
   });
 });

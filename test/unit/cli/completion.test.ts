@@ -42,7 +42,7 @@ describe("completion", () => {
 });
 
 describe("manual page", () => {
-  it("has every command and no line that is an order by mistake", () => {
+  it("lists every command and has no line that is accidentally a formatting request", () => {
     const page = manualPage("1.2.3");
     for (const { group, name } of commands) {
       expect(page).toContain(`\\fB${`${group} ${name}`.trim().replaceAll("-", "\\-")}\\fR`);

@@ -45,7 +45,7 @@ describe("events", () => {
     expect(text).toMatch(/^\d+ {2}shard \[logs\]\[0\]: primary started on n1$/m);
   });
 
-  it("begins after the version that is named", async () => {
+  it("starts after the given version", async () => {
     scene.nodes("n1");
     const { version } = harness.controlPlane.state;
     scene.nodes("n2");
@@ -54,7 +54,7 @@ describe("events", () => {
     expect(stdout.join("\n")).not.toContain("node n1 joined");
   });
 
-  it("shows what is remembered of a time that is partly forgotten, as after a restart", async () => {
+  it("shows the retained events of a partly discarded period, as after a restart", async () => {
     const { controlPlane } = harness;
     scene.nodes(...Array.from({ length: 30 }, (_, at) => `n${String(at)}`));
     for (const forgottenCount of [1, 17, 29]) {
@@ -76,7 +76,7 @@ describe("events", () => {
     expect(documents.map(({ type }) => type)).toContain("node_joined");
   });
 
-  it("says what was and what is, and no secret", async () => {
+  it("shows old and new values, and no secrets", async () => {
     const { controlPlane } = harness;
     scene.nodes("n1");
     scene.commit(
@@ -132,7 +132,7 @@ describe("events", () => {
     expect(json.stdout.join("\n")).toContain('"differences":["index template t created"]');
   });
 
-  it("goes on with what comes", async () => {
+  it("continues with new events", async () => {
     const terminal = new RecordedTerminal();
     const ended = events("--follow --timeout 2s", terminal);
     while (!terminal.stdout.join("\n").includes("node n7 joined")) {

@@ -48,13 +48,13 @@ function plan(
 }
 
 describe("an index", () => {
-  it("comes from where the Go master has it, whatever else other nodes have", async () => {
+  it("is taken from the node that the Go master names, whatever other nodes have", async () => {
     const nodes = nodesOf({ a: { "logs/0": 1 }, b: { "logs/0": 900, "logs/1": 0 }, c: undefined });
     const places = ["a", "b", "c"];
     expect(await plan(indexOf("logs", places), nodes)).toEqual({ action: "take", nodeIds: places });
   });
 
-  it("with replicas comes from the node that has documents, though it forgot their number", async () => {
+  it("with replicas is taken from the node that has documents, even if it lost their count", async () => {
     const nodes = nodesOf({ a: { "logs/0": 0 }, b: { "logs/0": 0 } });
     const index = indexOf("logs", ["a"], 1);
     const found = { a: 0, b: 7 };

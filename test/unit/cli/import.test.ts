@@ -87,7 +87,7 @@ async function stateOf(
   };
 }
 
-it("looks again when an index came or went meanwhile, and does nothing twice", async () => {
+it("rescans if an index was created or deleted meanwhile, and repeats no step", async () => {
   const [before, after] = [await stateOf(7, "logs", "gone"), await stateOf(9, "logs", "late")];
   const { harness, run } = await start([before, { ...after, nodes: before.nodes ?? [] }]);
   const first = await run();
@@ -120,7 +120,7 @@ it("changes nothing in a dry run, and nothing before the upgrade is finished", a
   for (const { harness } of [dry, early]) expect(harness.controlPlane.proposals).toEqual([]);
 });
 
-it("takes over no master of this kind, and no index that is not there", async () => {
+it("rejects a source master of this kind, and an index that does not exist", async () => {
   const own = await start([{ ...(await stateOf(7)), cluster_uuid: "c" }]);
   await expect(own.run()).rejects.toThrow(/is not a Go master/);
   const { run } = await start([await stateOf(7, "logs")]);

@@ -274,7 +274,7 @@ describe("a change", () => {
       { kind: "add", peerAddress: "m4:9300", suffrage: "learner", spare: true },
     ],
     ["member replace m3 m4 --no-wait", { kind: "replace", memberId: 103, peerAddress: "m4:9300" }],
-  ] as const)("'%s' is asked for once", async (line, operation) => {
+  ] as const)("'%s' is requested once", async (line, operation) => {
     await run(line);
     expect(admin.operations).toEqual([operation]);
     expect(admin.listedCount).toBe(1);
@@ -282,7 +282,7 @@ describe("a change", () => {
     expect(terminal.stdout[1]).toMatch(/^cluster cluster-uuid/);
   });
 
-  it("says what it came to", async () => {
+  it("reports its result", async () => {
     await run("member remove m3");
     expect(terminal.stdout[0]).toBe("removed m3 (id 103) permanently; it exits with status 79");
     await run("member transfer m2");
@@ -328,7 +328,7 @@ describe("a change", () => {
   it.each([
     ["stops", "stopping"],
     ["has a full disk", "falling_behind"],
-  ] as const)("goes to the next member when the first one %s", async (_what, code) => {
+  ] as const)("is sent to the next member when the first one %s", async (_what, code) => {
     harness = await startHarness(admin);
     const other = await startHarness(admin);
     admin.onList = () => {
@@ -339,7 +339,7 @@ describe("a change", () => {
     expect(terminal.stdout[0]).toBe("removed m3 (id 103) permanently; it exits with status 79");
   });
 
-  it("goes to the next member when the first one is gone since it listed the members", async () => {
+  it("is sent to the next member if the first one stopped after listing the members", async () => {
     harness = await startHarness(admin);
     const other = await startHarness(admin);
     admin.onList = leave;
@@ -397,7 +397,7 @@ describe("a change with an unknown outcome", () => {
       "member replace m3 m4 --no-wait",
       "added m4 (id 201) as a learner; it replaces m3 after it has caught up",
     ],
-  ])("'%s' is settled by a look when it was made", async (line, sentence) => {
+  ])("'%s' is confirmed by a read if it took effect", async (line, sentence) => {
     if (line.includes("promote")) admin.edit(103, { suffrage: "learner" });
     lose({ isDone: true });
     await run(line);
@@ -447,7 +447,7 @@ describe("the name of a member", () => {
     expect(admin.operations).toEqual([]);
   });
 
-  it("that was one's id once says so", async () => {
+  it("that is the id of a removed member is reported as such", async () => {
     expect((await failure("member promote 99")).message).toContain("was removed permanently");
   });
 
@@ -617,7 +617,7 @@ describe("waiting for a vote", () => {
     expect(terminal.stderr.at(-1)).toBe("m4 (id 201) is now a voter; removed m3 permanently");
   });
 
-  it("knows at each moment what an interrupt would leave behind", async () => {
+  it("tracks at each moment what an interrupt would leave behind", async () => {
     const notes: string[] = [];
     admin.onList = () => {
       notes.push(terminal.interruptNote);

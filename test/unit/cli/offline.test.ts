@@ -126,7 +126,7 @@ describe("wal inspect", () => {
     expect(indexes).toEqual(Array.from({ length: 60 }, (_, n) => n + 1));
   });
 
-  it("shows a damaged log all the same, and ends with 0", async () => {
+  it("also shows a damaged log, and exits with status 0", async () => {
     writeLog();
     damage(join("/data/wal", segments()[1] ?? ""), 600);
     expect(await run("wal", "inspect", "/data")).toBe(exitCode.clean);
@@ -141,7 +141,7 @@ describe("wal verify", () => {
     expect(terminal.stdout.join("\n")).toMatch(/verdict +intact$/m);
   });
 
-  it("names file, offset, what was expected and found, and which entries are lost", async () => {
+  it("names the file, offset, expected and actual value, and the lost entries", async () => {
     writeLog();
     const name = join("/data/wal", segments()[1] ?? "");
     damage(name, 3 * 512 + 40);
@@ -170,7 +170,7 @@ describe("wal verify", () => {
     );
   });
 
-  it("finds each damaged byte of what was written, wherever it is", async () => {
+  it("finds a damaged byte anywhere in the written data", async () => {
     writeLog();
     const clean = disk;
     for (const name of segments()) {
@@ -188,7 +188,7 @@ describe("wal verify", () => {
     }
   });
 
-  it("tells a torn tail, which opening cuts, from damage", async () => {
+  it("distinguishes damage from a torn tail, which opening truncates", async () => {
     writeLog();
     const { writer } = openSmall(disk);
     appendAll(writer, [{ seq: 99, entries: entriesOf(61, 1, { term: 2, bytes: 900 }) }]);
@@ -205,7 +205,7 @@ describe("wal verify", () => {
     expect(terminal.stdout.join("\n")).toContain("The master removes it");
   });
 
-  it("warns that a daemon runs, and what that means for damage", async () => {
+  it("warns that a daemon is running, and how that affects reports of damage", async () => {
     writeLog();
     daemon = 4711;
     expect(await run("wal", "verify", "/data")).toBe(exitCode.clean);
@@ -247,7 +247,7 @@ describe("a log in a data directory", () => {
   it.each([
     [60, exitCode.clean],
     [61, exitCode.dataRefused],
-  ])("must have what was applied: position %i", async (logIndex, code) => {
+  ])("must contain the applied entries: position %i", async (logIndex, code) => {
     belongTo(memberId, clusterUuid);
     writeLog();
     const place = { disk, directory: "/data/state", bootId: "" };
@@ -259,7 +259,7 @@ describe("a log in a data directory", () => {
     expect(await run("wal", "verify", "/data")).toBe(code);
   });
 
-  it("is shown, but not called sound, when it is not known whose it must be", async () => {
+  it("is shown, but not reported as sound, if its expected owner is unknown", async () => {
     belongTo(memberId, clusterUuid);
     writeLog();
     damage("/data/identity", 30);
@@ -269,8 +269,8 @@ describe("a log in a data directory", () => {
   });
 });
 
-describe("where there is no log", () => {
-  it("says so, and tells a deleted one from none", async () => {
+describe("a directory without a log", () => {
+  it("reports that, and distinguishes a deleted log from one that never existed", async () => {
     disk.makeDirectory("/data/wal");
     const none = await failure(run("wal", "verify", "/data"));
     expect(none).toMatchObject({
@@ -331,7 +331,7 @@ describe("snapshots", () => {
     }
   });
 
-  it("are shown in JSON with what their head says", async () => {
+  it("are shown in JSON with their header fields", async () => {
     expect(await run("snapshot", "verify", path, true)).toBe(exitCode.clean);
     expect(JSON.parse(terminal.stdout[0] ?? "")).toMatchObject({
       header: { log_index: 40, term: 3, meta },
@@ -341,7 +341,7 @@ describe("snapshots", () => {
     });
   });
 
-  it("are damaged by any byte that is not what it was", async () => {
+  it("are reported as damaged if any byte changed", async () => {
     const { bytes } = disk.stat(path) ?? { bytes: 0 };
     expect(bytes).toBeGreaterThan(100);
     for (let offset = 0; offset < bytes; offset += 7) {
@@ -407,7 +407,7 @@ describe("a running daemon", () => {
 });
 
 describe("the user that a data directory belongs to", () => {
-  it("is named unless it is the one that asks", () => {
+  it("is named unless it is the current user", () => {
     const directory = scratchDirectory();
     const { uid, username } = userInfo();
     expect(otherOwner(directory)).toBeUndefined();
@@ -416,8 +416,8 @@ describe("the user that a data directory belongs to", () => {
   });
 });
 
-describe("what this user may not read", () => {
-  it("is named with the way out", async () => {
+describe("files that this user may not read", () => {
+  it("are named with a remedy", async () => {
     const denied = Object.assign(new Error("EACCES: permission denied"), { code: "EACCES" });
     const deps = {
       disk: {

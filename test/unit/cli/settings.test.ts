@@ -48,7 +48,7 @@ function logs(): IndexRecord {
 }
 
 describe("a setting of an index", () => {
-  it("may be named without the index. that it begins with", async () => {
+  it("may be named without its index. prefix", async () => {
     await run("index settings logs number_of_replicas=1 refresh_interval=5s");
     expect(logs().settings).toMatchObject({
       numberOfReplicas: 1,
@@ -79,7 +79,7 @@ describe("a setting of an index", () => {
     expect(text).toContain("does not take [maybe]; use [true] or [false]");
   });
 
-  it("stored by an older release can be read and taken back, and leaves the field alone", async () => {
+  it("stored by an older release can be read and reset, without changing the field", async () => {
     const custom = {
       "index.number_of_shards": "4",
       number_of_replicas: "3",
@@ -96,7 +96,7 @@ describe("a setting of an index", () => {
     expect(logs().settings.custom["number_of_replicas"]).toBeUndefined();
   });
 
-  it("with a free name is kept, and said to have no effect here", async () => {
+  it("with a custom name is kept and reported as having no effect here", async () => {
     const text = await run("index settings logs team=search");
     expect(text).toContain("warning: [team] has no effect here");
     expect(logs().settings.custom).toEqual({ team: "search" });
@@ -117,7 +117,7 @@ describe("a setting of the cluster", () => {
     expect(harness.controlPlane.state.settings).toEqual({});
   });
 
-  it("stored by an older release under a refused name can be taken back", async () => {
+  it("stored by an older release under a rejected name can be reset", async () => {
     const key = "cluster.routing.alocation.enable";
     scene.commit({ kind: "cluster.settings", changes: { [key]: "none" } });
     expect(await run("settings get cluster.routing.al")).toContain(`${key} (not used by masters)`);

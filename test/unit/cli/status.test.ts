@@ -47,7 +47,7 @@ describe("status", () => {
     });
   });
 
-  it("exits with 0 when yellow, and says what helps", async () => {
+  it("exits with status 0 when yellow, and gives advice", async () => {
     scene.nodes("n1");
     scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     const { text, exit } = await status();

@@ -51,7 +51,7 @@ describe("the order", () => {
       sight([], { upgrade: { ...upgrade, waits_for: [{ node_id: "m3", feature_version: 4 }] } }),
       "m3",
     ],
-    ["all while nobody is seen to be older", sight([{}, { release: undefined }]), "m2 m3 m1"],
+    ["all while no master is known to be older", sight([{}, { release: undefined }]), "m2 m3 m1"],
     [
       "those that were not reached, too",
       sight([{}, { release: undefined }, { release: "2.0.0" }]),
@@ -93,7 +93,7 @@ describe("a master has to stay", () => {
     expect(order(facts)).toBe("m2 m3 m1");
   });
 
-  it("for good where the others are no quorum", () => {
+  it("permanently if the others are not a quorum", () => {
     const two = sight([{}, {}, { isVoter: false }]);
     const [first] = obstaclesTo("m2", two);
     expect(first).toMatchObject({ passes: false });

@@ -77,7 +77,7 @@ it.each([
   ["token create ci --role reader", 1, /upgrade finish/],
   ["token create ci --role king", 6, /use admin, operator, coordination, node, reader, metrics/],
   ["token revoke ci", 6, /there is no token \[ci\]/],
-] as const)("%s is refused at version %i with what to do", async (line, featureVersion, text) => {
+] as const)("%s is rejected at version %i with advice", async (line, featureVersion, text) => {
   const { run } = await start(featureVersion);
   const refused: unknown = await run(line).catch((thrown: unknown) => thrown);
   expect(refused).toBeInstanceOf(FatalError);
@@ -90,7 +90,7 @@ it("requires a role, and a unit for a duration", () => {
   expect(parse("token create ci --role reader --expires 3")).toThrow("--expires");
 });
 
-it("a file with a secret is taken only over TLS, and only if others cannot read it", async () => {
+it("a file with a secret is accepted only over TLS, and only if others cannot read it", async () => {
   const directory = mkdtempSync(join(tmpdir(), "quidditch-token-"));
   onTestFinished(() => {
     rmSync(directory, { recursive: true });

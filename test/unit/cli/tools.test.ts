@@ -151,7 +151,7 @@ describe("debug bundle", () => {
   });
 });
 
-it("asks every master for its log level, and names those that did not answer", async () => {
+it("queries every master for its log level, and names those that did not answer", async () => {
   const [nobody = 0] = await freePorts(1);
   const levels = { configured: "info", setFor: () => undefined } as const;
   const loud = new GrpcHarness({ logLevels: levels });
@@ -186,7 +186,7 @@ describe("index delete", () => {
     await runAdmin(words, { clock: systemClock, terminal: Object.assign(terminal, asked) });
   }
 
-  it("asks the person at the terminal, unless --yes says that it is meant", async () => {
+  it("prompts for confirmation unless --yes is given", async () => {
     scene.nodes("n1");
     scene.startedIndex("logs", ["n1"]);
     await expect(remove([], false)).rejects.toMatchObject({ message: "nothing was deleted" });
@@ -195,7 +195,7 @@ describe("index delete", () => {
     expect(harness.controlPlane.state.indices.get("logs")).toBeUndefined();
   });
 
-  it("asks nothing about an index that does not exist", async () => {
+  it("does not prompt for an index that does not exist", async () => {
     // A question would be answered with no.
     await expect(remove([], false)).rejects.toMatchObject({
       message: expect.stringMatching(/refused: .*logs.*'quidditch-admin index list'/) as string,

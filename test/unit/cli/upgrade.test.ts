@@ -121,7 +121,7 @@ describe("upgrade check", () => {
     });
   });
 
-  it("ends with 1 and says what is in the way", async () => {
+  it("exits with status 1 and lists the obstacles", async () => {
     const { run, members, care } = await settled();
     members.edit(103, { lastContactMs: 60_000 });
     expect(await refusal(run("upgrade check"))).toContain("1 m2 cannot be stopped now:\nm3 does");
@@ -164,14 +164,14 @@ describe("upgrade check", () => {
     expect(text).toContain("1 m2 cannot be stopped now:\nm3 does not answer the leader");
   });
 
-  it("does not wait for what waiting cannot change", async () => {
+  it("does not wait for obstacles that waiting cannot remove", async () => {
     const { run, members } = await settled();
     members.drop(103);
     expect(await refusal(run("upgrade check m2 --wait 10m"))).toContain("Add members first");
     expect(members.listedCount).toBeLessThan(5);
   });
 
-  it("tells masters that answer without a leader from none that answer", async () => {
+  it("distinguishes masters without a leader from masters that do not answer", async () => {
     const { run, members } = await settled();
     members.failures.push(new MasterError("no_leader", "nobody leads"));
     expect(await refusal(run("upgrade check"))).toContain(

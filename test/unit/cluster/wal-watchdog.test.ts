@@ -125,7 +125,7 @@ describe("a log that waits for its disk", () => {
     expect(one.fatal).toEqual([]);
   });
 
-  it("ends the process when it stands still, with the code that asks for a restart", async () => {
+  it("ends the process when it stalls, with the status that requests a restart", async () => {
     const one = watch();
     one.queuedSinceMs = 0;
     await pass(one, syncStalledMs - 50);

@@ -90,7 +90,7 @@ describe.each([
   });
 });
 
-describe("what cannot be read for sure is refused with its place", () => {
+describe("ambiguous input is rejected with its position", () => {
   it.each([
     [Buffer.from("node_id: a\ndata_dir: /srv/München", "latin1"), /^m\.yml:2: .*not UTF-8 text/],
     ["raft:\n\theartbeat_interval: 50ms", /^m\.yml:2: not valid YAML: Tabs are not allowed/],

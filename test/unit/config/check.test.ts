@@ -70,7 +70,7 @@ describe("config check", () => {
     expect(values).toEqual(settings.map(({ key, value }) => ({ key, value })));
   });
 
-  it("gives every mistake at once, also those behind a missing variable", () => {
+  it("reports all errors at once, including those after a missing variable", () => {
     const wrong = "node_id: ${NONE}\nraft_port: x\nraft: {snapshot_size: 1}\ngrpc_port: 9400";
     const { mistakes, settings } = check(wrong, { LOG_LEVEL: "loud" });
     const places = mistakes.map((mistake) => mistake.split(": ").slice(0, 2).join(" "));
@@ -139,7 +139,7 @@ describe("TLS", () => {
     ]);
   });
 
-  it("changes with the next start, also when a key is taken out", () => {
+  it("changes at the next start, also when a key is removed", () => {
     let yaml = `tls: {mode: required, ${files}, grpc: {mode: optional}}`;
     const started = load([], yaml);
     if (started.kind !== "serve") throw new Error(`got ${started.kind}`);
@@ -194,7 +194,7 @@ describe("a running daemon's configuration", () => {
     };
   }
 
-  it("takes what can change, and names what needs a restart until it is as before", () => {
+  it("applies reloadable settings, and names those that need a restart until they are reverted", () => {
     const { config, save } = running("log_level: info\nnode_id: a");
     save("log_level: debug\nnode_id: b\ndisk_low_bytes: 1GB\nraft: {snapshot_threshold: 500}");
     expect(config.reload()).toEqual({
@@ -211,7 +211,7 @@ describe("a running daemon's configuration", () => {
     expect(config.config.diskLowBytes).toBe(256 * 1024 ** 2);
   });
 
-  it("tells warnings that are new, and stays when the file is wrong", () => {
+  it("reports new warnings, and is kept if the file is invalid", () => {
     const { config, save } = running("log_level: info\nspeed: 1");
     save("log_level: info\nspeed: 1\npeer: a");
     expect(config.reload().warnings.map(({ origin }) => origin)).toEqual(["m.yml:3"]);

@@ -47,7 +47,7 @@ describe("finding the file", () => {
   const without = (...paths: string[]): Files =>
     Object.fromEntries(Object.entries(everywhere).filter(([path]) => !paths.includes(path)));
 
-  it("looks in /etc, then in the home, then here", () => {
+  it("searches /etc, then the home directory, then the current directory", () => {
     expect(serve(everywhere, [], env).config.nodeId).toBe("etc");
     const noEtc = without("/etc/quidditch/master.yaml");
     expect(serve(noEtc, [], env)).toMatchObject({ configFile: "/home/q/.quidditch/master.yml" });
@@ -119,7 +119,7 @@ describe("syntax", () => {
     expect(yaml(text).config).toEqual(serve({}).config);
   });
 
-  it("keeps the text of what looks like a number", () => {
+  it("keeps the text of a value that looks like a number", () => {
     expect(yaml("node_id: 007").config.nodeId).toBe("007");
     expect(yaml("node_id: true").config.nodeId).toBe("true");
   });
@@ -145,7 +145,7 @@ describe("syntax", () => {
     expect(refusal(() => yaml(`cluster_uuid: ${"u".repeat(65)}`))[0]).toContain("1 to 64 letters");
   });
 
-  it("knows the mode of the control plane under each of its names", () => {
+  it("accepts each name of the control plane mode", () => {
     for (const text of ["controlPlane:\n  mode: k8s", "control_plane: {mode: Kubernetes}"]) {
       expect(yaml(text).config.controlPlaneMode).toBe("kubernetes");
     }
@@ -171,7 +171,7 @@ describe("keys", () => {
     ]);
   });
 
-  it("of the cluster are said to belong there", () => {
+  it("of the cluster are reported as cluster settings", () => {
     const { warnings } = yaml("cluster:\n  routing:\n    allocation: {enable: none}");
     expect(warnings.map(({ text }) => text)).toEqual([
       "cluster.routing is not a known key and is ignored; " +

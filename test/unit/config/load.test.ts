@@ -334,7 +334,7 @@ describe("precedence", () => {
     const overridden = { yaml: "log_level: trace", argv: ["--log-level", "warn"] };
     expect(refusal(overridden)[0]).toMatch(/^m\.yml:1: log_level/);
   });
-  it("knows the plain variables of compose files", () => {
+  it("accepts the plain variables of compose files", () => {
     const config = serve({
       env: {
         NODE_ID: "m2",
@@ -402,7 +402,7 @@ describe("addresses", () => {
     ]);
   });
 
-  it("knows a peer again that is written in another way", () => {
+  it("recognizes a peer that is written differently", () => {
     for (const [one, again] of [
       ["host-a:1", "HOST-A.:1"],
       ["10.0.0.1:1", "[::ffff:10.0.0.1]:1"],
@@ -414,7 +414,7 @@ describe("addresses", () => {
     expect(serve({ yaml: 'peers: [" a:1 ", "b:1"]' }).peers[0]?.host).toBe("a");
   });
 
-  it("refuses more peers than allowed and doubts an even number", () => {
+  it("rejects too many peers and warns about an even number", () => {
     const many = Array.from({ length: 10 }, (_, i) => `m${i}:1`).join(",");
     expect(refusal({ argv: ["--peers", many] })[0]).toContain(
       "10 peers are listed, but the maximum is 9",
@@ -467,7 +467,7 @@ describe("roles in plain text", () => {
     expect(serve({ yaml: `${secured(mode)}${text}` }).plainTextRoles).toEqual(roles);
   });
 
-  it("come from a variable and a flag, too", () => {
+  it("can also be set by a variable and a flag", () => {
     const yaml = secured("optional");
     const env = { QUIDDITCH_SECURITY_PLAIN_TEXT_ROLES: "reader" };
     expect(serve({ yaml, env }).plainTextRoles).toEqual(["reader"]);
@@ -523,7 +523,7 @@ describe("settings that must fit together", () => {
 });
 
 describe("health", () => {
-  it("asks the configured ports of this host", () => {
+  it("queries the configured ports of this host", () => {
     expect(health({ argv: ["health"] })).toEqual({
       http: { host: "127.0.0.1", port: 9400 },
       timeoutMs: 3000,
@@ -532,7 +532,7 @@ describe("health", () => {
     expect(health({ argv: ["health"], yaml }).http).toEqual({ host: "127.0.0.1", port: 2 });
     expect(health({ argv: ["health", "--bind-addr", "10.0.0.1"] }).http.host).toBe("10.0.0.1");
   });
-  it("asks where its flags say", () => {
+  it("queries the address given by its flags", () => {
     const argv = ["health", "--http-addr=[::1]", "--timeout", "500ms"];
     expect(health({ argv })).toEqual({
       http: { host: "::1", port: 9400 },

@@ -125,7 +125,7 @@ describe("where the Kubernetes API is", () => {
     });
   });
 
-  it("is what is configured elsewhere", () => {
+  it("is the configured address outside a pod", () => {
     const named = { ...unset, server: "https://api:1", caFile: "/ca" };
     expect(place(named, noPod)).toEqual({
       access: { server: "https://api:1", caFile: "/ca", tokenFile: "" },
@@ -146,7 +146,7 @@ describe("a member that needs its peers to be configured", () => {
     }
   };
 
-  it("is refused without them, and told both ways out", () => {
+  it("is refused without them, and the error names both remedies", () => {
     const why = refusal(`data_dir: ${scratchDirectory()}`);
     expect(why).toContain("m.yml: peers is not set");
     expect(why).toContain("peers: [master-1:9300, ");

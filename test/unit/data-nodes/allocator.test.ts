@@ -91,7 +91,7 @@ describe("the allocator", () => {
     );
   });
 
-  it("places an index at once after quiet, and those that come while copies recover together", async () => {
+  it("places an index at once after a quiet period, and batches those created during recoveries", async () => {
     const { harness } = await leading(2);
     await harness.clock.advance(1_000);
     const placed = (): string[] =>
@@ -107,7 +107,7 @@ describe("the allocator", () => {
     expect(placed()).toEqual(["a", "a", "b,c"]);
   });
 
-  it("asks for no plan while no node takes copies", async () => {
+  it("requests no plan while no node accepts copies", async () => {
     const { harness, planner } = await leading(0);
     await harness.createIndex("docs", { numberOfShards: 3 });
     await harness.clock.advance(10_000);
@@ -136,7 +136,7 @@ describe("the allocator", () => {
     expect(said()).toEqual([3]);
   });
 
-  it("tells the planner of the state, of every version, and of what only the leader knows", async () => {
+  it("gives the planner the state, every version, and the leader's local data", async () => {
     const { harness, planner } = await leading(2);
     await harness.createIndex("docs", { numberOfReplicas: 1 });
     await harness.clock.advance(2_000);
@@ -152,7 +152,7 @@ describe("the allocator", () => {
     expect(ready).toMatchObject([{ isReady: true }, { isReady: false }]);
   });
 
-  it("carries out a plan under its id, interim plans too, and asks again when all is done", async () => {
+  it("executes a plan under its id, including interim plans, and requests another when done", async () => {
     const { harness, planner } = await leading(3);
     await harness.createIndex("docs", { numberOfReplicas: 1 });
     await harness.clock.advance(10_000);
@@ -178,7 +178,7 @@ describe("the allocator", () => {
     expect(planner.asked.length).toBe(after);
   });
 
-  it("asks at once when nodes or intents change, but not for every one of many", async () => {
+  it("requests a plan at once when nodes or intents change, but not for each of many changes", async () => {
     const { harness, planner } = await leading(3);
     await harness.clock.advance(5_000);
     planner.answer([]);
@@ -197,7 +197,7 @@ describe("the allocator", () => {
     expect(planner.asked.length).toBeGreaterThan(before + 1);
   });
 
-  it("asks in good time though copies never settle", async () => {
+  it("requests a plan in time even if copies never settle", async () => {
     const { harness, planner } = await leading(3);
     await harness.clock.advance(5_000);
     planner.answer([]);
@@ -214,7 +214,7 @@ describe("the allocator", () => {
     expect(planner.asked.length - before).toBeLessThanOrEqual(1 + 10_000 / limits.planGapMs);
   });
 
-  it("asks again, ever less often, while a step that a drain needs is refused", async () => {
+  it("retries with growing delays while a step that a drain needs is rejected", async () => {
     const { harness, planner } = await leading(3);
     await harness.createIndex("docs", { numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
@@ -240,7 +240,7 @@ describe("the allocator", () => {
     expect(gapsMs.at(-1)).toBeGreaterThanOrEqual(limits.planStuckMaxMs);
   });
 
-  it("ends the planner with the leadership, and hears nothing of it afterwards", async () => {
+  it("stops the planner when leadership ends, and gets no results afterwards", async () => {
     const { harness, planner } = await leading(2);
     await harness.createIndex("docs", { numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
@@ -322,7 +322,7 @@ describe("the allocator with the real planner", () => {
     expect(other.shards).toEqual(["docs/0"]);
   });
 
-  it("empties a node that is drained, and comes to rest", async () => {
+  it("empties a drained node and then stops moving copies", async () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("docs", { numberOfShards: 8, numberOfReplicas: 1 });
     await harness.clock.advance(5_000);

@@ -14,7 +14,7 @@ function lastSeenMs(harness: LeaderFixture): number {
   return harness.controller.lastSeenMs("n1") ?? 0;
 }
 
-it("ask no node how it is, but for a bounded time", async () => {
+it("probe no node, but only for a limited time", async () => {
   const harness = await leading();
   harness.isBadMoment = true;
   let longestMs = 0;
@@ -31,7 +31,7 @@ it("ask no node how it is, but for a bounded time", async () => {
   );
 });
 
-it("hide no node that is gone, and make none look so", async () => {
+it("neither hide a lost node nor make a healthy one appear lost", async () => {
   const harness = await leading();
   harness.isBadMoment = true;
   harness.node("n2").condition = "dead";

@@ -50,7 +50,7 @@ async function decisionsOf(harness: LeaderFixture, lastsMs: number): Promise<str
 }
 
 describe("a clock that jumps", () => {
-  it("changes nothing of what a leader decides, nor when", async () => {
+  it("changes neither a leader's decisions nor their timing", async () => {
     const [steady, ahead, back] = await Promise.all(
       [0, hourMs, -hourMs].map(async (jumpMs) => {
         const harness = await beforeTheJump();
@@ -66,7 +66,7 @@ describe("a clock that jumps", () => {
     expect(back?.map(inTens)).toEqual(steady?.map(inTens));
   });
 
-  it("leaves the next leader what is left of an announced restart", async () => {
+  it("leaves the next leader the remaining time of an announced restart", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     const { clock, plane } = harness;
     plane.useClock(clock);

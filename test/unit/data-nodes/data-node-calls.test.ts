@@ -101,7 +101,7 @@ describe("the meaning of an answer", () => {
     expect((await outcome).kind).toBe(kind);
   });
 
-  it("refuses for good what only a restart can mend, and for a while what may pass", async () => {
+  it("rejects permanently if only a restart helps, and temporarily for transient failures", async () => {
     expect(await run(create, inTheWay)).toMatchObject({ lasting: true });
     expect(await run(create, failure("max shards limit reached"))).toMatchObject({
       lasting: false,

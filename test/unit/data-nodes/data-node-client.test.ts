@@ -196,14 +196,14 @@ describe("the data-node client", () => {
     client.close();
   });
 
-  it("asks no proxy of the environment", async () => {
+  it("ignores proxies set in the environment", async () => {
     vi.stubEnv("grpc_proxy", "http://127.0.0.1:9");
     const client = createDataNodeClient(address);
     expect(await client.getNodeStats({ includeShards: false }, limits)).toMatchObject({ ok: true });
     client.close();
   });
 
-  it("tells failures apart", async () => {
+  it("distinguishes kinds of failure", async () => {
     const client = createDataNodeClient(address);
     fail = { code: status.INTERNAL, details: "shard logs:3 already exists" };
     expect(await client.send(order, authority, limits)).toMatchObject({
@@ -243,7 +243,7 @@ describe("the data-node client", () => {
     client.close();
   });
 
-  it("tells when the node ends an idle connection, and not when the client does", async () => {
+  it("reports when the node closes an idle connection, but not when the client does", async () => {
     let disconnectsCount = 0;
     const connected = async (): Promise<DataNodeClient> => {
       const client = createDataNodeClient(address, undefined, () => {

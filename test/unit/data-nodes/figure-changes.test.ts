@@ -104,7 +104,7 @@ class CaredFor {
   }
 }
 
-describe("plans look again", () => {
+describe("planning is triggered", () => {
   it("once, some time after a node's first disk report, and not for small changes", () => {
     const cared = new CaredFor();
     expect(cared.tick(5_000)).toBe(0);
@@ -120,7 +120,7 @@ describe("plans look again", () => {
     expect(cared.tick(5_000)).toBe(1);
   });
 
-  it("when a watermark is crossed by ever so little, up or down, or moves itself", () => {
+  it("when a watermark is crossed by any amount, up or down, or is changed", () => {
     const cared = new CaredFor();
     cared.uses(849);
     expect(cared.tick(5_000)).toBe(1);

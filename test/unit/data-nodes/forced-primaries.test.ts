@@ -57,7 +57,7 @@ function look({ cluster }: Forced, nodeId: string, held: readonly ReportedShard[
 }
 
 describe("a primary that is forced", () => {
-  it("opens the files that its node has, and is started when the node says so", () => {
+  it("opens the files on its node, and is started when the node reports it", () => {
     const forced = force("stalePrimary", "n2");
     const { cluster, allocationId, old } = forced;
     expect(look(forced, "n2", [old]).order).toMatchObject({
@@ -103,7 +103,7 @@ describe("a primary that is forced", () => {
     expect(look(forced, "n1", []).cleaned).toEqual([lost.allocationId]);
   });
 
-  it("lets the lost one come back when it is given up", () => {
+  it("lets the lost one return if it is abandoned", () => {
     const forced = force("emptyPrimary", "n3");
     const { cluster, lost } = forced;
     cluster.ok(cluster.decide("logs", { action: "cancel", slot: 0 }));
@@ -114,7 +114,7 @@ describe("a primary that is forced", () => {
     expect(look(forced, "n1", [lost]).order).toBeUndefined();
   });
 
-  it("fails on a node that came back knowing shards by name only", () => {
+  it("fails on a node that returned and identifies shards by name only", () => {
     const forced = force("stalePrimary", "n2");
     forced.cluster.ok(nodeRegister("n2", { capabilities: [] }));
     expect(look(forced, "n2", [reported("logs", 0)]).failed).toMatchObject({
@@ -191,7 +191,7 @@ describe("a write block", () => {
     });
   });
 
-  it("lies on a closed index, and on nothing that was just made or deleted", () => {
+  it("applies to a closed index, but not to one that was just created or deleted", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const before = cluster.index("logs");

@@ -29,12 +29,12 @@ function takeAll(taking: InitialScan): {
 }
 
 describe("the first scan of a new leader", () => {
-  it("of a small cluster is taken at once", () => {
+  it("of a small cluster is done in one step", () => {
     const { portionsCount } = takeAll(new InitialScan(clusterOf(300).state, 0));
     expect(portionsCount).toBe(1);
   });
 
-  it("of a large one comes in portions and is the same", () => {
+  it("of a large one is done in portions, with the same result", () => {
     const shardsCount = 4 * limits.scannedShardsPerIterationCountMax;
     const cluster = clusterOf(shardsCount);
     cluster.lose("n002");

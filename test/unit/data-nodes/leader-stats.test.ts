@@ -25,7 +25,7 @@ const heat = (
   indexingPerSec = 0,
 ): Parameters<typeof isHeatChanged>[0] => ({ cpuPercent, searchPerSec, indexingPerSec });
 
-describe("news", () => {
+describe("an update", () => {
   it.each([
     [undefined, undefined, false],
     [undefined, disk(1), true],
@@ -59,7 +59,7 @@ describe("news", () => {
     expect(news).toBe(8);
   });
 
-  it("is gathered for a while, told once, and taken once", () => {
+  it("is collected for a while, reported once, and consumed once", () => {
     const news = new ChangedStats();
     expect(news.isDue(0)).toBe(false);
     news.noteNode("n1", 100);

@@ -20,27 +20,27 @@ function steady(cpuPercent: number, ms: number): number[] {
 describe("the mean load of a node", () => {
   const known = steady(40, limits.heatKnownAfterMs);
 
-  it("is not known at first, then is what stays the same", () => {
+  it("is unknown at first, then equals a constant load", () => {
     expect(after()).toBeUndefined();
     expect(after(...known)).toBeUndefined();
     expect(after(...known, 40)).toBeCloseTo(40);
   });
 
-  it("hardly moves with a jump, and follows what lasts", () => {
+  it("hardly reacts to a spike, and follows a lasting change", () => {
     const long = steady(40, limits.heatSpanMs);
     expect(after(...long, 100)).toBeLessThan(41);
     expect(after(...long, ...steady(100, limits.heatSpanMs))).toBeGreaterThan(75);
     expect(after(...long, ...steady(100, 4 * limits.heatSpanMs))).toBeGreaterThan(98);
   });
 
-  it("counts all figures alike until it looks back as far as it ever does", () => {
+  it("weights all figures equally until its window is full", () => {
     const random = createRandom(1);
     const figures = Array.from({ length: 200 }, () => random.below(100));
     const mean = figures.reduce((sum, figure) => sum + figure, 0) / figures.length;
     expect(after(...figures)).toBeCloseTo(mean);
   });
 
-  it("forgets what was before a long silence", () => {
+  it("discards figures from before a long silence", () => {
     const heat = new MeanNodeLoad();
     const idle = { searchPerSec: 0, indexingPerSec: 0 };
     heat.note({ cpuPercent: 90, ...idle }, 0);

@@ -108,7 +108,7 @@ describe("a new index", () => {
     expect(harness.plane.proposed.filter(({ kind }) => kind === "shard.noPlace")).toEqual([]);
   });
 
-  it("stays yellow while a data node has still to say what it holds", async () => {
+  it("stays yellow while a data node has not yet reported its copies", async () => {
     const harness = await upgraded(0);
     await harness.propose({ kind: "cluster.settings", changes: { [attributes]: "rack" } });
     const silent = harness.addNode("n2", true);
@@ -123,7 +123,7 @@ describe("a new index", () => {
     expect(health(harness)).toBe("RED 1");
   });
 
-  it("is as before while members of an earlier version may be there", async () => {
+  it("behaves as before while members of an earlier version may exist", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     await harness.propose({ kind: "cluster.settings", changes: { [attributes]: "rack" } });
     await harness.createIndex("logs", { numberOfShards: 1 });

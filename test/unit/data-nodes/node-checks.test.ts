@@ -36,7 +36,7 @@ async function indexOn(harness: LeaderFixture, name: string, nodeId: string): Pr
 }
 
 describe("figures", () => {
-  it("are what a node last said, and stay when it says nothing", async () => {
+  it("are those of a node's last report, and are kept while it is silent", async () => {
     const harness = await withNodes(2);
     const leaderStats = harness.controller.leader().leaderStats();
     expect(leaderStats?.disk("n1")).toEqual({ totalBytes, usedBytes: 100 });
@@ -170,7 +170,7 @@ describe("the flood stage", () => {
 describe("intents", () => {
   const drain = intentKey("drain", "n1");
 
-  it("notes what the node held when they came, once", async () => {
+  it("records once what the node held when they were set", async () => {
     const harness = await withNodes(2);
     harness.node("n1").bytesOf = () => 50;
     await indexOn(harness, "a", "n1");
@@ -185,7 +185,7 @@ describe("intents", () => {
     expect(noted).toHaveLength(1);
   });
 
-  it("notes nothing to do for a node that is not there", async () => {
+  it("records no work for a node that does not exist", async () => {
     const harness = await withNodes(1);
     await harness.propose(intentSet("n7"));
     await harness.clock.advance(2_000);

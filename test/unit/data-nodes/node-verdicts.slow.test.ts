@@ -73,7 +73,7 @@ describe("a node that is lost", () => {
     expect(record(harness, "n1").status).toBe("healthy");
   });
 
-  it("is noticed after about 4 s when it is paused and was always heard evenly", async () => {
+  it("is detected after about 4 s if it is paused and its heartbeats were regular", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     await harness.clock.advance(90_000);
     harness.node("n1").condition = "silent";
@@ -171,7 +171,7 @@ describe("a zone that answers nothing", () => {
 });
 
 describe("a leader that stood still", () => {
-  it("holds what it did not hear against no node", async () => {
+  it("blames no node for messages that it missed", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     await harness.clock.advance(90_000);
     for (const stallMs of [3_000, 12_000, 45_000]) {
@@ -181,7 +181,7 @@ describe("a leader that stood still", () => {
     expect(verdicts(harness)).toEqual([]);
   });
 
-  it("loses no node when it comes late to everything, answers included", async () => {
+  it("loses no node when it handles everything late, including answers", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     await harness.clock.advance(90_000);
     for (const nodeId of ["n1", "n2", "n3"]) {

@@ -24,7 +24,7 @@ function workshop(limits: { perNodeCountMax: number; countMax: number; queuedCou
 }
 
 describe("the order queue", () => {
-  it("runs so many per node, and the next when one ends", async () => {
+  it("runs a limited number per node, and the next when one ends", async () => {
     const { started, add, finish, queue } = workshop({ perNodeCountMax: 2, countMax: 10 });
     for (const name of ["a", "b", "c"]) add("n1", name);
     expect(started).toEqual(["a", "b"]);
@@ -33,7 +33,7 @@ describe("the order queue", () => {
     expect(started).toEqual(["a", "b", "c"]);
   });
 
-  it("lets nodes take turns under the common bound", async () => {
+  it("alternates between nodes under the shared limit", async () => {
     const { started, add, finish } = workshop({ perNodeCountMax: 2, countMax: 2 });
     for (const name of ["a", "b", "c"]) add("n1", name);
     add("n2", "x");
@@ -43,7 +43,7 @@ describe("the order queue", () => {
     expect(started.slice(2).sort()).toEqual(["c", "x"]);
   });
 
-  it("refuses when full, and drops what waits when closed", async () => {
+  it("rejects orders when full, and drops queued ones when closed", async () => {
     const { started, add, finish, queue } = workshop({
       perNodeCountMax: 1,
       countMax: 1,

@@ -119,7 +119,7 @@ describe("whoever is due", () => {
 });
 
 describe("the nodes that may receive copies", () => {
-  it("is counted, and told once when it begins", () => {
+  it("are counted, and each is reported once when it qualifies", () => {
     let toldCount = 0;
     for (let seed = 1; seed <= 25; seed += 1) {
       const random = createRandom(seed);

@@ -28,7 +28,7 @@ function held(cluster: StateFixture, more: Partial<ReportedShard>): ReportedShar
   return { ...emptyReport, indexName, indexUuid, shard, phase: "started", ...more };
 }
 
-describe("a shard that the state knows as new", () => {
+describe("a shard that is new according to the state", () => {
   const created = (): StateFixture => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(indexCreate("logs", { numberOfShards: 1, numberOfReplicas: 1 }));
@@ -46,7 +46,7 @@ describe("a shard that the state knows as new", () => {
     expect(cluster.indices.get("logs")?.shards[0]?.primaryTerm).toBe(limits.restoredTermGapCount);
   });
 
-  it.each(["a restarted node has it", "a node is silent"])("is not made empty when %s", (why) => {
+  it.each(["a restarted node has it", "a node is silent"])("is not created empty when %s", (why) => {
     const before = created();
     const isHeld = why !== "a node is silent";
     const copy = held(before, { allocationId: "later", primaryTerm: 1 });

@@ -31,7 +31,7 @@ describe("four capable nodes and an index of 10 shards and 1 replica", () => {
     }
   });
 
-  it("forgets no order that found no room", async () => {
+  it("forgets no order that did not fit in the queue", async () => {
     const harness = await LeaderFixture.start({ capable: 1, ordersQueuedCountMax: 1 });
     await harness.createIndex("logs", { numberOfShards: 100 });
     await harness.clock.advance(1_000);
@@ -240,7 +240,7 @@ describe("nodes that behave like the existing Go node", () => {
     expect(node.shards).toEqual(["logs/0"]);
   });
 
-  it("allocates elsewhere when files are in the way, and starts what is loaded already", async () => {
+  it("allocates elsewhere if old files block a copy, and starts copies that are already loaded", async () => {
     const harness = await LeaderFixture.start({ go: 2 });
     const [one, two] = [harness.node("g1"), harness.node("g2")];
     // The answer of the first try is lost, so the order is repeated and the shard is there.
@@ -317,7 +317,7 @@ describe("leadership", () => {
     expect(harness.states("logs")).toBe("STARTED 2");
   });
 
-  it("leaves alone for a while what an earlier leader may still be creating on a Go node", async () => {
+  it("waits a while on copies that an earlier leader may still be creating on a Go node", async () => {
     const harness = await LeaderFixture.start({ go: 2 });
     for (const id of ["g1", "g2"]) harness.node(id).condition = "silent";
     await harness.createIndex("logs", { numberOfShards: 1 });
@@ -336,7 +336,7 @@ describe("leadership", () => {
   });
 });
 
-describe("nodes that come and go", () => {
+describe("nodes that join and leave", () => {
   it("gives no orders to a node at whose address another one answers", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     harness.node("n2").answersAs = "n9";

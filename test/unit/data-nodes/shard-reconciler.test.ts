@@ -82,7 +82,7 @@ describe("starting", () => {
     expect(unknown.started).toBeUndefined();
   });
 
-  it("does not adopt a shard that was there before the copy was ever ordered", () => {
+  it("does not adopt a shard that existed before the copy was ordered", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "g1");
@@ -192,7 +192,7 @@ describe("telling role, term and peers", () => {
     expect(found).toEqual({ recovering: true });
   });
 
-  it("tells a Go node nothing", () => {
+  it("sends nothing to a Go node", () => {
     const cluster = goCluster(1);
     startedOn(cluster, "logs", "g1");
     const picture = pictureOf(cluster, "g1", [reported("logs", 0)]);
@@ -287,7 +287,7 @@ describe("deleting", () => {
 });
 
 describe("forgetting evidence", () => {
-  it("lets a tombstone go when a capable node holds nothing of the index, never on a Go node", () => {
+  it("drops a tombstone when a capable node holds nothing of the index, but never for a Go node", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const mine = reportedCopy(cluster, "logs", 0);

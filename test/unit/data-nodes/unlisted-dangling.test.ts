@@ -40,7 +40,7 @@ describe("a dangling shard that the list leaves out", () => {
     expect(found.failed).toMatchObject({ reason: "allocation_failed" });
   });
 
-  it("is not deleted by the tombstone of an index that was to be there", () => {
+  it("is not deleted by the tombstone of an index that was meant to be on that node", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "g1");
@@ -77,7 +77,7 @@ describe("a dangling shard that the list leaves out", () => {
   });
 });
 
-it("a copy that a former leader placed there at last goes without its files", async () => {
+it("a copy that a former leader placed there is eventually removed without its files", async () => {
   const harness = await LeaderFixture.start({ go: 1 });
   const node = harness.node("g1");
   node.kill();

@@ -59,7 +59,7 @@ function missing(harness: LeaderFixture): Parameters<LeaderFixture["propose"]>[0
   return { kind: "shard.failed", epoch: 0, items: [item] };
 }
 
-describe("a node that obeyed a later leader than there is", () => {
+describe("a node that obeyed a leader newer than the current one", () => {
   it("is shown as degraded with the reason, and gets no copies", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     harness.node("n1").epoch = 900;

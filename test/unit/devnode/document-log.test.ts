@@ -143,7 +143,7 @@ describe("versions of a document", () => {
 });
 
 describe("DocumentLog", () => {
-  it("keeps the newest version of each document, in whatever order they come", async () => {
+  it("keeps the newest version of each document, in whatever order they arrive", async () => {
     const log = await DocumentLog.open(diskFiles, path);
     await Promise.all([
       log.put(documentOf("a", 3)),
@@ -188,7 +188,7 @@ describe("DocumentLog", () => {
     expect(readFileSync(path)).toEqual(bytes);
   });
 
-  it("drops what is not to be retained, durably, and takes writes meanwhile", async () => {
+  it("durably drops documents that are not retained, and accepts writes meanwhile", async () => {
     const log = await DocumentLog.open(diskFiles, path);
     await Promise.all(["a", "b", "c"].map((id, index) => log.put(documentOf(id, index))));
     await Promise.all([log.retain(new Set(["b"])), log.put(documentOf("d", 9))]);

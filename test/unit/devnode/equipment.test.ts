@@ -52,7 +52,7 @@ describe("the disk of a node", () => {
     expect(stats.disk_used_bytes).toBeLessThanOrEqual(stats.disk_total_bytes ?? 0);
   });
 
-  it("holds ballast, and what copies take with their documents", async () => {
+  it("holds ballast and the space used by copies and their documents", async () => {
     const equipment = { diskBytes: 100_000, ballastBytes: 10_000, copyBytes: 5_000 };
     const { client } = await withPrimary({ equipment });
     const empty = await client.stats();
@@ -153,7 +153,7 @@ describe("a recovery that takes its time", () => {
     expect(harness.master.failed).toEqual([]);
   });
 
-  it("takes what the primary writes meanwhile", async () => {
+  it("receives the primary's writes in the meantime", async () => {
     const from = await withPrimary();
     const to = await harness.node("n2", { equipment: { recoveryMs: 300 } });
     const replica = harness.client(to);
@@ -183,7 +183,7 @@ describe("the load of a node", () => {
     expect(stats.shards[0]).toMatchObject({ indexing_total: 30, search_queries_total: 10 });
   });
 
-  it("is what a test says it is, and is said in heartbeats", async () => {
+  it("is set by the test and reported in heartbeats", async () => {
     const { client } = await withPrimary({ equipment: { diskBytes: 1_000, ballastBytes: 600 } });
     await client.setFaults({ cpu_percent: 71, search_per_sec: 400.4, indexing_per_sec: 30 });
     expect(await client.stats()).toMatchObject({
@@ -204,7 +204,7 @@ describe("the load of a node", () => {
   });
 });
 
-describe("what a node registers", () => {
+describe("the registration of a node", () => {
   it("has its version, labels, limit and tier", async () => {
     const labels = { zone: "a", rack: "r7" };
     const node = await harness.node("n1", { version: "3.1.4", labels, tier: "hot", maxShards: 9 });

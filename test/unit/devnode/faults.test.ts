@@ -33,7 +33,7 @@ async function restart(): Promise<void> {
 const gone = { code: status.UNAVAILABLE };
 
 describe("faults of orders to create", () => {
-  it("fail so many with a text, then none", async () => {
+  it("fail the given number of orders with a message, then none", async () => {
     await client.setFaults({ fail_creates: 2, fail_text: "engine on fire" });
     for (let n = 0; n < 2; n += 1) {
       await expect(client.create(createEmpty("a1"))).rejects.toMatchObject({
@@ -47,7 +47,7 @@ describe("faults of orders to create", () => {
 });
 
 describe("lies about copies", () => {
-  it("leave a copy out of reports though its documents are there", async () => {
+  it("omit a copy from reports although its documents exist", async () => {
     await client.create(createEmpty("a1"));
     await client.update(update("a1", 1, []));
     await client.put("d1", "x");
@@ -70,7 +70,7 @@ describe("a crash that was ordered", () => {
     });
   });
 
-  it("may come at once", async () => {
+  it("may occur at once", async () => {
     await client.setFaults({ crash_at: "now" }).catch(() => undefined);
     await expect(client.stats()).rejects.toMatchObject(gone);
   });
@@ -91,7 +91,7 @@ describe("a crash that was ordered", () => {
     expect(await client.shard()).toMatchObject({ allocation_id: "a1" });
   });
 
-  it("comes before a copy is deleted", async () => {
+  it("occurs before a copy is deleted", async () => {
     await client.create(createEmpty("a1"));
     await client.setFaults({ crash_at: "delete-ordered" });
     const request = { index_name: "books", shard_id: 0, order: order("a1") };
@@ -106,7 +106,7 @@ describe("a crash that was ordered", () => {
     ["recovery-filled", "SHARD_STATE_INITIALIZING", 0],
     ["recovery-recorded", "SHARD_STATE_STARTED", 0],
     ["recovery-reported", "SHARD_STATE_STARTED", 1],
-  ])("%s leaves a copy that goes on from there", async (step, state, reportsCount) => {
+  ])("%s leaves a copy that resumes from that point", async (step, state, reportsCount) => {
     await client.create(createEmpty("a1"));
     await client.update(update("a1", 1, []));
     await client.put("d1", "x");

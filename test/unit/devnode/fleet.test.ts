@@ -58,7 +58,7 @@ describe("a fleet", () => {
     expect(new Set(harness.master.registrations.map((one) => one.process_uuid)).size).toBe(20);
   });
 
-  it("loses nodes in groups, and gets them back where they were with what they had", async () => {
+  it("loses nodes in groups, and restarts them at the same place with their data", async () => {
     const made = await start({ count: 6, zones: [] });
     const first = made.nodes.find((node) => node.nodeId === "n-1");
     if (first === undefined) throw new Error("no node n-1");

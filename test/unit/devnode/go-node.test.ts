@@ -120,7 +120,7 @@ describe("a Go-mode node", () => {
     }
   });
 
-  it("knows no extension", async () => {
+  it("supports no extension", async () => {
     await client.create(books);
     await expect(client.update(update("a1", 1, []))).rejects.toMatchObject({
       code: status.UNIMPLEMENTED,

@@ -96,8 +96,8 @@ async function propose(command: Command): Promise<void> {
   expect(result).toMatchObject({ ok: true });
 }
 
-describe("a node that comes back after others were chosen", () => {
-  it("shares no term with the chosen primary, and goes when an operator gives it up", async () => {
+describe("a node that returns after other primaries were chosen", () => {
+  it("shares no term with the chosen primary, and is removed when an operator abandons it", async () => {
     const late = await restoreWithout("cut");
     expect(cluster.node(late).heldShards()).toMatchObject([{ role: "primary" }]);
     expect(cluster.rivals()).toEqual([]);

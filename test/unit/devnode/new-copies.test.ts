@@ -38,7 +38,7 @@ it("keeps every other line of a damaged file, and reads none wrongly", async () 
   }
 });
 
-it("continues after a write failed, without what failed", async () => {
+it("continues after a failed write, without the failed data", async () => {
   let isFull = false;
   const list = await NewCopies.open(
     {

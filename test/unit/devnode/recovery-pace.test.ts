@@ -41,12 +41,12 @@ describe("the pace of a recovery", () => {
     expect(pace.share).toBe(1);
   });
 
-  it("takes the least time also when there is nothing to copy", async () => {
+  it("takes the minimum time even if there is nothing to copy", async () => {
     const { clock, pace } = paceOf({ minMs: 700, bytesPerSec: 1_000_000 });
     expect(await doneAt(clock, pace.finish(signal))).toBe(700);
   });
 
-  it("does not wait for what took longer anyway", async () => {
+  it("adds no delay to a recovery that already took longer", async () => {
     const { clock, pace } = paceOf({ minMs: 500 });
     await clock.advance(2_000);
     expect(await doneAt(clock, pace.advance(1, 1, signal))).toBe(2_000);
@@ -76,7 +76,7 @@ describe("the pace of a recovery", () => {
 });
 
 describe("a rate", () => {
-  it("comes to what happens per second, and fades when nothing does", () => {
+  it("converges to the events per second, and decays without events", () => {
     const meter = new RateMeter();
     for (let nowMs = 0; nowMs < 100_000; nowMs += 20) meter.note(nowMs);
     expect(meter.perSecond(100_000)).toBeCloseTo(50, 0);

@@ -32,7 +32,7 @@ async function restart(): Promise<void> {
   client = harness.client(node);
 }
 
-describe("a leadership that asks what is here", () => {
+describe("a leader that queries the node's copies", () => {
   it("is obeyed from then on, and no earlier one", async () => {
     const { cluster_uuid = "" } = order("a1");
     expect(await client.stats({ cluster_uuid, epoch: 7 })).toMatchObject({ epoch: 7, shards: [] });

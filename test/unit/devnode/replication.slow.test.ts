@@ -80,7 +80,7 @@ describe("a recovery from the primary", () => {
     expect(await replica.get("d1")).toBe("one");
   });
 
-  it("is reported until a master has committed it; the node says what it holds meanwhile", async () => {
+  it("is reported until a master commits it; meanwhile the node reports its copies", async () => {
     harness.master.verdicts.started = status.UNAVAILABLE;
     await primary.update(update("a1", 2, [peer("b1", second, false)]));
     await replica.create(createReplica("b1", first));
@@ -215,7 +215,7 @@ describe("a write", () => {
     expect(await replica.list()).toEqual(["early"]);
   });
 
-  it("is not taken for a copy that was deleted meanwhile", async () => {
+  it("is not accepted for a copy that was deleted meanwhile", async () => {
     await primary.remove({ index_name: "books", shard_id: 0, order: order("a1") });
     await expect(primary.put("d1", "x")).rejects.toMatchObject({ code: status.NOT_FOUND });
   });

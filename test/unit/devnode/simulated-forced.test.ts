@@ -101,7 +101,7 @@ describe("a primary of files that are known to lack documents", () => {
     expectOneTruth(["early", "after"]);
   });
 
-  it("fails where there are no files, and the complete copy still can come back", async () => {
+  it("fails if there are no files, and the complete copy can still return", async () => {
     const { complete, third } = await lose();
     await force("stalePrimary", third);
     await cluster.clock.advance(10_000);
@@ -170,7 +170,7 @@ describe("an empty primary that an operator forces", () => {
 });
 
 describe("a write block", () => {
-  it("reaches the primary, and a new primary too, and is taken back", async () => {
+  it("reaches the primary and any new primary, and can be removed", async () => {
     await write("before");
     const set = async (value: string): Promise<void> => {
       const done = cluster.setCustom(index, { "index.blocks.write": value });
@@ -200,7 +200,7 @@ describe("a simulated machine", () => {
     expect(await cluster.untilComplete(index, 10_000)).toBe(true);
   });
 
-  it("says what it is", async () => {
+  it("reports its attributes", async () => {
     const node = cluster.addNode("n4", {
       tier: "cold",
       version: "2.0.0",

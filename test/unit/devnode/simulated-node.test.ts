@@ -63,7 +63,7 @@ describe("simulated data nodes", () => {
     expect(cluster.losses("books")).toEqual([]);
   });
 
-  it("keep what was acknowledged when the power of all of them fails", async () => {
+  it("keep acknowledged writes when all of them lose power", async () => {
     await write("a", "b");
     for (const node of cluster.nodes.values()) node.crash("power");
     const starts = [...cluster.nodes.values()].map((node) => node.start());
@@ -100,7 +100,7 @@ describe("simulated data nodes", () => {
     expect(node.heldShards()).toEqual([]);
   });
 
-  it("answer with what a client of the real service gets", async () => {
+  it("give the same answers as the real service", async () => {
     const node = cluster.node(primaryNode());
     await write("a");
     const request = { index_name: "books", shard_id: 0, document_id: "none" };

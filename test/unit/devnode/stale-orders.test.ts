@@ -42,7 +42,7 @@ async function restart(): Promise<void> {
 const folder = (): string => join(harness.dataDir("n1"), "shards", `i-${indexUuid}.0`);
 
 describe("an order to open the files that are here", () => {
-  it("makes them the copy it names, which takes writes once a leader says so", async () => {
+  it("turns them into the named copy, which accepts writes once a leader allows it", async () => {
     await client.create(createStale("a2", { primary_term: 5 }));
     expect(await client.shard()).toMatchObject({
       allocation_id: "a2",
@@ -57,7 +57,7 @@ describe("an order to open the files that are here", () => {
     expect(await client.list()).toEqual(["d1", "d2"]);
   });
 
-  it("ends the rights of the copy that was there", async () => {
+  it("revokes the rights of the previous copy", async () => {
     await client.create(createStale("a2", { primary_term: 2 }));
     await expect(client.update(update("a1", 8, []))).rejects.toMatchObject({
       code: status.NOT_FOUND,
@@ -79,7 +79,7 @@ describe("an order to open the files that are here", () => {
     });
   });
 
-  it("opens what a recovery that was cut off left behind", async () => {
+  it("opens the files left by an interrupted recovery", async () => {
     const second = await harness.node("n2");
     const other = harness.client(second);
     await client.setFaults({ hang: true });
@@ -101,7 +101,7 @@ describe("an order to open the files that are here", () => {
     expect(await client.list()).toEqual(["d1"]);
   });
 
-  it("fails with NOT_FOUND where there are none, and leaves nothing", async () => {
+  it("fails with NOT_FOUND if there are none, and leaves nothing behind", async () => {
     const other = harness.client(await harness.node("n2"));
     await expect(other.create(createStale("b1"))).rejects.toMatchObject({
       code: status.NOT_FOUND,
@@ -119,7 +119,7 @@ describe("an order to open the files that are here", () => {
     });
   });
 
-  it("is refused when it is older than what the files have seen", async () => {
+  it("is rejected if it is older than an order that the files have seen", async () => {
     await client.update(update("a1", 2, [], { primary_term: 4 }));
     await expect(client.create(createStale("a2", { primary_term: 3 }))).rejects.toMatchObject({
       code: status.FAILED_PRECONDITION,
@@ -132,7 +132,7 @@ describe("an order to open the files that are here", () => {
     await expect(client.create(request)).rejects.toMatchObject({ code: status.INVALID_ARGUMENT });
   });
 
-  it("stops a recovery under way, whose documents come no more", async () => {
+  it("stops a running recovery, which delivers no more documents", async () => {
     const slow = await harness.node("n2", { equipment: { recoveryMs: 60_000 } });
     const other = harness.client(slow);
     await client.update(update("a1", 2, [peer("b1", slow, false)]));
@@ -144,7 +144,7 @@ describe("an order to open the files that are here", () => {
   });
 });
 
-describe("an order to begin empty that accepts the loss", () => {
+describe("an order to start empty that accepts the loss", () => {
   const accepted = (allocationId: string, term: number): ReturnType<typeof createEmpty> => ({
     ...createEmpty(allocationId, { primary_term: term }),
     accept_data_loss: true,
@@ -194,7 +194,7 @@ describe("an order for another process of the node", () => {
     expect(await client.shard()).toMatchObject({ allocation_id: "a2" });
   });
 
-  it("meets a new process after a restart", async () => {
+  it("reaches a new process after a restart", async () => {
     await node.registered();
     const before = harness.master.processOf("n1");
     await restart();
@@ -205,7 +205,7 @@ describe("an order for another process of the node", () => {
 });
 
 describe("a write block", () => {
-  it("refuses clients' writes until it is taken back, and is said in reports", async () => {
+  it("rejects client writes until it is removed, and appears in reports", async () => {
     await client.update({ ...update("a1", 2, []), write_block: true });
     expect(await client.shard()).toMatchObject({ write_block: true });
     await expect(client.put("d2", "x")).rejects.toMatchObject({
@@ -224,7 +224,7 @@ describe("a write block", () => {
 });
 
 describe("a copy that is filled again", () => {
-  it("takes its primary's version of a document where its own is newer", async () => {
+  it("takes the primary's version of a document even if its own is newer", async () => {
     const second = await harness.node("n2");
     const other = harness.client(second);
     await other.create(createEmpty("b1"));

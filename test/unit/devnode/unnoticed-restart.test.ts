@@ -62,7 +62,7 @@ it.each([1, 2, 3, 4, 5, 6])(
 );
 
 it.each([1, 2, 3, 4])(
-  "a copy that began to recover from the process before gets all later writes, seed %i",
+  "a copy that began recovering from the previous process gets all later writes, seed %i",
   async (seed) => {
     const cluster = await started(seed, 1);
     const random = createRandom(seed);

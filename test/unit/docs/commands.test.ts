@@ -74,7 +74,7 @@ describe("a block of a page", () => {
   /** Stands for the program. */
   const before = 'quidditch-admin() { echo "$# $*"; }';
 
-  it("runs word for word but for what is replaced", async () => {
+  it("runs verbatim except for replacements", async () => {
     const replaced = { primaries: "none" };
     const { stdout } = await runBlock(page, part, { before, replaced });
     const [first, second] = stdout.split("\n");
@@ -90,7 +90,7 @@ describe("a block of a page", () => {
     );
   });
 
-  it("ends what hangs", async () => {
+  it("stops a command that hangs", async () => {
     const hanging = "quidditch-admin() { sleep 100; }";
     const run = runBlock(page, part, { before: hanging, timeoutMs: 200 });
     await expect(run).rejects.toThrow("did not end in time");

@@ -29,10 +29,10 @@ async function compare(
 }
 
 describe("the table of settings", () => {
-  it("is what docs/configuration.md says", () => compare(pagePath, configurationPage));
-  it("is what config/master.yml says", () => compare(filePath, sampleFile));
+  it("matches docs/configuration.md", () => compare(pagePath, configurationPage));
+  it("matches config/master.yml", () => compare(filePath, sampleFile));
 
-  it("is what --help says", () => {
+  it("matches --help", () => {
     const flags = topics.flatMap(({ settings }) => settings).filter(({ flag }) => flag);
     expect(flags.length).toBeGreaterThan(15);
     const text = usageText.replace(/\s+/g, " ");
@@ -61,7 +61,7 @@ describe("config/master.yml", () => {
       mayEnter: () => true,
     });
 
-  it("has lines that can be taken as they are", () => {
+  it("has lines that can be used unchanged", () => {
     const taken = text.replace(/^#(?=\w)/gm, "").replace("mode: off", "mode: required");
     expect(taken.split("\n").filter((line) => /^\w/.test(line)).length).toBeGreaterThan(35);
     expect(check(taken)).toMatchObject({ mistakes: [], warnings: [] });

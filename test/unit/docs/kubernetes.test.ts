@@ -56,7 +56,7 @@ it("calls quidditch-admin with valid arguments", () => {
   }
 });
 
-it("names files and kinds of objects that there are", () => {
+it("names only existing files and object kinds", () => {
   const files = calls.flatMap((call) => valuesOf(call, "-f"));
   // The page shows the content of these.
   const shown = ["books.yaml", "-"];

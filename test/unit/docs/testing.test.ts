@@ -48,7 +48,7 @@ function runsOf(name: string): readonly (readonly string[])[] {
   return runs.map((call) => call.slice(4));
 }
 
-it("runs scripts that there are, with flags that they take", () => {
+it("runs only existing scripts, with valid flags", () => {
   const text = readFileSync(join(root, "package.json"), "utf8");
   const { scripts } = JSON.parse(text) as { readonly scripts: object };
   const named = calls.flatMap(([program, verb, name = ""]) =>
@@ -88,7 +88,7 @@ it("names tests for each claim, and says which are in the fast part", () => {
   }
 });
 
-it("names files and tests that there are", () => {
+it("names only existing files and tests", () => {
   const programs = calls.filter(([program]) => program === "node").map((call) => call[3] ?? "");
   expect(programs.length).toBeGreaterThan(1);
   expect(programs.filter((file) => !existsSync(join(root, file)))).toEqual([]);

@@ -8,7 +8,7 @@ function systemError(code: string): Error {
 }
 
 describe("a failure that ends the process", () => {
-  it("speaks for itself when it was foreseen", () => {
+  it("prints only its message if it was expected", () => {
     const thrown = new FatalError(exitCode.dataRefused, "refused", { file: "/a" });
     const failure = { code: exitCode.dataRefused, message: "refused", details: { file: "/a" } };
     expect(failureOf(thrown)).toEqual(failure);
@@ -38,7 +38,7 @@ describe("a failure that ends the process", () => {
 
   it.each([
     ["another system error", systemError("EBADF")],
-    ["an expected failure that nobody expected here", new MasterError("corrupt", "broken")],
+    ["a known kind of failure that is unexpected here", new MasterError("corrupt", "broken")],
     ["an exception", new TypeError("broken")],
     ["anything else", "broken"],
   ])("%s is a bug, with its trace", (_what, thrown) => {

@@ -35,14 +35,14 @@ it("writes all lines, in order, before flush returns", () => {
   expect(log.droppedCount).toBe(0);
 });
 
-it("counts what a full device does not take", () => {
+it("counts lines that a full device rejects", () => {
   const log = new LogThread(() => undefined, opened("/dev/full", "w"));
   for (let i = 0; i < 3; i += 1) log.write("lost\n", false);
   expect(log.flush()).toBe(true);
   expect(log.droppedCount).toBe(3);
 });
 
-it("counts what a pipe without a reader does not take", () => {
+it("counts lines that a pipe without a reader rejects", () => {
   const path = pipePath();
   const reader = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   const writer = opened(path, "w");

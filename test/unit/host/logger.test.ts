@@ -80,12 +80,12 @@ describe("the journal's priority", () => {
     }
   };
 
-  it("is in front of each line that goes to the journal", () => {
+  it("precedes each line that is sent to the journal", () => {
     const prefixes = withJournal((dev, ino) => `${String(dev)}:${String(ino)}`);
     expect(prefixes).toEqual(["<7>", "<6>", "<4>", "<3>", "<2>"]);
   });
 
-  it("is not there when the output was redirected elsewhere", () => {
+  it("is omitted if the output was redirected elsewhere", () => {
     expect(withJournal((dev, ino) => `${String(dev)}:${String(ino + 1)}`)).toEqual(
       Array(5).fill(""),
     );

@@ -10,7 +10,7 @@ import {
 } from "../../../src/host/signals.js";
 
 describe("stop signals", () => {
-  it.each(["SIGTERM", "SIGINT", "SIGQUIT"])("%s asks for one stop, however often", (signal) => {
+  it.each(["SIGTERM", "SIGINT", "SIGQUIT"])("%s requests one stop, however often it is sent", (signal) => {
     const source = new EventEmitter();
     const stops: string[] = [];
     listenForStop((received) => stops.push(received), source);
@@ -30,7 +30,7 @@ describe("stop signals", () => {
 });
 
 describe("other signals", () => {
-  it("SIGHUP asks for the configuration each time, and stops nothing", () => {
+  it("SIGHUP requests a configuration reload each time, and stops nothing", () => {
     const source = new EventEmitter();
     const heard: string[] = [];
     listenForStop((signal) => heard.push(signal), source);
@@ -40,7 +40,7 @@ describe("other signals", () => {
     expect(heard).toEqual(["reload", "reload"]);
   });
 
-  it.each(["SIGUSR1", "SIGUSR2", "SIGALRM"])("%s is only told", (signal) => {
+  it.each(["SIGUSR1", "SIGUSR2", "SIGALRM"])("%s is only reported", (signal) => {
     const source = new EventEmitter();
     const heard: string[] = [];
     ignoreSignals((received) => heard.push(received), source);

@@ -67,7 +67,7 @@ const registerTable: readonly [string, Verdict, readonly RegisterOperation[]][] 
     [write(0, neverReturned, 7), write(1, 2, 8), read(3, 4, 7), write(5, 6, 9), read(7, 8, 7)],
   ],
   [
-    "a lost call does not work before it is made",
+    "a lost call has no effect before it starts",
     "not-linearizable",
     [read(0, 1, 7), write(2, neverReturned, 7)],
   ],
@@ -151,7 +151,7 @@ describe("the checker judges", () => {
     expect(checkLinearizable(registerModel, [...operations].reverse()).verdict).toBe(verdict);
   });
 
-  it("every history that one object made as linearizable", () => {
+  it("every history produced by one object as linearizable", () => {
     const sizes = fc.record({
       clientsCount: fc.integer({ min: 1, max: 12 }),
       operationsCount: fc.integer({ min: 1, max: 150 }),
@@ -167,7 +167,7 @@ describe("the checker judges", () => {
     );
   });
 
-  it("small histories with a lie as the judge who tries every order does", () => {
+  it("small histories with a wrong answer like a brute-force search does", () => {
     const verdicts = { linearizable: 0, "not-linearizable": 0, unknown: 0 };
     const sizes = fc.record({
       clientsCount: fc.integer({ min: 1, max: 5 }),
@@ -254,7 +254,7 @@ describe("a budget", () => {
   const writers = Array.from({ length: 9 }, (_, n) => write(0, 1000, n));
   const hard = [...writers, read(10, 1000, 3), read(1001, 1002, 3), read(1003, 1004, 4)];
 
-  it("that ends makes the verdict unknown, with how far the search came", () => {
+  it("that runs out makes the verdict unknown, with the progress of the search", () => {
     const result = checkLinearizable(registerModel, hard, { stepsMax: 200 });
     expect(result.verdict).toBe("unknown");
     expect(result.stepsCount).toBeLessThanOrEqual(200);

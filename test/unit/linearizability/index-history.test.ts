@@ -145,7 +145,7 @@ const good: readonly Row[] = [
 
 const bad: readonly Row[] = [
   [
-    "a name that was asked for is not shown",
+    "a requested name is not shown",
     [created([0, 1], 5), created([2, 3], 6, "b")],
     [some(["a", "b"], all([4, 5], 6, { b: view(6) }))],
   ],
@@ -200,7 +200,7 @@ const bad: readonly Row[] = [
     ],
   ],
   [
-    "a lost create at a version from before it was made",
+    "a lost create at a version from before its start",
     [
       created([0, 1], 5),
       deleted([2, 3], 6),

@@ -140,7 +140,7 @@ it("reports a copy as recovered only if a crash cannot undo that", async () => {
   expect(replica.copies[0]?.isFilled).toBe(true);
 });
 
-it("replaces a primary whose full disk does not take its record", async () => {
+it("replaces a primary whose full disk cannot store its record", async () => {
   const shard = await ScriptedShard.open(2);
   const { primary } = shard;
   await shard.until(() => primary.copies[0]?.authority !== undefined);

@@ -183,7 +183,7 @@ describe("through random histories", { timeout: 120_000 }, () => {
     expect(moves).toBeGreaterThan(20);
   });
 
-  it("planning converges, and a cluster that came to rest plans nothing", () => {
+  it("planning converges, and a settled cluster plans nothing", () => {
     for (let seed = 1; seed <= casesCount({ all: 200, fast: 50 }); seed += 1) {
       const random = createRandom(10_000 + seed);
       const life = startLife(random);

@@ -172,7 +172,7 @@ describe("severity", () => {
 });
 
 describe("the four questions", () => {
-  it("a node that must be left is left by what is there and not entered by others", () => {
+  it("a node that must be left loses its copies and receives no others", () => {
     const cluster = started();
     intend(cluster, "n1", "drain");
     expect(decideRemain(askNode(cluster, "n1")).code).toBe("node_drain");
@@ -181,7 +181,7 @@ describe("the four questions", () => {
     expect(decideNode(askNode(cluster, "n1", { name: "other" })).code).toBe("node_drain");
   });
 
-  it("a switch against moves for balance does not hold back what must leave", () => {
+  it("disabling moves for balance does not hold back copies that must leave", () => {
     const cluster = started();
     cluster.assign("logs", 1, "n2");
     cluster.start("logs", 1);
@@ -211,7 +211,7 @@ describe("the four questions", () => {
     expect(decideRemain(askNode(cluster, "n1")).verdict).toBe("yes");
   });
 
-  it("what is merely not preferred is no refusal, even where others refuse", () => {
+  it("a mere preference is not a refusal, even where other rules refuse", () => {
     const cluster = new StateFixture();
     cluster.ok(register("n1"));
     cluster.ok(register("n2", { maxShards: 1 }));

@@ -270,7 +270,7 @@ describe("candidates that compete (5.2)", () => {
 describe("a member that was away (4.2.3, 6.2, 9.6)", () => {
   const safe = { preVote: true, checkQuorum: true };
 
-  it("with pre-votes comes back in its old term and follows", () => {
+  it("with pre-votes returns in its old term and follows", () => {
     const cluster = clusterOf(3, safe);
     campaign(cluster, 1);
     isolate(cluster, 3);
@@ -282,7 +282,7 @@ describe("a member that was away (4.2.3, 6.2, 9.6)", () => {
     expect(viewOf(cluster, 3)).toMatchObject({ role: "follower", leader: 1 });
   });
 
-  it("without them comes back in a later term, and the cluster moves there", () => {
+  it("without them returns in a later term, which the cluster adopts", () => {
     const cluster = clusterOf(3, { preVote: false, checkQuorum: true });
     campaign(cluster, 1);
     isolate(cluster, 3);
@@ -364,7 +364,7 @@ describe("a partial partition", () => {
         [5, 1],
       ],
     },
-  ] as const)("of $size that cuts $cuts comes to a stable leader", ({ size, cuts }) => {
+  ] as const)("of $size that cuts $cuts reaches a stable leader", ({ size, cuts }) => {
     const cluster = clusterOf(size, { preVote: true, checkQuorum: true });
     campaign(cluster, 1);
     for (const [a, b] of cuts) cut(cluster, a, b);

@@ -50,7 +50,7 @@ describe("a change", () => {
     expect(solo.node.proposeMembership(changeOf("v5")).ok).toBe(true);
   });
 
-  it("is refused to a new leader until it has applied what it was elected with", () => {
+  it("is rejected by a new leader until it has applied the entries that it was elected with", () => {
     const solo = Solo.leader({ terms: [1, 1], term: 1 });
     const refused = { ok: false, reason: "unapplied" };
     expect(solo.node.proposeMembership(changeOf("v4"))).toEqual(refused);
@@ -101,7 +101,7 @@ describe("a change", () => {
     ["l4 of a learner", "l4", { voters: [1, 2, 3], learners: [4] }],
     ["v4 of a learner", "v4", { voters: [1, 2, 3, 4], learners: [] }],
     ["r4 of a learner", "r4", { voters: [1, 2, 3], learners: [] }],
-  ])("%s keeps what is known of the member's log", (_, words, expected) => {
+  ])("%s keeps the known progress of the member's log", (_, words, expected) => {
     const solo = settledLeader({ learners: [4] });
     const known = solo.view.progress.map(({ member, match }) => [member, match]);
     carryOut(solo, words);
@@ -112,7 +112,7 @@ describe("a change", () => {
     }
   });
 
-  it("that adds a member probes it at once, without what was proposed since", () => {
+  it("that adds a member probes it at once, without later proposals", () => {
     const solo = settledLeader({ voters: [1] });
     solo.node.proposeMembership(changeOf("v2 v3"));
     const sent = solo.settle();
@@ -120,7 +120,7 @@ describe("a change", () => {
     expect([appendTexts(sent, 2), appendTexts(sent, 3)]).toEqual([["1/1 [1] 2"], ["1/1 [1] 2"]]);
   });
 
-  it("that makes the quorum smaller commits what waited for the old one", () => {
+  it("that shrinks the quorum commits entries that waited for the old quorum", () => {
     const solo = settledLeader({ voters: [1, 2] });
     solo.node.proposeMembership(changeOf("r2"));
     solo.settle();
@@ -271,7 +271,7 @@ describe("a learner", () => {
     expect(made.leader?.id).toBe(2);
   });
 
-  it("that a change made of a voter gives up its campaign rights", () => {
+  it("that a change demoted from voter loses its right to campaign", () => {
     const made = new RaftCoreCluster({ voters: [1, 2, 3], seed: 3 });
     made.member(1).node.stepLocal({ kind: "hup" });
     made.settle();

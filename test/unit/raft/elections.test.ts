@@ -133,7 +133,7 @@ describe("an election timeout (5.2)", () => {
 
   it.each([
     ["a learner", { voters: [2, 3], learners: [1] }],
-    ["somebody who is no member", { voters: [2, 3] }],
+    ["a non-member", { voters: [2, 3] }],
     ["a member without a configuration", { voters: [] }],
   ])("means nothing to %s", (_, options) => {
     const solo = new Solo(options);
@@ -197,7 +197,7 @@ describe("a campaign (5.2)", () => {
     expect(solo.role).toBe("leader");
   });
 
-  it("does not count who has no vote", () => {
+  it("does not count members without a vote", () => {
     const solo = new Solo({ voters: [1, 2, 3], learners: [4] });
     solo.hup();
     solo.hear(4, "voteResponse", { reject: false });
@@ -205,7 +205,7 @@ describe("a campaign (5.2)", () => {
     expect(solo.role).toBe("candidate");
   });
 
-  it("asks both halves of a joint configuration and needs both", () => {
+  it("requests votes from both halves of a joint configuration and needs both", () => {
     const membership = {
       voters: [1, 2, 3],
       votersOutgoing: [1, 4, 5],
@@ -299,7 +299,7 @@ describe("a vote (5.2, 5.4.1)", () => {
       { terms: [2, 2], last: [1, 1], reject: true },
       { terms: [2, 2], last: [1, 3], reject: false },
       { terms: [2], last: [0, 0], reject: true },
-    ])("own log $terms, asked with $last: refused $reject", ({ terms, last, reject }) => {
+    ])("own log $terms, requested with $last: refused $reject", ({ terms, last, reject }) => {
       const solo = new Solo({ terms, term: 3 });
       const [lastLogIndex = 0, lastLogTerm = 0] = last;
       const request = { term: 4, lastLogIndex, lastLogTerm, transfer: false };
@@ -314,7 +314,7 @@ describe("a vote (5.2, 5.4.1)", () => {
   it.each([
     ["a learner", { voters: [2, 3], learners: [1] }],
     ["a member that does not know of its promotion", { voters: [2], learners: [1, 3] }],
-  ])("is given by %s too, when asked", (_, options) => {
+  ])("is also granted by %s on request", (_, options) => {
     const solo = new Solo(options);
     const request = { term: 2, lastLogIndex: 4, lastLogTerm: 1, transfer: false };
     const sent = solo.hear(2, "vote", request);
@@ -344,7 +344,7 @@ describe("a vote (5.2, 5.4.1)", () => {
 });
 
 describe("a member's own vote", () => {
-  it.each([false, true])("comes too late once the election is lost, pre-vote %s", (preVote) => {
+  it.each([false, true])("has no effect once the election is lost, pre-vote %s", (preVote) => {
     const solo = new Solo({ config: { preVote } });
     solo.node.stepLocal({ kind: "hup" });
     const { mark } = solo.take();
@@ -395,7 +395,7 @@ describe("a pre-vote (9.6)", () => {
     expect(ofKind(sent, "preVote").map(({ term }) => term)).toEqual([5, 5]);
   });
 
-  it("won begins the real campaign", () => {
+  it("that is won starts the real campaign", () => {
     const solo = preCandidate();
     const sent = solo.hear(2, "preVoteResponse", { term: 5, reject: false });
     expect(solo.view).toMatchObject({ role: "candidate", term: 5, vote: 1 });
@@ -418,7 +418,7 @@ describe("a pre-vote (9.6)", () => {
     expect(solo.view).toMatchObject({ role: "follower", term: 8, vote: 0 });
   });
 
-  it("of an old term is answered with the current one, so that the asker learns it", () => {
+  it("of an old term is answered with the current term, so that the sender learns it", () => {
     const solo = new Solo({ term: 7 });
     const request = { term: 3, lastLogIndex: 9, lastLogTerm: 9, transfer: false };
     const sent = solo.hear(2, "preVote", request);
@@ -435,7 +435,7 @@ describe("a pre-vote (9.6)", () => {
     },
   );
 
-  it("granted for a term that has come meanwhile counts for nothing", () => {
+  it("granted for a term that has since started is ignored", () => {
     const solo = preCandidate();
     solo.hearAppend(3, { term: 5, prev: [1, 4] });
     solo.hup();
@@ -458,7 +458,7 @@ describe("a pre-vote (9.6)", () => {
   });
 });
 
-describe("a member that hears a leader (4.2.3)", () => {
+describe("a member in contact with a leader (4.2.3)", () => {
   const request = { term: 6, lastLogIndex: 9, lastLogTerm: 5, transfer: false };
 
   it.each(voting)("ignores a %s until the shortest election timeout has passed", (kind) => {
@@ -531,7 +531,7 @@ describe("an old leader's message", () => {
     }
   });
 
-  it("makes that leader step down, so that a candidate of a higher term gets free", () => {
+  it("makes that leader step down, which unblocks a candidate of a higher term", () => {
     const leader = inRole("leader", { config: { checkQuorum: true } });
     const stuck = new Solo({ id: 3, term: 6, config: { checkQuorum: true } });
     stuck.hup();

@@ -35,7 +35,7 @@ const view: RaftView = {
   logBytes: 9,
 };
 
-describe("one look", () => {
+describe("one observation", () => {
   it("at a sound member passes", () => {
     expect(() => {
       checkState(view);
@@ -65,7 +65,7 @@ describe("one look", () => {
   });
 });
 
-describe("two looks", () => {
+describe("two observations", () => {
   it("at a member that moves forward pass", () => {
     expect(() => {
       checkStep(view, { ...view, commit: 5, applied: 4, lastLogIndex: 8 });

@@ -143,7 +143,7 @@ describe("compaction", () => {
     }).toThrow(message);
   });
 
-  it("forgets more than asked when what would stay is many bytes, up to the snapshot", () => {
+  it("discards more than requested, up to the snapshot, if too many bytes would remain", () => {
     const quarter = compactedLogBytesMax / 4;
     const large = (count: number, applied: number): RaftLog => {
       const log = logOf([]);
@@ -171,7 +171,7 @@ describe("compaction", () => {
   });
 });
 
-describe("what is handed out to be applied", () => {
+describe("entries handed out to be applied", () => {
   it("is committed and durable, in order, each once", () => {
     const log = logOf([1]);
     log.append(entriesOf(2, [1, 1]));
@@ -190,7 +190,7 @@ describe("what is handed out to be applied", () => {
 });
 
 describe("durability", () => {
-  it("does not come from a batch whose entries were rewritten, even to the old term", () => {
+  it("is not granted by a batch whose entries were rewritten, even to the old term", () => {
     const log = logOf([1]);
     log.append([entry(2, 1), entry(3, 1)]);
     log.takeToPersist(1, []);
@@ -268,7 +268,7 @@ describe("a snapshot", () => {
 });
 
 describe("a restored log", () => {
-  it("counts what was applied as committed, though the commit position may lag", () => {
+  it("counts applied entries as committed, although the commit position may lag", () => {
     const log = logOf([1, 1, 1], { commit: 1, applied: 2 });
     expect([log.commit, log.applied, log.stable]).toEqual([2, 2, 3]);
   });

@@ -117,7 +117,7 @@ describe("changeMembership", () => {
     );
   });
 
-  it("reaches by one joint change what single steps reach", () => {
+  it("reaches the same result with one joint change as with single steps", () => {
     const step = fc.record({
       kind: fc.constantFrom("addVoter" as const, "addLearner", "remove"),
       member: fc.integer({ min: 2, max: 7 }),

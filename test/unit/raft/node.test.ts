@@ -216,7 +216,7 @@ describe("a membership change", () => {
   });
 });
 
-describe("what is committed", () => {
+describe("committed entries", () => {
   it("is handed out only when it is durable here", () => {
     const node = leaderOfThree();
     acknowledge(node, 2, 1);
@@ -233,7 +233,7 @@ describe("what is committed", () => {
     expect(node.ready().committed.map(({ logIndex }) => logIndex)).toEqual([2]);
   });
 
-  it("asks for no sync when nothing but the position moved", () => {
+  it("need no sync if only the position moved", () => {
     const node = nodeOf([1, 2, 3]);
     node.step(appendOf(0, 0, [1]));
     settle(node);
@@ -244,7 +244,7 @@ describe("what is committed", () => {
 });
 
 describe("a follower's commit position", () => {
-  it("stays within what the append has shown to match", () => {
+  it("never exceeds the position that the append has shown to match", () => {
     const node = nodeOf([1, 2, 3]);
     node.step(appendOf(0, 0, [1, 1, 1]));
     settle(node);

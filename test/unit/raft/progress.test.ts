@@ -102,7 +102,7 @@ describe("a replicating member", () => {
     expect(progress.next).toBe(row.next);
   });
 
-  it("ignores what it knew and never moves next back on an acknowledgement", () => {
+  it("ignores known positions and never moves next back on an acknowledgement", () => {
     const progress = replicating(4, 9);
     expect(progress.maybeUpdate(4)).toBe(false);
     expect(progress.maybeUpdate(3)).toBe(false);
@@ -112,7 +112,7 @@ describe("a replicating member", () => {
     expect([progress.match, progress.next]).toEqual([12, 13]);
   });
 
-  it("falls back to probing behind what matches, with an empty window", () => {
+  it("falls back to probing after the matched position, with an empty window", () => {
     const progress = replicating(4, 9);
     progress.becomeProbe();
     expect(progress.view()).toMatchObject({ state: "probe", next: 5, inflightCount: 0 });

@@ -155,7 +155,7 @@ describe("a read at a leader", () => {
 });
 
 describe("a read at another member", () => {
-  it("goes to the leader and comes back with a position", () => {
+  it("is forwarded to the leader and returns a position", () => {
     const solo = new Solo({ term: 1 });
     solo.heartbeat(2);
     solo.node.readIndex(4);
@@ -165,7 +165,7 @@ describe("a read at another member", () => {
     expect(solo.readStates).toEqual([{ requestId: 4, logIndex: 9 }]);
   });
 
-  it("is answered by the leader to who asked", () => {
+  it("is answered by the leader to the requesting member", () => {
     const solo = settledLeader({ learners: [4] });
     solo.hear(4, "readIndex", { requestId: 11, term: 0 });
     const sent = solo.hear(2, "heartbeatResponse", { readRound: 1 });
@@ -209,7 +209,7 @@ describe("a read at another member", () => {
     expect(settled.readStates).toEqual([]);
   });
 
-  it("is not forwarded without a leader, and an answer of an old term is not taken", () => {
+  it("is not forwarded without a leader, and an answer of an old term is ignored", () => {
     const solo = new Solo({ term: 3 });
     expect(solo.node.readIndex(1)).toEqual({ ok: false, reason: "noLeader" });
     solo.heartbeat(2);

@@ -140,7 +140,7 @@ describe("a new leader (5.4.2)", () => {
     expect(solo.view.commit).toBe(2);
   });
 
-  it("may commit what it does not hold durably, and applies it only when it does", () => {
+  it("may commit entries that are not yet durable locally, but applies them only afterwards", () => {
     const solo = settledLeader();
     solo.propose(1);
     const ready = solo.take();
@@ -175,7 +175,7 @@ describe("a new leader (5.4.2)", () => {
     expect(solo.take().committed.map(({ logIndex }) => logIndex)).toEqual([3]);
   });
 
-  it("counts an old leadership's batches that become durable late for what they still hold", () => {
+  it("counts late-synced batches of an old leadership only for entries that still exist", () => {
     const solo = settledLeader();
     solo.propose(1, 1);
     solo.take();
@@ -260,7 +260,7 @@ describe("a follower's append (5.3)", () => {
     expect(solo.terms).toEqual([1, 1, 1]);
   });
 
-  it("answers leave only when what they promise is durable", () => {
+  it("answers are sent only after the entries that they acknowledge are durable", () => {
     const solo = new Solo({ term: 1 });
     const rest = { prevLogIndex: 0, prevLogTerm: 0, commit: 1 };
     solo.say(2, "append", { ...rest, entries: [{ logIndex: 1, term: 1, ...normal }] });
@@ -269,7 +269,7 @@ describe("a follower's append (5.3)", () => {
     expect(ready.sendAfterPersist).toMatchObject([{ kind: "appendResponse", logIndex: 1 }]);
   });
 
-  it("may not begin the log of a member that has no configuration", () => {
+  it("may not start the log of a member that has no configuration", () => {
     const solo = new Solo({ voters: [], term: 1 });
     const sent = solo.hearAppend(2, { terms: [1, 1], commit: 2 });
     expect(ofKind(sent, "appendResponse")).toMatchObject([{ logIndex: 0, reject: true }]);
@@ -443,7 +443,7 @@ describe("the flow of appends", () => {
     expect(appendTexts(solo.settle(), 2)).toEqual([]);
   });
 
-  it("stops when the window is full by count, and each answer makes room for one", () => {
+  it("stops when the window is full by count, and each answer frees one slot", () => {
     const solo = settledLeader({ config: { inflightCountMax: 3 } });
     for (let round = 0; round < 5; round += 1) {
       solo.propose(1);
@@ -460,7 +460,7 @@ describe("the flow of appends", () => {
     expect(solo.progressOf(2)).toMatchObject({ match: 6, inflightCount: 0, inflightBytes: 0 });
   });
 
-  it("an answer to a later append makes room for all before it, an old one for none", () => {
+  it("an answer to a later append frees all earlier slots, and an old answer frees none", () => {
     const solo = settledLeader({ config: { inflightCountMax: 4 } });
     for (let round = 0; round < 4; round += 1) {
       solo.propose(1);
@@ -518,8 +518,8 @@ describe("the flow of appends", () => {
   });
 });
 
-describe("what waits for commit", () => {
-  it("is limited, empty payloads and a first large one apart, and let go of by commit", () => {
+describe("uncommitted entries", () => {
+  it("are limited, except for empty payloads and a first large one, and freed by commit", () => {
     const solo = settledLeader({ config: { uncommittedBytesMax: 1000 } });
     for (let round = 0; round < 30; round += 1) {
       for (let at = 0; at < 10; at += 1) expect(solo.propose(100).ok).toBe(true);

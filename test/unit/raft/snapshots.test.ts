@@ -85,7 +85,7 @@ describe("an offered snapshot", () => {
     });
   });
 
-  it("that was taken makes the leader probe behind it, after a sign of life", () => {
+  it("that was accepted makes the leader probe after it, once the member responds", () => {
     const solo = offeringLeader();
     solo.node.stepLocal({ kind: "snapshotStatus", member: 2, failed: false });
     expect(solo.progressOf(2)).toMatchObject({ state: "probe", next: 12, paused: true });
@@ -93,7 +93,7 @@ describe("an offered snapshot", () => {
     expect(appendTexts(sent, 2)).toEqual(["11/11 [12] 11"]);
   });
 
-  it("that is acknowledged makes the leader pipeline what follows", () => {
+  it("that is acknowledged makes the leader pipeline the following entries", () => {
     const solo = offeringLeader();
     const sent = solo.acknowledge(2, 11);
     expect(solo.progressOf(2)).toMatchObject({
@@ -192,7 +192,7 @@ describe("a received snapshot", () => {
     expect(solo.node.termAt(2)).toBe(3);
   });
 
-  it("of a greater term never replaces what is committed", () => {
+  it("of a greater term never replaces committed entries", () => {
     const solo = new Solo({ term: 3, terms: [1, 1, 1], commit: 3 });
     solo.settle();
     solo.hear(2, "snapshot", { snapshot: snapshotAt(3, 3) });

@@ -84,7 +84,7 @@ describe("a transfer", () => {
     expect(solo.propose(1).ok).toBe(true);
   });
 
-  it("refuses proposals and changes until it ends, reads go on", () => {
+  it("rejects proposals and changes until it ends, while reads continue", () => {
     const solo = settledLeader();
     solo.node.transferLeadership(2);
     expect(solo.propose(1)).toEqual({ ok: false, reason: "transferring" });
@@ -160,7 +160,7 @@ describe("a transfer", () => {
     expect(solo.propose(1).ok).toBe(true);
   });
 
-  it("holds the way out of a joint configuration back, and lets it go when given up", () => {
+  it("delays leaving a joint configuration until the transfer is abandoned", () => {
     const solo = settledLeader();
     solo.node.proposeMembership(changeOf("v4 v5"));
     solo.settle();
@@ -174,7 +174,7 @@ describe("a transfer", () => {
 });
 
 describe("a member that is ordered to campaign", () => {
-  it("does so without a pre-vote and past the others' leases, marked as ordered", () => {
+  it("does so without a pre-vote, despite the others' leases, and marks it as ordered", () => {
     const solo = new Solo({ term: 3, config: { preVote: true, checkQuorum: true } });
     solo.heartbeat(2);
     const sent = solo.hear(2, "timeoutNow", {});
@@ -263,7 +263,7 @@ describe("a cluster's transfer", () => {
     expect(three.leader?.id).toBe(3);
   });
 
-  it("to a member that was away for so long that it needs a snapshot works too", () => {
+  it("also works to a member that was down so long that it needs a snapshot", () => {
     const three = cluster();
     isolate(three, 3);
     three.leader?.node.propose([new Uint8Array(1)]);

@@ -115,7 +115,7 @@ describe("the masters' checker", () => {
     expect(found()).toBe("one leader per term");
   });
 
-  it("detects a leader that lacks what was committed", () => {
+  it("detects a leader that lacks committed entries", () => {
     commitFirst();
     raft.check(2, statusOf(2, { role: "leader", term: 2 }));
     expect(found()).toBe("leader completeness");

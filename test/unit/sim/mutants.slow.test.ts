@@ -22,7 +22,7 @@ describe("known bugs", () => {
     },
   );
 
-  it("say so when they fit nowhere", () => {
+  it("report when their pattern matches nothing", () => {
     const [mutant] = allMutants;
     if (mutant === undefined) throw new Error("there are mutants");
     const problem = `${mutant.name}: found 0 times in src/${mutant.file}`;

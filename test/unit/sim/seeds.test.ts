@@ -95,7 +95,7 @@ describe("a plan", () => {
     expect(numbers.length).toBeGreaterThan(20);
   });
 
-  it("keeps what is not left out as it was", () => {
+  it("keeps the parts that are not removed unchanged", () => {
     const plan = drawPlan(3, drawConfig(3));
     const rest = without(plan, new Set([1, 5]));
     expect(numbersOf(rest)).toEqual(numbersOf(plan).filter((no) => no !== 1 && no !== 5));

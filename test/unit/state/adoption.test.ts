@@ -49,7 +49,7 @@ describe("index.adopt", () => {
     expect(cluster.shard("logs").primaryTerm).toBe(8);
   });
 
-  it("takes a node that is away, and has its replicas made as usual", () => {
+  it("accepts a node that is down, and creates replicas as usual", () => {
     const cluster = begin();
     cluster.ok(nodeOffline("g1"));
     const settings = indexSettings({ numberOfReplicas: 1 });
@@ -60,7 +60,7 @@ describe("index.adopt", () => {
     ]);
   });
 
-  it("refuses names, uuids and nodes that are not free or not there", () => {
+  it("rejects names, uuids and nodes that are in use or do not exist", () => {
     const cluster = begin();
     cluster.ok(indexCreate("books"));
     const { uuid } = cluster.index("books");
@@ -75,7 +75,7 @@ describe("index.adopt", () => {
     expect(message).toContain("2 locations for 1 shard");
   });
 
-  it("does not bring back what was deleted here", () => {
+  it("does not restore an index that was deleted here", () => {
     const cluster = begin();
     cluster.ok(indexAdopt("logs", ["g1"]));
     cluster.ok({ kind: "index.delete", name: "logs" });

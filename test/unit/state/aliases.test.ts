@@ -16,7 +16,7 @@ function withIndices(...names: readonly string[]): StateFixture {
 const filter = '{"term":{"user":"ann"}}';
 
 describe("aliases", () => {
-  it("come back as they were given, and go", () => {
+  it("are returned as they were given, and can be removed", () => {
     const cluster = withIndices("a", "b");
     const options = {
       indexRouting: "1",
@@ -62,7 +62,7 @@ describe("aliases", () => {
     expect(cluster.state.version).toBe(version + 1);
   });
 
-  it("take the place of an index that goes in the same step, whatever the order", () => {
+  it("replace an index that is deleted in the same step, in any order", () => {
     const cluster = withIndices("other");
     cluster.startedIndex("logs", 0);
     const { uuid } = cluster.index("logs");

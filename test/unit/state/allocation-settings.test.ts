@@ -239,7 +239,7 @@ describe("settings of the cluster", () => {
     expect(allocationSettings(settings)).toBe(allocationSettings(settings));
   });
 
-  it("leaves settings that it does not know to others", () => {
+  it("leaves unknown settings to other code", () => {
     for (const key of ["cluster.max_shards_per_node", "a", "__proto__x", `${a}.balance.index`]) {
       expect(clusterSettingProblem(key, "anything")).toBeUndefined();
     }
@@ -374,7 +374,7 @@ describe("settings of an index", () => {
     expect(indexAllocationSettings(settings)).toBe(indexAllocationSettings(settings));
   });
 
-  it("leaves settings that it does not know to others", () => {
+  it("leaves unknown settings to other code", () => {
     for (const key of ["index.codec", "index.routing_path", "constructor", "toString"]) {
       expect(indexSettingProblem(key, "anything")).toBeUndefined();
     }
@@ -391,7 +391,7 @@ describe("the delay after a node left", () => {
     ["5m", 300_000],
     ["2H", 7_200_000],
     ["30d", 2_592_000_000],
-  ])("may come among the flat names as %s, and is kept in its field", (text, delayedTimeoutMs) => {
+  ])("may be given among the flat names as %s, and is stored in its field", (text, delayedTimeoutMs) => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs", { custom: { [key]: text, other: "x" } }));
     const kept = { delayedTimeoutMs, custom: { other: "x" } };
@@ -399,7 +399,7 @@ describe("the delay after a node left", () => {
     expect(Object.keys(cluster.index("logs").settings.custom)).toEqual(["other"]);
   });
 
-  it("is changed and taken back likewise", () => {
+  it("is changed and reset in the same way", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs"));
     const patch = (value: string | null): Command => ({

@@ -61,7 +61,7 @@ describe("cluster.move", () => {
     expect(cluster.state).toEqual({ ...founded().state, version: 5, settingsHistory });
   });
 
-  it("is taken back by the leader that closed it", () => {
+  it("is cancelled by the leader that closed it", () => {
     const cluster = founded();
     const before = cluster.state;
     cluster.ok({ kind: "cluster.move", to: "kubernetes" });
@@ -70,7 +70,7 @@ describe("cluster.move", () => {
     cluster.ok({ kind: "cluster.settings", changes: { a: "1" } });
   });
 
-  it("waits until all masters know it, and needs a cluster", () => {
+  it("waits until all masters support it, and needs a cluster", () => {
     const old = new StateFixture();
     old.ok(init);
     const { message } = old.rejects({ kind: "cluster.move", to: "kubernetes" }, "wrong_state");
@@ -101,7 +101,7 @@ describe("cluster.settings", () => {
     expect(cluster.state.version).toBe(2);
   });
 
-  it("changes nothing when all is so already", () => {
+  it("changes nothing if the values are already set", () => {
     const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.settings", changes: { a: "1" } });
     cluster.unchanged({ kind: "cluster.settings", changes: { a: "1", b: null } });
@@ -135,7 +135,7 @@ describe("feature versions", () => {
     expect([1, 6, 7, 8].map(featureVersionProblem)).toEqual(Array(4).fill(undefined));
   });
 
-  it("are those that the founders know, and only rise", () => {
+  it("are those that the founders support, and only increase", () => {
     const founded = new StateFixture();
     founded.ok({ ...init, featureVersion: featureVersionMax });
     expect(founded.state.featureVersion).toBe(featureVersionMax);
@@ -148,7 +148,7 @@ describe("feature versions", () => {
     expect(upgraded.state.featureVersion).toBe(featureVersionMax);
   });
 
-  it("that this program does not know stop it", () => {
+  it("that this program does not support stop it", () => {
     const featureVersion = featureVersionMax + 1;
     const newer = [
       { kind: "cluster.upgrade", featureVersion },

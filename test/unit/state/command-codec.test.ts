@@ -123,7 +123,7 @@ describe("command codec", () => {
     expect(decodeCommand(JSON.stringify({ ...command, more: 1 }))).toBeUndefined();
   });
 
-  it("refuses what is wrong further down", () => {
+  it("rejects invalid nested fields", () => {
     const text = encodeCommand(commands[11] as Command);
     const changes: readonly (readonly [string, string])[] = [
       ['"source":"empty"', '"source":"magic"'],
@@ -141,7 +141,7 @@ describe("command codec", () => {
     }
   });
 
-  it("refuses what is no command at all", () => {
+  it("rejects input that is not a command", () => {
     const texts = ["", "{", "null", "[]", "7", '"cluster.init"', "{}", '{"kind":"index.explode"}'];
     for (const text of [...texts, '{"kind":"toString"}', '{"kind":7}']) {
       expect(decodeCommand(text)).toBeUndefined();

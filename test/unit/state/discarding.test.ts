@@ -43,7 +43,7 @@ describe("index.discard", () => {
     expect(cluster.state.tombstones.size).toBe(0);
   });
 
-  it("never gives up what an index counts on, or what only a name tells", () => {
+  it("never discards a copy that an index needs, or one identified only by name", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.upgrade();
     cluster.ok(nodeRegister("g1", { capabilities: [] }));

@@ -90,7 +90,7 @@ describe("before an upgrade is finished", () => {
     expect(textOf()).toBe(text);
   });
 
-  it("the same entries make the same state on every release that knows them", () => {
+  it("the same entries produce the same state on every release that supports them", () => {
     const cluster = new StateFixture();
     const context = { nowMs: 1, uuid: "u".repeat(22), epoch: 1 };
     for (const [, , command] of early) {

@@ -65,7 +65,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
       "it is cancelled",
       (cluster: StateFixture): Command => cluster.decide("logs", { action: "cancel", slot: 1 }),
     ],
-  ])("goes back to the lost copy, which can be resumed, when %s", (_, command) => {
+  ])("reverts to the lost copy, which can be resumed, when %s", (_, command) => {
     const cluster = lost();
     const before = cluster.copy("logs", 1);
     cluster.ok(cluster.decide("logs", force(action)));
@@ -94,7 +94,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
     expect(cluster.shard("logs").primaryTerm).toBe(4);
   });
 
-  it("is refused without consent, saying what would be lost", () => {
+  it("is rejected without consent, and the error says what would be lost", () => {
     const cluster = lost();
     const command = cluster.decide("logs", force(action, { acceptDataLoss: false }));
     const { message } = cluster.rejects(command, "invalid_argument");
@@ -154,7 +154,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
     cluster.rejects({ ...decide({}), epoch: 9 } as Command, "wrong_state");
   });
 
-  it("gives up replicas that were copied from the lost primary", () => {
+  it("discards replicas that were copied from the lost primary", () => {
     const cluster = StateFixture.withNodes(4);
     cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
     cluster.assign("logs", 0, "n1");
@@ -220,7 +220,7 @@ describe("a stale primary in the place of active copies", () => {
 });
 
 describe("stalePrimary", () => {
-  it("is no case for a shard that was never started, or a node that knows no copies", () => {
+  it("does not apply to a shard that was never started, or a node that knows no copies", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.ok(indexCreate("logs"));
     const never = force("stalePrimary", { slot: 0 });
@@ -291,7 +291,7 @@ describe("assign", () => {
 });
 
 describe("cancel", () => {
-  it("gives up a replica that is being made, without counting a failure", () => {
+  it("abandons a replica that is being created, without counting a failure", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
     cluster.assign("logs", 0, "n1");
@@ -309,7 +309,7 @@ describe("cancel", () => {
     expect(cluster.shard("logs").superseded).toEqual([{ nodeId: "n2", allocationId }]);
   });
 
-  it.each([0, 1])("ends the move of the copy in slot %i, whose target's files may go", (slot) => {
+  it.each([0, 1])("ends the move of the copy in slot %i, and its target's files may be deleted", (slot) => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const started = cluster.copies("logs");
@@ -336,7 +336,7 @@ describe("cancel", () => {
 });
 
 describe("shard.retry", () => {
-  it("forgets failed tries, so that a copy is tried again at once", () => {
+  it("clears failed attempts, so that a copy is retried at once", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(indexCreate("logs"));
     const retry = { kind: "shard.retry", shards: [cluster.ref("logs")] } as const;

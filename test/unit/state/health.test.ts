@@ -191,7 +191,7 @@ describe("health", () => {
     expect(clusterHealth(cluster.state)).toMatchObject(expected);
   });
 
-  it("finds indices by alias as they come and go", () => {
+  it("finds indices by alias as they are created and deleted", () => {
     const cluster = new StateFixture();
     cluster.ok(indexCreate("b", {}, { aliases: { all: "" } }));
     cluster.ok(indexCreate("a", {}, { aliases: { all: "", constructor: "" } }));

@@ -155,7 +155,7 @@ describe("index.settings", () => {
     expect(cluster.index("logs").settings.custom).toEqual({});
   });
 
-  it("changes nothing when all is so already", () => {
+  it("changes nothing if the values are already set", () => {
     const cluster = new StateFixture();
     cluster.ok(indexCreate("logs"));
     cluster.unchanged(change({}));

@@ -37,7 +37,7 @@ describe("node.intent", () => {
     });
   });
 
-  it("says in one change what was before and what is", () => {
+  it("reports the old and new value in one change", () => {
     const cluster = StateFixture.withNodes(1);
     const first = cluster.apply(intentSet("n1")).changes;
     const before = cluster.state.intents.get("drain/n1");
@@ -103,7 +103,7 @@ describe("node.intent", () => {
     cluster.rejects(intentSet("n2", { intent: "replace", replacementId: "n1" }), "wrong_state");
   });
 
-  it("is bounded over all nodes, but can always be said again", () => {
+  it("is limited across all nodes, but can always be repeated", () => {
     const { state } = StateFixture.withNodes(1);
     const entries = Array.from({ length: limits.intentsCountMax }, (_, at) => {
       const nodeId = `n${String(at)}`;
@@ -136,7 +136,7 @@ describe("node.intent", () => {
 });
 
 describe("node.intentClear", () => {
-  it("takes back one kind, once", () => {
+  it("cancels one kind, once", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(intentSet("n1"));
     cluster.ok(intentSet("n1", { intent: "exclude" }));
@@ -145,7 +145,7 @@ describe("node.intentClear", () => {
     expect(cluster.state.intents.sortedKeys()).toEqual(["exclude/n1"]);
   });
 
-  it("takes back only what has expired, when it is the leader's tidying", () => {
+  it("cancels only expired intents during the leader's cleanup", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(intentSet("n1"));
     const tidy = clear("n1", { onlyExpired: true, epoch: 1 });
@@ -161,7 +161,7 @@ describe("node.intentClear", () => {
 });
 
 describe("node.intentNoted", () => {
-  it("is taken once, under the present epoch, and for an intent that is there", () => {
+  it("is accepted once, in the current epoch, and only for an existing intent", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.unchanged(noted("n1", 1, 2));
     cluster.ok(intentSet("n1"));

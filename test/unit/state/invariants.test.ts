@@ -229,7 +229,7 @@ describe("checkDelta", () => {
     expect(step(cluster, { copies, primaryTerm: 2 })).toContain("not in-sync");
   });
 
-  it("finds copies that come, go or change their role without a record", () => {
+  it("finds copies that appear, disappear or change their role without a record", () => {
     const cluster = sound();
     const { lastMoveSeq } = cluster.shard("logs");
     const unseen = "moved without a record";

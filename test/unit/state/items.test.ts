@@ -161,7 +161,7 @@ describe("stateFromItems", () => {
     return decoded.ok ? "ok" : decoded.problem;
   };
 
-  it("gives back the state, in whatever order the items come", () => {
+  it("restores the state from items in any order", () => {
     const { state } = richer();
     for (const items of [[...itemsOf(state)], [...itemsOf(state)].reverse()]) {
       const decoded = stateFromItems(items);
@@ -191,7 +191,7 @@ describe("stateFromItems", () => {
     expect(decode([])).toContain("meta");
   });
 
-  it("refuses an item that is not what its key says", () => {
+  it("rejects an item that does not match its key", () => {
     const items = new Map(itemsOf(richer().state));
     const value = (key: string): string => items.get(key) ?? "";
     const newer = `"featureVersion":${String(featureVersionMax + 1)}`;
@@ -232,7 +232,7 @@ describe("stateFromItems", () => {
     }
   });
 
-  it("refuses an item that comes twice", () => {
+  it("rejects a duplicate item", () => {
     const all = [...itemsOf(richer().state)];
     for (const item of all.filter(([key]) => key.includes("/"))) {
       expect(decode([...all, item])).toContain(item[0]);

@@ -41,7 +41,7 @@ const books = {
 };
 
 describe("a mapping in OpenSearch's form", () => {
-  it("comes back as it was sent, and gRPC clients get the fields that they know", () => {
+  it("is returned as it was sent, and gRPC clients get the fields that they know", () => {
     const { mappings } = withMapping(books).index("books");
     expect(toMappingTree(mappings)).toEqual(books);
     expect(toFieldMappings(mappings)).toEqual({
@@ -51,7 +51,7 @@ describe("a mapping in OpenSearch's form", () => {
     });
   });
 
-  it("is what fields of gRPC clients become when it is merged into them", () => {
+  it("results from merging it into the fields of gRPC clients", () => {
     const cluster = new StateFixture();
     cluster.upgrade();
     const properties = { name: leaf("keyword", { index: false }) };
@@ -65,7 +65,7 @@ describe("a mapping in OpenSearch's form", () => {
     expect(toFieldMappings(merged)).toEqual({ ...mappings, year: leaf("date") });
   });
 
-  it("takes new fields, more ways to index one, and what may change", () => {
+  it("accepts new fields, more ways to index a field, and updatable parameters", () => {
     const cluster = withMapping(books);
     const title = { type: "text", analyzer: "english", boost: 2, fields: { en: { type: "text" } } };
     cluster.ok(

@@ -117,7 +117,7 @@ describe("a record", () => {
     expect(promoted?.previous).toBe(lost?.seq);
   });
 
-  it("is bounded, whatever is said", () => {
+  it("is bounded in size, whatever the input", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     cluster.ok(failure(cluster, { reason: "copy_missing", detail: "x".repeat(5_000) }, 0));

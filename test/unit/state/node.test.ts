@@ -32,7 +32,7 @@ describe("node.register", () => {
     });
   });
 
-  it("counts each registration, keeps when it joined, and takes what is new", () => {
+  it("counts each registration, keeps the join time, and accepts new values", () => {
     const cluster = StateFixture.withNodes(1);
     const joinedAtMs = cluster.nowMs;
     cluster.ok(nodeRegister("n1"));

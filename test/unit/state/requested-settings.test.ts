@@ -118,7 +118,7 @@ function isDefault({ form, fallback }: OwnedSetting, value: string): boolean {
 }
 
 describe("a setting", () => {
-  it("of the table changes what the master goes by, is said to do nothing, or is refused", () => {
+  it("of the table takes effect, is reported as having no effect, or is rejected", () => {
     const accepted = new Set<string>();
     for (const { scope, row } of rows) {
       for (const value of texts) {
@@ -137,7 +137,7 @@ describe("a setting", () => {
     expect(never.map(({ row }) => row.key)).toEqual([]);
   });
 
-  it("whose name is up to two letters off is refused with the name that was meant", () => {
+  it("whose name is up to two letters off is rejected with the intended name", () => {
     const letter = fc.constantFrom("a", "e", "x", "_", ".");
     const edit = fc.record({
       at: fc.nat(),
@@ -163,7 +163,7 @@ describe("a setting", () => {
     ["cluster", "cluster.name"],
     ["index", "index.max_result_window"],
     ["index", "note"],
-  ] as const)("of the %s with a free name is kept and said to do nothing: %s", (scope, name) => {
+  ] as const)("of the %s with a custom name is kept and reported as having no effect: %s", (scope, name) => {
     expect(give(scope, name, "x")).toEqual({ refused: false, changed: false, warned: true });
   });
 });

@@ -61,7 +61,7 @@ describe("a rollover", () => {
     expect(indexNamesOfAlias(cluster.state, "logs")).toEqual(["a"]);
   });
 
-  it("waits until all members know it", () => {
+  it("waits until all members support it", () => {
     const older = { clusterUuid: "c", featureVersion: featureVersions.rollover - 1 };
     const why = featureGateProblem(older, rollover("a2", "a"));
     expect(why?.message).toContain("quidditch-admin upgrade finish");

@@ -51,7 +51,7 @@ describe("before the upgrade is finished", () => {
 });
 
 describe("a setting that expires", () => {
-  it("gets its old value back when its time has come, and not before", () => {
+  it("gets its old value back at its expiry, and not before", () => {
     const cluster = upgraded();
     cluster.ok(set({ a: "old" }));
     cluster.ok(set({ a: "new", [enable]: "none" }, hourMs));

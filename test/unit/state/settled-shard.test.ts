@@ -54,7 +54,7 @@ describe("parseSettledShard", () => {
     for (const shard of others) expect(readAgain(shard)).toBeUndefined();
   });
 
-  it("gives what the codec gives, whatever the names are", () => {
+  it("gives the same result as the codec, for any names", () => {
     const name = fc.oneof(fc.string({ unit: "binary", maxLength: 6 }), fc.constantFrom("a", "b"));
     const copies = fc.array(fc.tuple(fc.nat(3), fc.constantFrom("primary", "replica"), name), {
       maxLength: 3,

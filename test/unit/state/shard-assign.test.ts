@@ -73,7 +73,7 @@ describe("assign", () => {
     });
   });
 
-  it("keeps evidence when the same node gets the copy again, and only so much of it", () => {
+  it("keeps a limited amount of evidence when the same node gets the copy again", () => {
     const cluster = fresh();
     for (let n = 0; n < limits.supersededPerShardCountMax + 3; n += 1) {
       const id = cluster.assign("logs", 0, "n1");

@@ -60,7 +60,7 @@ describe("the life of a copy", () => {
     expect(drawn).toEqual(rows);
   });
 
-  it("knows the stage of a copy, and asks the table", () => {
+  it("determines the stage of a copy and consults the table", () => {
     for (const stage of copyStages) {
       const copy = copies[stage];
       if (copy === undefined) continue;

@@ -163,7 +163,7 @@ describe("shard.failed: copy_missing", () => {
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
   });
 
-  it("says that a node came back without the copy that was waited for", () => {
+  it("reports that a node returned without the awaited copy", () => {
     const cluster = started(0);
     cluster.ok(nodeOffline("n1"));
     cluster.ok(nodeRegister("n1"));
@@ -262,7 +262,7 @@ describe("a lost node", () => {
     expect(cluster.shard("logs")).toMatchObject({ primaryTerm: 1, inSync });
   });
 
-  it("keeps the last in-sync copy when one after the other goes", () => {
+  it("keeps the last in-sync copy when nodes are lost one after another", () => {
     const cluster = started(1);
     const survivor = cluster.copy("logs", 1).allocationId;
     cluster.ok(nodeOffline("n1"));

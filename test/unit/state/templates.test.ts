@@ -32,7 +32,7 @@ const logs = {
 const base = { template: { settings: { number_of_shards: "2" } }, version: 3 };
 
 describe("a template", () => {
-  it("comes back as it was sent, and says where it applies", () => {
+  it("is returned as it was sent, and says where it applies", () => {
     const cluster = upgraded();
     cluster.ok(set("component", "base", base));
     cluster.ok(set("index", "logs", logs));

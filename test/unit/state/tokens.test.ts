@@ -20,7 +20,7 @@ function token(cluster: StateFixture, name: string): AccessToken | undefined {
 }
 
 describe("a token", () => {
-  it("is kept by its name, without its secret, until it is taken back", () => {
+  it("is stored by name, without its secret, until it is revoked", () => {
     const cluster = upgraded();
     cluster.ok(tokenSet("ci", "a", { expiresAtMs: 90_000 }));
     const made = { name: "ci", role: "reader", hash: a, createdBy: "ann" };
@@ -37,7 +37,7 @@ describe("a token", () => {
     ["not beyond its own expiry", { formerUntilMs: 9_000 }, 8_000],
     ["not beyond the expiry of the new one", { formerUntilMs: 7_000, expiresAtMs: 6_000 }, 6_000],
     ["no longer when nothing was said", {}, undefined],
-    ["no longer when that time is over", { formerUntilMs: 1 }, undefined],
+    ["no longer after that time", { formerUntilMs: 1 }, undefined],
   ])("that is created again keeps its previous secret %s", (_, overrides, expiresAtMs) => {
     const cluster = upgraded();
     cluster.ok(tokenSet("ci", "a", { expiresAtMs: 8_000 }));
@@ -66,7 +66,7 @@ describe("a token", () => {
     cluster.rejects(tokenSet("ci", "b"), "invalid_argument");
   });
 
-  it("finds room in the place of the one that expired first, or none", () => {
+  it("replaces the token that expired first, or finds no free place", () => {
     const cluster = upgraded();
     const many = Array.from({ length: limits.tokensCountMax }, (_, at): [string, AccessToken] => {
       const name = `t${String(at)}`;
@@ -90,7 +90,7 @@ describe("a token", () => {
     [{ hash: "A".repeat(64) }, "must be a SHA-256"],
     [{ expiresAtMs: 3 }, "expiry of token [ci] is in the past"],
     [{ createdBy: "x".repeat(129) }, "creator"],
-  ])("is refused with %j, and what may be a secret is not repeated", (overrides, text) => {
+  ])("is rejected with %j, without repeating a possible secret", (overrides, text) => {
     const cluster = upgraded();
     const { message } = cluster.rejects(tokenSet("ci", "a", overrides), "invalid_argument");
     expect(message).toContain(text);

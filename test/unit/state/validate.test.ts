@@ -134,7 +134,7 @@ describe("index settings", () => {
     expect(problem({ kind: "index.settings", name: "logs", patch })).toContain(text);
   });
 
-  it("bounds what is expected of the index", () => {
+  it("limits the expected figures of the index", () => {
     const command = { kind: "index.delete", name: "logs" } as const;
     expect(problem({ ...command, expectedVersion: 3, expectedUuid: "u" })).toBeUndefined();
     expect(problem({ ...command, expectedVersion: -1 })).toContain("expected version");
@@ -322,7 +322,7 @@ describe("shard commands", () => {
     expect(problem({ ...cleaned, tombstones: [""] })).toContain("index uuid");
   });
 
-  it("come in bounded batches", () => {
+  it("are limited in batch size", () => {
     const item = { ...ref, allocationId: "a", primaryTerm: 0 };
     const batch = (count: number): Command => ({
       kind: "shard.started",

@@ -76,7 +76,7 @@ async function settle(): Promise<void> {
 }
 
 describe("the log in the background", () => {
-  it("makes one batch of all that comes while another is written", async () => {
+  it("combines everything that arrives during a write into one batch", async () => {
     const { wal, held, durable, release } = openSlow();
     held.add(".wal");
     for (const seq of [1, 2, 3, 4]) append(wal, seq);
@@ -89,7 +89,7 @@ describe("the log in the background", () => {
     await wal.close();
   });
 
-  it("lets the main loop go on while the disk stands still, until the watchdog ends it", async () => {
+  it("lets the main loop continue while the disk stalls, until the watchdog ends it", async () => {
     const { wal, clock, held, durable } = openSlow();
     const fatal: FatalError[] = [];
     const member = {
@@ -117,7 +117,7 @@ describe("the log in the background", () => {
     watchdog.close();
   });
 
-  it("acknowledges nothing from the first failed sync on, and asks the disk no more", async () => {
+  it("acknowledges nothing after the first failed sync, and stops using the disk", async () => {
     const { memory, wal, held, durable, errors, release } = openSlow();
     append(wal, 1);
     await settle();
@@ -159,7 +159,7 @@ describe("the log in the background", () => {
     expect(memory.openCount).toBe(0);
   });
 
-  it("deletes what was given up while batches are written", async () => {
+  it("deletes discarded data while batches are written", async () => {
     const { memory, wal, held, durable, release } = openSlow(8 * 512);
     for (let seq = 1; seq <= 20; seq += 1) {
       append(wal, seq, 1000);

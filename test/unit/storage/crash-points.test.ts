@@ -80,7 +80,7 @@ function afterCrash(disk: MemoryDisk, seed: number, style: CrashStyle): MemoryDi
 }
 
 describe("a life of the storage", () => {
-  it("cut off at every call keeps what was durable", { timeout: 300_000 }, async () => {
+  it("interrupted at any call keeps its durable data", { timeout: 300_000 }, async () => {
     const visited = new Map<string, number>();
     let pointCount = 0;
     for (const { mutation, call, path, disk, promised } of await pointsOfLife()) {
@@ -131,7 +131,7 @@ describe("a life of the storage", () => {
 
 describe("a failing disk", () => {
   it.each(["EIO", "ENOSPC"] as const)(
-    "ends the process with 75 at any call that fails with %s, and acknowledges no more",
+    "exits with status 75 at any call that fails with %s, and acknowledges nothing more",
     { timeout: 300_000 },
     async (code) => {
       const points = await pointsOfLife();

@@ -179,7 +179,7 @@ describe("the data directory", () => {
     expect(disk.stat("lock")?.isDirectory).toBe(true);
   });
 
-  it.each(["ENOSPC", "EDQUOT", "EIO"])("may find room later: %s is temporary", (code) => {
+  it.each(["ENOSPC", "EDQUOT", "EIO"])("may have free space later: %s is temporary", (code) => {
     const disk = new MemoryDisk();
     disk.makeDirectory = () => {
       throw Object.assign(new Error(code), { code });

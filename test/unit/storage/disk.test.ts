@@ -46,7 +46,7 @@ describe("a failed write", () => {
 });
 
 describe("the machine's disk", () => {
-  it("gives up on a directory whose parent takes no entries", () => {
+  it("gives up on a directory whose parent accepts no entries", () => {
     const disk = createDisk();
     expect(
       codeOf(() => {
@@ -133,7 +133,7 @@ describe("the machine's disk", () => {
 });
 
 describe("the disk in memory", () => {
-  it("keeps after a crash what was synced, and any subset of sectors of what was not", () => {
+  it("keeps synced data after a crash, and any subset of the unsynced sectors", () => {
     const disk = new MemoryDisk();
     const file = disk.open("/f", "create");
     disk.pwrite(file, new Uint8Array(2048).fill(1), 0);
@@ -158,7 +158,7 @@ describe("the disk in memory", () => {
     expect(outcomes).toEqual(new Set([true, false]));
   });
 
-  it("has no more room than its capacity, and takes nothing that does not fit", () => {
+  it("is limited to its capacity, and rejects writes that do not fit", () => {
     const disk = new MemoryDisk();
     disk.capacityBytes = 2000;
     const file = disk.open("/f", "create");

@@ -122,7 +122,7 @@ describe("inspecting a log", () => {
     expect(() => openSmall(disk)).toThrow(/damaged segment header.*invalid values/);
   });
 
-  it("shows what is intact behind damage, and which positions are between", () => {
+  it("shows the intact entries after damage, and the positions in between", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmall(disk);
     for (const first of [1, 4, 7]) {

@@ -33,7 +33,7 @@ const engines: readonly (readonly [string, () => { open: OpenKeyValue; directory
 ];
 
 describe("LevelDB", () => {
-  it("lets other work have its turns while a large batch is converted", async () => {
+  it("yields to other work while a large batch is converted", async () => {
     const store = await openLevel(join(scratchDirectory(), "pairs"), "create");
     let turns = 0;
     const turning = (): void => {
@@ -57,7 +57,7 @@ describe("LevelDB", () => {
 });
 
 describe.each(engines)("a store of keys and values: %s", (_name, engine) => {
-  it("holds what was put last and not what was deleted, in the order of keys", async () => {
+  it("holds the latest values without deleted keys, in key order", async () => {
     const { open, directory } = engine();
     const store = await open(directory, "create");
     await put(store, [
@@ -78,7 +78,7 @@ describe.each(engines)("a store of keys and values: %s", (_name, engine) => {
     await again.close();
   });
 
-  it("is created once, opened only where there is one, and held by one", async () => {
+  it("is created once, opened only if it exists, and has one holder", async () => {
     const { open, directory } = engine();
     await expect(open(directory, "existing")).rejects.toThrow();
     const store = await open(directory, "create");
@@ -88,7 +88,7 @@ describe.each(engines)("a store of keys and values: %s", (_name, engine) => {
     await (await open(directory, "either")).close();
   });
 
-  it("stays as small as its content asks, and whole", async () => {
+  it("stays intact and no larger than its content requires", async () => {
     const { open, directory } = engine();
     const store = await open(directory, "create");
     for (let round = 0; round < 400; round += 1) {
@@ -149,7 +149,7 @@ describe("the store of keys and values in memory", () => {
     expect(await contentOf(again)).toEqual([...before, ["z", "last"]]);
   });
 
-  it("hands out what a flipped bit makes of a value, or loses the batch", async () => {
+  it("returns the value with a flipped bit, or loses the batch", async () => {
     const whole = (await written()).restart();
     const random = createRandom(5);
     const outcomes = new Set<string>();

@@ -87,7 +87,7 @@ describe("behind damage", () => {
       leftOut: [4, 3],
     },
     { ...covered, when: "the log is an older one", base: [3, 2], last: [3, 2], leftOut: [4, 1] },
-  ])("what is used when $when", ({ terms, lost, base, last, leftOut }) => {
+  ])("the entries used when $when", ({ terms, lost, base, last, leftOut }) => {
     const disk = writtenDisk(logOf(...terms));
     destroy(disk, lost);
     const found = salvaged(disk, markerOf(base));
@@ -95,7 +95,7 @@ describe("behind damage", () => {
     expect(found.leftOut).toEqual(leftOut && markerOf(leftOut));
   });
 
-  it("entries that the log replaced later are not used, though what did it follows nothing", () => {
+  it("entries that the log replaced later are not used, even if the replacement is unconnected", () => {
     const replacing = { seq: 5, entries: entriesOf(3, 3, { term: 3 }) };
     const disk = writtenDisk([...logOf(1, 1, 1, 1), { seq: 9, entries: [] }, replacing]);
     expect(salvaged(disk, nothing).last).toEqual({ logIndex: 5, term: 3 });
@@ -107,7 +107,7 @@ describe("behind damage", () => {
     });
   });
 
-  it("what was written last counts, though its term is an older one", () => {
+  it("the last write counts, although its term is older", () => {
     const at = (term: number, commit: number): WalBatch["hardState"] => ({ term, vote: 0, commit });
     // The leader of term 6 has entries of term 3 where this log had one of term 5.
     const disk = writtenDisk([
@@ -122,7 +122,7 @@ describe("behind damage", () => {
     expect({ last, leftOut }).toEqual({ last: { logIndex: 6, term: 3 }, leftOut: undefined });
   });
 
-  it("one batch may hold entries and what replaced them", () => {
+  it("one batch may hold entries and their replacements", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmall(disk);
     appendAll(writer, logOf(1, 1, 1));
@@ -138,14 +138,14 @@ describe("behind damage", () => {
     });
   });
 
-  it("an entry that is there twice joins what follows it", () => {
+  it("a duplicate entry connects to the entries that follow it", () => {
     const again = { seq: 4, entries: entriesOf(3, 3, { term: 2 }) };
     const disk = writtenDisk([...logOf(1, 1, 2), { seq: 9, entries: [] }, again]);
     destroy(disk, 3);
     expect(salvaged(disk, nothing).last).toEqual({ logIndex: 5, term: 2 });
   });
 
-  it("a term may begin where both sides know that what is before was committed", () => {
+  it("a term may start where both sides know that the earlier entries were committed", () => {
     const hardState = { term: 2, vote: 0, commit: 2 };
     const disk = writtenDisk([...logOf(1, 1, 2), { seq: 4, hardState, entries: [] }]);
     destroy(disk, 1);
@@ -194,7 +194,7 @@ function firstIn(path: string): number {
 }
 
 describe("a segment that is missing", () => {
-  it("ends what is used, unless the state covers it", () => {
+  it("ends the usable entries, unless the state covers it", () => {
     const disk = segmented();
     const [, second = "", third = ""] = segmentPaths(disk);
     disk.vanish(second);
@@ -281,7 +281,7 @@ function followedLeaders(random: Random): WalBatch[] {
 }
 
 describe("whatever is damaged", () => {
-  it("what is found was in the log at one time, with all that was committed below it", () => {
+  it("the result was in the log at some time, with all committed entries below it", () => {
     let joinedCount = 0;
     for (let seed = 1; seed <= 400; seed += 1) {
       const random = createRandom(seed);

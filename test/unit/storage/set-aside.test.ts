@@ -257,7 +257,7 @@ describe("the mark of a member that is not trusted", () => {
     }
   });
 
-  it("is there or not after a power cut at any call", () => {
+  it("either exists or does not after a power cut at any call", () => {
     const whole = new MemoryDisk();
     prepareDataDirectory(whole, directory);
     const before = whole.mutations;

@@ -256,7 +256,7 @@ describe("snapshots", () => {
     expect((await newestOf(target)).newest?.id).toBe(id);
   });
 
-  it("rejects what a peer sends damaged, incomplete or under another id", async () => {
+  it("rejects data from a peer that is damaged, incomplete or has another id", async () => {
     const disk = new MemoryDisk();
     const source = storeOn(new MemoryDisk());
     const { id } = await take(source, 9);

@@ -98,7 +98,7 @@ describe("recovery of a log that was closed", () => {
     expect(openSmall(disk).recovered.finding).toEqual({ kind: "clean" });
   });
 
-  it("returns what was appended, after each prefix of a history", () => {
+  it("returns the appended entries after each prefix of a history", () => {
     const batches = sampleBatches();
     const pictures = modelPictures(batches);
     for (const [count, picture] of pictures.entries()) {
@@ -198,7 +198,7 @@ describe("an append in several records, cut off after each of them", () => {
 });
 
 describe("giving up a prefix", () => {
-  it("deletes whole segments, oldest first, and keeps what is above the floor", () => {
+  it("deletes whole segments, oldest first, and keeps entries above the floor", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmall(disk);
     for (let n = 0; n < 40; n += 1) {
@@ -402,7 +402,7 @@ describe("a log that must be refused", () => {
     expect(() => openLog(cluster)).toThrow(/not this member's log.*cluster another/);
   });
 
-  it("refuses when a witness or the commit position has seen more than is there", () => {
+  it("refuses if a witness or the commit position is beyond the end of the log", () => {
     const witness = { source: "the state store", logIndex: 46 };
     const { message, details } = refusalOf(writtenDisk(), [witness]);
     expect(details["row"]).toBe("claimBeyondLast");
@@ -441,7 +441,7 @@ describe("a log that must be refused", () => {
   });
 });
 
-describe("a start without room for the log", () => {
+describe("a start without disk space for the log", () => {
   /** Fails to open, again and again, and says which files and open ones each attempt left. */
   function expectNothingLeft(disk: MemoryDisk, roomBytes: number): void {
     disk.capacityBytes = disk.capacityBytes - disk.freeBytes() + roomBytes;
@@ -453,15 +453,15 @@ describe("a start without room for the log", () => {
     }
   }
 
-  it("gives back what it took for the first segment", () => {
+  it("frees the space that it used for the first segment", () => {
     expectNothingLeft(new MemoryDisk(), smallSegmentBytes - 1);
   });
 
-  it("gives back what it took to renew the last segment", () => {
+  it("frees the space that it used to renew the last segment", () => {
     expectNothingLeft(writtenDisk(), smallSegmentBytes - 1);
   });
 
-  it("gives back what it took to copy a torn tail", () => {
+  it("frees the space that it used to copy a torn tail", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmall(disk);
     appendAll(writer, [{ seq: 1, entries: entriesOf(1, 2, { bytes: 600 }) }]);
@@ -647,7 +647,7 @@ describe("power cuts", () => {
     }
   });
 
-  it("after a failed sync: the writer refuses for good, and a restart trusts no page cache", () => {
+  it("after a failed sync: the writer fails permanently, and a restart trusts no page cache", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmall(disk);
     appendAll(writer, [{ seq: 1, entries: entriesOf(1, 1) }]);

@@ -53,7 +53,7 @@ function durableOf(wal: Wal): number[] {
 }
 
 describe("the log on the caller's schedule", () => {
-  it("merges what is queued into one batch and reports the highest append", () => {
+  it("merges queued appends into one batch and reports the highest", () => {
     const { wal, runDisk } = openManual(new MemoryDisk());
     const durable = durableOf(wal);
     for (const batch of sampleBatches().slice(0, 3)) wal.append(batch);
@@ -197,7 +197,7 @@ describe("the log of the daemon", () => {
     });
   }
 
-  it("keeps what it acknowledged, over many appends, rotations and a reopening", async () => {
+  it("keeps acknowledged entries across many appends, rotations and a reopening", async () => {
     const options = optionsIn(temporaryDirectory());
     const { wal, recovered } = await openWal(options);
     expect(recovered.finding.kind).toBe("created");
@@ -222,7 +222,7 @@ describe("the log of the daemon", () => {
     await again.wal.close();
   });
 
-  it("finishes what is queued before it closes", async () => {
+  it("finishes queued writes before it closes", async () => {
     const options = optionsIn(temporaryDirectory());
     const { wal } = await openWal(options);
     const durable = durableOf(wal);

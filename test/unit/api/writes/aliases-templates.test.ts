@@ -58,7 +58,7 @@ describe("POST /_aliases", () => {
     expect(index("a2").aliases).not.toHaveProperty("b");
   });
 
-  it("removes what is there, by pattern, too", async () => {
+  it("removes existing aliases, also by pattern", async () => {
     await create("a", { aliases: { x1: {}, x2: {}, y: {} } });
     await done("POST /_aliases", { actions: [{ remove: { index: "a", alias: "x*" } }] });
     expect(Object.keys(index("a").aliases)).toEqual(["y"]);
@@ -184,7 +184,7 @@ describe("an index template", () => {
     });
   });
 
-  it("is refused for what would not work later", async () => {
+  it("is rejected if it would fail when it is applied", async () => {
     const rival = { ...template, index_patterns: ["*-1"] };
     expect(await refused("PUT /_index_template/rival", rival)).toContain(
       "matching patterns from existing templates [logs] with patterns (logs => [logs-*]) that have " +

@@ -60,7 +60,7 @@ describe("a body", () => {
 
   it.each([
     ["curl without -H", "{}", "application/x-www-form-urlencoded", /^406 .*\[application\/json\]/],
-    ["a web page that asks nobody first", "{}", "text/plain", /^406 .*text\/plain/],
+    ["a web page that sends no preflight request", "{}", "text/plain", /^406 .*text\/plain/],
     ["no type", "{}", undefined, /^406 Content-Type header \[\] is not/],
     ["half a type", "{}", "json", /^400 .*\[json\]/],
     ["half a text", '{"settings":', json, /^400 the request body is not JSON: /],

@@ -18,7 +18,7 @@ afterEach(async () => {
 describe("PUT /_cluster/settings", () => {
   const enable = "cluster.routing.allocation.enable";
 
-  it("sets and takes back, in the forms that OpenSearch has", async () => {
+  it("sets and resets settings in OpenSearch's formats", async () => {
     const nested = { cluster: { routing: { allocation: { enable: "primaries" } } } };
     const first = await http.ask("PUT /_cluster/settings", { persistent: nested });
     expect(first.json).toEqual({ acknowledged: true, persistent: nested, transient: {} });
@@ -62,7 +62,7 @@ describe("POST /_cluster/reroute", () => {
   const copyState = (): string | undefined =>
     http.controlPlane.state.indices.get("logs")?.shards[0]?.copies[0]?.state;
 
-  it("carries out what elasticvue and curl send", async () => {
+  it("executes the commands that elasticvue and curl send", async () => {
     const dry = await http.ask(
       "POST /_cluster/reroute?dry_run=true&explain=true&metric=none",
       onto("n1", { accept_data_loss: true }),
@@ -89,7 +89,7 @@ describe("POST /_cluster/reroute", () => {
     expect(copyState()).toBe("UNASSIGNED");
   });
 
-  it("without a body only looks, or tries failed copies again", async () => {
+  it("without a body only reads, or retries failed copies", async () => {
     const looked = await http.ask("POST /_cluster/reroute");
     expect(looked).toMatchObject({
       status: 200,

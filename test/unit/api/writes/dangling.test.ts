@@ -12,7 +12,7 @@ async function start(featureVersion?: number): Promise<HttpWrites> {
 }
 
 it.each(["lost-uuid", "lost"])(
-  "POST /_dangling/%s makes an index of what is there",
+  "POST /_dangling/%s creates an index from the existing shards",
   async (name) => {
     const server = await start();
     const { status, json } = await server.ask(`POST /_dangling/${name}?accept_data_loss=true`);
@@ -25,7 +25,7 @@ it.each(["lost-uuid", "lost"])(
   },
 );
 
-it.each(["lost-uuid", "lost"])("DELETE /_dangling/%s lets its shards go", async (name) => {
+it.each(["lost-uuid", "lost"])("DELETE /_dangling/%s discards its shards", async (name) => {
   const server = await start();
   const { status, json } = await server.ask(`DELETE /_dangling/${name}?accept_data_loss=true`);
   expect([status, json]).toEqual([202, { acknowledged: true }]);
@@ -44,7 +44,7 @@ it.each([
     400,
     /illegal_argument_exception.*No dangling index found for UUID \[none\]/,
   ],
-] as const)("%s is refused with what to do", async (request, status, text) => {
+] as const)("%s is rejected with advice", async (request, status, text) => {
   const server = await start();
   const answer = await server.ask(request);
   expect([answer.status, JSON.stringify(answer.json)]).toEqual([
@@ -55,7 +55,7 @@ it.each([
   expect([indices.size, tombstones.size]).toEqual([0, 0]);
 });
 
-it("nothing is deleted before every master knows how", async () => {
+it("nothing is deleted until every master supports it", async () => {
   const server = await start(1);
   const answer = await server.ask("DELETE /_dangling/lost?accept_data_loss=true");
   expect(answer.status).toBe(400);

@@ -111,7 +111,7 @@ describe("DNS rebinding, Host header: the HTTP port", () => {
   const put = "PUT /a?wait_for_active_shards=0";
   const page = "https://tools.example.org";
 
-  it("takes changes from its own host only, and says by which key from others", async () => {
+  it("accepts changes only from its own host, and names the setting that allows others", async () => {
     expect((await ask(put, { host: "localhost" })).status).toBe(200);
     for (const host of ["master-1:9400", "evil.example"]) {
       const { status, text } = await ask(put, { host });
@@ -122,7 +122,7 @@ describe("DNS rebinding, Host header: the HTTP port", () => {
     expect((await ask(put, { host: "master-1:9400" }, { takesWrites: true })).status).toBe(200);
   });
 
-  it("takes no change that a page of another place asks for, whatever its name leads to", async () => {
+  it("rejects changes from a page of another origin, whatever its name resolves to", async () => {
     const server = await start();
     const { state } = server.controlPlane;
     const origin = "http://evil.example:9400";

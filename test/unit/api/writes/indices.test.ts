@@ -117,7 +117,7 @@ describe("PUT /{index}", () => {
 });
 
 describe("a cluster that has not finished its upgrade", () => {
-  it("takes mappings that older members can keep, and says what the others need", async () => {
+  it("accepts mappings that older members can store, and says what other mappings require", async () => {
     await http.stop();
     http = new HttpWrites();
     await http.start(1);
@@ -149,7 +149,7 @@ describe("DELETE /{index}", () => {
     expect(names()).toEqual(left);
   });
 
-  it("refuses what is not there, and aliases, and touches nothing then", async () => {
+  it("rejects missing indices and aliases, and then deletes nothing", async () => {
     await create("a");
     await http.ask(`PUT /b${now}`, { aliases: { also: {} } });
     const missing = await http.ask("DELETE /a,none");
@@ -167,7 +167,7 @@ describe("DELETE /{index}", () => {
     expect(names()).toEqual(["a", "b"]);
   });
 
-  it("takes no patterns where the cluster asks for names", async () => {
+  it("rejects patterns if the cluster requires explicit names", async () => {
     await create("a");
     const changes = { "action.destructive_requires_name": "true" };
     http.controlPlane.accept({ kind: "cluster.settings", changes });
@@ -177,7 +177,7 @@ describe("DELETE /{index}", () => {
   });
 });
 
-describe("indices that are there", () => {
+describe("existing indices", () => {
   it("are closed and opened", async () => {
     await create("a1", "a2");
     const closed = await http.ask(`POST /a*/_close${now}`);

@@ -47,7 +47,7 @@ describe("numbers in a body", () => {
   const aliases = `{"tenant":{"filter":{"terms":{"id":${numbers}}}}}`;
   const part = `{"mappings":{${meta}},"aliases":${aliases}}`;
 
-  it("of an index come back as they were sent, as JSON and as YAML", async () => {
+  it("of an index are returned as they were sent, in JSON and YAML", async () => {
     await accepted(`PUT /docs?${now}`, part);
     await accepted("PUT /docs/_mapping", '{"properties":{"a":{"type":"long","null_value":5.0}}}');
     const paths = ["/docs", "/docs/_mapping", "/_cluster/state/metadata", "/docs?pretty"];
@@ -95,7 +95,7 @@ describe("numbers in a body", () => {
     expect(await accepted("GET /_alias/t")).toContain('"search_routing":"1524753829371840599"');
   });
 
-  it("of YAML keep their digits, too, and keys stay what they are", async () => {
+  it("of YAML also keep their digits, and keys are unchanged", async () => {
     const yaml = { "content-type": "application/yaml", accept: "application/json" };
     const filter =
       "{terms: {1524753829371840599: [1524753829371840599, 1.0, +5, .5, 0xff, 1e400]}}";

@@ -45,7 +45,7 @@ async function create(name: string, body: object = {}): Promise<string[]> {
   return Object.keys(found?.mappings.properties ?? {});
 }
 
-it("gives each index the templates of its time, and its own fields", async () => {
+it("gives each index the templates in effect at its creation, and its own fields", async () => {
   await http.start();
   await putTemplate("a");
   expect(await create("logs-1")).toEqual(["a"]);

@@ -237,7 +237,7 @@ describe("a backup file", () => {
     ]);
   });
 
-  it("is not begun in a folder that is not there", () => {
+  it("is not started in a folder that does not exist", () => {
     const self = { hostName: "host", processId: 7, isRunning: () => false };
     expect(() => BackupFile.begin(new MemoryDisk(), "/nowhere", self)).toThrow(
       /cannot write \/nowhere/,

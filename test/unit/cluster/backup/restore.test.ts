@@ -200,7 +200,7 @@ describe("a cluster whose masters all lost their data", { timeout }, () => {
     expect(names(members, 2)).toEqual(["first", "second", "third"]);
   });
 
-  it("waits while one of the old masters answers, whose data is newer", async () => {
+  it("waits while an old master with newer data answers", async () => {
     const members = await formed();
     await backUp(members, 0);
     await write(members, 0, "later");
@@ -215,7 +215,7 @@ describe("a cluster whose masters all lost their data", { timeout }, () => {
         ({ event, why }) => event === "revival-waiting" && /m3 has newer data/.test(String(why)),
       );
     await members.until("it says so", said);
-    // With a second one the old cluster goes on, and takes the third back; the backup is not needed.
+    // With a second member the old cluster continues and readmits the third, without the backup.
     await members.restart(1);
     await members.settle(members.joined(0));
     await members.agreement();
@@ -384,7 +384,7 @@ describe("a backup of a cluster on the Kubernetes API", { timeout }, () => {
 });
 
 describe("a backup is not restored", { timeout }, () => {
-  it("where it could destroy something, by whom it cannot be, or when it is damaged", async () => {
+  it("if it could destroy data, on a master that cannot restore it, or if it is damaged", async () => {
     const members = await formed();
     const path = await backUp(members, 0);
     const { clusterUuid } = members.member(0);
@@ -430,7 +430,7 @@ describe("a backup is not restored", { timeout }, () => {
   });
 });
 
-describe("what a backup holds", { timeout }, () => {
+describe("the content of a backup", { timeout }, () => {
   it("contains one version while the cluster keeps changing", async () => {
     const members = await formed();
     await members.agreement();

@@ -35,7 +35,7 @@ describe("a cluster that is restored twice from the same data", { timeout: 30_00
   });
 });
 
-describe("a restore that meets the data nodes of another cluster", { timeout: 30_000 }, () => {
+describe("a restore that finds the data nodes of another cluster", { timeout: 30_000 }, () => {
   it("names them while it waits, and distinguishes them from a node that is down", async () => {
     const cluster = await DevNodeCluster.withNodes(1, 3);
     await cluster.createIndex("logs", 3, 1);

@@ -39,7 +39,7 @@ describe("a budget", () => {
     expect(isExpired(await wait)).toBe(true);
   });
 
-  it("gives what was waited for, once, and stops listening for it", async () => {
+  it("returns the awaited result once and removes its listener", async () => {
     const clock = new VirtualClock();
     const budget = new Budget({ deadlineMs: 100 }, clock);
     let announce: ((value: number) => void) | undefined;
@@ -57,7 +57,7 @@ describe("a budget", () => {
     expect(stopped).toBe(1);
   });
 
-  it("takes what is announced while it registers", async () => {
+  it("accepts a result that is announced during registration", async () => {
     let stopped = 0;
     const budget = new Budget({ deadlineMs: 100 }, new VirtualClock());
     const wait = budget.wait<number>((resolve) => {
@@ -81,7 +81,7 @@ describe("a budget", () => {
     expect(await long).toBe(false);
   });
 
-  it("closed, it fires no more", () => {
+  it("does not fire after it is closed", () => {
     const clock = new VirtualClock();
     const controller = new AbortController();
     const budget = new Budget({ deadlineMs: 100, signal: controller.signal }, clock);

@@ -31,7 +31,7 @@ function plain(envelope: Envelope): unknown {
 }
 
 describe("envelope", () => {
-  it("comes back as it was written, from any place in a buffer", () => {
+  it("is decoded unchanged from any offset in a buffer", () => {
     fc.assert(
       fc.property(envelopes, fc.nat(9), (envelope, shift) => {
         const bytes = encodeEnvelope(envelope);
@@ -43,7 +43,7 @@ describe("envelope", () => {
     );
   });
 
-  it("keeps no memory but its own", () => {
+  it("retains no memory other than its own", () => {
     fc.assert(
       fc.property(envelopes, (envelope) => {
         const bytes = encodeEnvelope(envelope);
@@ -66,7 +66,7 @@ describe("envelope", () => {
     );
   });
 
-  it("with any byte of its head changed, it is refused or what those bytes say", () => {
+  it("with any header byte changed is rejected or decoded as those bytes say", () => {
     fc.assert(
       fc.property(envelopes, fc.nat(headBytes - 1), fc.nat(255), (envelope, at, value) => {
         const bytes = encodeEnvelope(envelope);
@@ -112,7 +112,7 @@ describe("envelope", () => {
     expect([...found.payload]).toEqual([1, 2, 3]);
   });
 
-  it("refuses to write a number that would not come back", () => {
+  it("rejects a number that could not be decoded again", () => {
     const tag = { member: 2 ** 60, boot: 1, sequence: 1 };
     const head = { kind: "command", epoch: 1, timeMs: 1, tag, uuid: "u".repeat(22) } as const;
     expect(() => encodeEnvelope({ ...head, origin: "", payload: new Uint8Array() })).toThrow(

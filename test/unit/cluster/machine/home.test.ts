@@ -25,7 +25,7 @@ function lived(
   return { cluster, leader: { ...noEpochLeader, epoch, ...homeField(leads) } };
 }
 
-describe("who may write", () => {
+describe("write permission", () => {
   it.each([
     // where it lives, where the last leader led, who asks: first entry, command
     ["raft", "raft", "raft", true, true],
@@ -36,7 +36,7 @@ describe("who may write", () => {
     ["kubernetes", "kubernetes", "raft", false, false],
     ["raft", "kubernetes", "kubernetes", true, true],
     ["raft", "kubernetes", "raft", true, false],
-  ] as const)("lives in %s, last led in %s, asked by %s", (...[home, leads, asks, ...may]) => {
+  ] as const)("lives in %s, last led in %s, requested by %s", (...[home, leads, asks, ...may]) => {
     const state = lived(home, leads);
     const kinds = ["epoch", "command"] as const;
     expect(kinds.map((kind) => mayWrite(state, asks, kind))).toEqual(may);
@@ -66,7 +66,7 @@ describe("a log that was taken over", () => {
       ...more,
     });
 
-  it("shows so in the first entry of a Raft leader alone", () => {
+  it("is marked as such only in the first entry of a Raft leader", () => {
     const leader = { ...noEpochLeader, epoch: 4, nodeId: "m1" };
     expect(takeoverLeader(entry({ payload: encodeLeader(leader) }))).toEqual(leader);
     const other = { ...leader, ...homeField("kubernetes") };

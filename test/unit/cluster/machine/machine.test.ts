@@ -221,7 +221,7 @@ describe("the machine", () => {
     expect(machine.state).toBe(before);
   });
 
-  it("an id that was removed cannot come back", () => {
+  it("a removed id cannot be reused", () => {
     const machine = machineWith();
     machine.applyEntry(membershipEntry(1, "remove", 3, { origin: "o" }));
     const add = { memberId: 3, nodeId: "m3", address: "h3:1", promotes: true, replaces: 0 };
@@ -229,7 +229,7 @@ describe("the machine", () => {
     expect(() => machine.applyEntry(again)).toThrow("member 3 was removed before");
   });
 
-  it("time never goes back", () => {
+  it("time never decreases", () => {
     const machine = machineWith(indexCreate("a"));
     machine.applyEntry(entry(2, command(indexCreate("b"), 40)));
     expect(machine.state.timeMs).toBe(100);
@@ -260,7 +260,7 @@ describe("the machine", () => {
     expect(machine.state).toBe(before);
   });
 
-  it("is a bug to leave out or repeat an entry, or to go back", () => {
+  it("treats a skipped, repeated or earlier entry as a bug", () => {
     const machine = machineWith(indexCreate("a"));
     expect(() => machine.applyEntry(entry(1, command(indexCreate("b"))))).toThrow("in order");
     expect(() => machine.applyEntry(entry(3, command(indexCreate("b"))))).toThrow("in order");
@@ -271,10 +271,10 @@ describe("the machine", () => {
   });
 });
 
-describe("what accompanies the items", () => {
+describe("the metadata stored with the items", () => {
   const meta = metaOf({ ...emptyMachineState(founders), leader }, "c");
 
-  it("comes back as it was written", () => {
+  it("is decoded unchanged", () => {
     expect(decodeMeta(encodeMeta(meta), founders)).toEqual(meta);
   });
 
@@ -347,7 +347,7 @@ describe("a snapshot", () => {
     return { disk, machine, store };
   }
 
-  it("comes back as the same state", async () => {
+  it("is restored as the same state", async () => {
     const { machine, store } = await written();
     const restored = await readSnapshot(store, machine.state, reader);
     expect(restored.state.hash).toBe(machine.state.hash);
@@ -382,7 +382,7 @@ describe("a snapshot", () => {
     expect(disk.openCount).toBe(0);
   });
 
-  it("received in pieces is verified as a whole; one that is not what was offered is not kept", async () => {
+  it("received in pieces is verified as a whole, and discarded if it differs from the offer", async () => {
     const { disk, machine } = await written();
     const bytes = disk.bytesOf(`/s/${snapshotId(machine.state)}.snap`);
     const other = new SnapshotStore({ disk: new MemoryDisk(), directory: "/s", clusterUuid: "c" });

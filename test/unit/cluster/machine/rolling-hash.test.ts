@@ -166,7 +166,7 @@ describe("the rolling hash", () => {
     expect(scene.foldsCount).toBeGreaterThan(0);
   });
 
-  it("of a state that a snapshot replaced stays what it was, and is stored no more", () => {
+  it("of a state that a snapshot replaced is unchanged and no longer stored", () => {
     const scene = new StoredMachine();
     const replaced = scene.apply(indexCreate("old"));
     const other = new StoredMachine();

@@ -47,7 +47,7 @@ describe("subscribing", () => {
     expect(sink.got).toEqual(expected);
   });
 
-  it("ahead of this member: begins exactly behind what it has", () => {
+  it("ahead of this member: starts right after the subscriber's version", () => {
     const { hub, publish } = hubAt(2);
     const sink = new RecordingSink();
     hub.subscribe(4, sink);

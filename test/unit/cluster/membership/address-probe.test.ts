@@ -42,7 +42,7 @@ function scene(reply: Reply): Scene {
   return one;
 }
 
-describe("who is at an address", () => {
+describe("the member at an address", () => {
   it("is queried on every host that its name resolves to", async () => {
     const one = scene(["192.0.2.1", "10.0.0.2", "10.0.0.3"]);
     expect(await one.ask("master-2:9300")).toEqual(["10.0.0.2:9300", "10.0.0.3:9300"]);

@@ -306,7 +306,7 @@ describe("a master with an erased disk", () => {
 });
 
 describe("a spare", () => {
-  it("is rejected until all members know spares", async () => {
+  it("is rejected until all members support spares", async () => {
     const members = await formed(8);
     await expect(addSpare(3)).rejects.toThrow("a spare needs feature version 9");
     await members.stop(3);

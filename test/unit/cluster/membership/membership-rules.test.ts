@@ -85,7 +85,7 @@ function refusal(plan: Plan): string {
 }
 
 describe("a newcomer", () => {
-  it("becomes a learner that remembers what it is to be", () => {
+  it("becomes a learner that records its intended role", () => {
     expect(withFourth.directory.membership).toMatchObject({ voters: [1, 2, 3], learners: [4] });
     expect(withFourth.directory.members.at(-1)).toEqual({
       memberId: 4,
@@ -203,7 +203,7 @@ describe("a newcomer", () => {
   });
 });
 
-describe("a member that comes back under a new id", () => {
+describe("a member that returns under a new id", () => {
   const request: Extract<MemberRequest, { kind: "rejoin" }> = {
     kind: "rejoin",
     memberId: 3,
@@ -215,7 +215,7 @@ describe("a member that comes back under a new id", () => {
   const back = newcomer(7, { nodeId: "m3" });
   const waiting = after(three, planRejoin(three, back, request, false));
 
-  it("waits in the place of its old one; asked again, nothing happens", () => {
+  it("waits in the place of its old id, and a repeated request changes nothing", () => {
     expect(waiting.directory.members.at(-1)).toEqual({
       memberId: 7,
       nodeId: "m3",
@@ -284,7 +284,7 @@ describe("promoting and removing", () => {
     planAdd(three, newcomer(4), { ...addFourth, suffrage: "learner" }),
   );
 
-  it("a learner close behind is wished a voter; one that is wished so already stays", () => {
+  it("a nearly caught-up learner is marked for promotion; one already marked stays so", () => {
     const plan = planPromote(learnerOnly, 4, near, 1000);
     expect(after(learnerOnly, plan).directory.members.at(-1)?.promotes).toBe(true);
     expect(planPromote(withFourth, 4, near, 1000)).toEqual({ kind: "done", memberId: 4 });
@@ -438,7 +438,7 @@ describe("an operation whose answer was lost", () => {
 });
 
 describe("a member that moved", () => {
-  it("is known where it answers, and only there", () => {
+  it("is recorded only at the address where it answers", () => {
     const moved = after(three, planUpdate(three, newcomer(2), moveSecond));
     expect(moved.directory.members.map(({ address }) => address)).toEqual(["h1:1", "h7:1", "h3:1"]);
     expect(moved.directory.membership).toEqual(three.directory.membership);
@@ -465,7 +465,7 @@ describe("a removed member", () => {
   it.each([
     ["stays of four while two could still count on it", founders(4), [2]],
     ["stays of five for three", founders(5), [2]],
-    ["stays when nobody refused it", founders(3), []],
+    ["stays when no member rejected it", founders(3), []],
   ])("%s", (_, directory, refusers) => {
     expect(canStop({ directory, selfId: 1 }, new Set(refusers))).toBe(false);
   });

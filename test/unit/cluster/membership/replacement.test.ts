@@ -339,7 +339,7 @@ describe("automatic changes", () => {
 describe("zones", () => {
   const zones = { 1: "a", 2: "b", 3: "c", 4: "a", 5: "c" };
 
-  it("a spare in the zone of the lost member comes first", () => {
+  it("a spare in the zone of the lost member is preferred", () => {
     const model = new ReplacementModel({ voters: [1, 2, 3], spares: [4, 5], zones });
     model.pass(settling);
     stop(3)(model);

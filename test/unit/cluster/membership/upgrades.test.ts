@@ -79,7 +79,7 @@ describe("the feature version", () => {
     expect(members.plane(0).local().state.version).toBe(version);
   });
 
-  it("waits for members that do not know it and for those that are down, and names them", async () => {
+  it("waits for members that do not support it or are down, and names them", async () => {
     const members = await named([2]);
     await members.settle(
       members.plane(0).propose(indexCreate("logs"), { budgetMs: 8000, origin: "" }),
@@ -96,7 +96,7 @@ describe("the feature version", () => {
     expect(members.plane(leader).local().state.featureVersion).toBe(1);
   });
 
-  it("that only another member knows is not appended by a leader of an older release", async () => {
+  it("that only another member supports is not appended by a leader of an older release", async () => {
     const members = await named();
     const leader = await members.leader();
     const newer = members.others(leader)[0] ?? 0;
@@ -113,7 +113,7 @@ describe("the feature version", () => {
     expect(members.fatal).toEqual([]);
   });
 
-  it("keeps out a newcomer that does not know it", async () => {
+  it("keeps out a newcomer that does not support it", async () => {
     const members = await named();
     await sees(members, 0, []);
     await finish(members, 0);
@@ -169,7 +169,7 @@ describe("the feature version", () => {
     });
   });
 
-  it("ends a member that comes back with a release that does not know it, saying why", async () => {
+  it("stops a member that returns with a release that does not support it, and says why", async () => {
     const members = await named();
     await sees(members, 0, []);
     await finish(members, 0);

@@ -85,7 +85,7 @@ it("a member without a cluster fails reads and writes with the reason at their t
   await expect(cluster.settle(write)).rejects.toThrow(`${reason}; nothing was proposed`);
 });
 
-it("a member without room on its disk lists the members all the same", async () => {
+it("a member with a full disk still lists the members", async () => {
   cluster = await SimCluster.formed({ size: 3 });
   const leader = await cluster.leader();
   const [full = 0] = cluster.others(leader);

@@ -60,7 +60,7 @@ async function pickFollower(members: SimCluster): Promise<number> {
 }
 
 describe("a member that is started again and again", () => {
-  it("counts what it applied before: a snapshot is taken all the same", async () => {
+  it("counts entries applied before the restart, so a snapshot is still taken", async () => {
     const members = await formed({ size: 1, snapshot: { ...often, entriesCount: 50 } });
     for (let start = 0; start < 4; start += 1) {
       await write(members, 0, names(`start-${String(start)}`, 15));
@@ -148,7 +148,7 @@ describe("a member left behind", () => {
     await members.agreement();
   });
 
-  it("installs what took longer to fetch than its leader led", async () => {
+  it("installs a snapshot whose download outlasted its leader", async () => {
     const members = await formed();
     const cut = await pickFollower(members);
     const leader = await leaveBehind(members, cut);
@@ -168,7 +168,7 @@ describe("a member left behind", () => {
     expect(members.network.snapshotFetchCount).toBe(1);
   });
 
-  it("what it had proposed is answered: applied, or unknown", async () => {
+  it("its proposals are answered as applied or unknown", async () => {
     const members = await formed();
     const leader = await members.leader();
     const cut = assertDefined(members.others(leader)[0], "there is a follower");
@@ -246,7 +246,7 @@ describe("a member started again", () => {
     expect(members.events.some(({ event }) => event === "state-rebuild")).toBe(true);
   });
 
-  it("not without the snapshot that its log begins behind", async () => {
+  it("fails without the snapshot that precedes its log", async () => {
     const { members, at } = await stopped();
     rmSync(members.paths(at).snapshots, { recursive: true });
     await members.restart(at);
@@ -282,7 +282,7 @@ describe("a member started again", () => {
     await members.agreement();
   });
 
-  it("all at once, with everything acknowledged still there", async () => {
+  it("all at once, without losing acknowledged writes", async () => {
     const members = await formed();
     const leader = await members.leader();
     await write(members, leader, names("kept", 45));

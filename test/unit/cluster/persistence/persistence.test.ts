@@ -151,7 +151,7 @@ describe("snapshots", () => {
     expect(scene).toMatchObject({ compacted: [10, 20, 20], truncated: [10], errors: [] });
   });
 
-  it("are begun no more once all is closed, whatever a peer still finds damaged", async () => {
+  it("are not started after closing, even if a peer reports damage", async () => {
     const scene = new PersistingMember();
     await scene.applyTen();
     scene.damageNewest();

@@ -142,7 +142,7 @@ describe("restoring", () => {
     ["no snapshot", states()],
     ["one that does not reach it", states(undefined, savedAt(4, 2))],
     ["only a store", states(savedAt(7, 2))],
-  ])("a log that begins behind position 5, and %s: 79, with the reason", (_, saved) => {
+  ])("a log that starts after position 5, and %s: status 79, with the reason", (_, saved) => {
     let thrown: unknown;
     try {
       restore(saved, logOf(5, 9));

@@ -92,7 +92,7 @@ describe("the store writer", () => {
     expect(writes).toMatchObject([{ puts: { a: "2" }, deletes: ["b"], logIndex: 2, sync: false }]);
   });
 
-  it("one at a time: the next waits, with what came meanwhile", async () => {
+  it("runs one write at a time; the next one collects the changes in between", async () => {
     const { clock, writes, apply } = harness();
     apply({ a: "1" });
     clock.advanceSync(storeFlushDelayMs);
@@ -156,7 +156,7 @@ describe("the store writer", () => {
     expect(writes).toMatchObject([{ puts: { young: "1" }, deletes: [] }]);
   });
 
-  it("the end of a replacement does not lift a suspension that came during it", async () => {
+  it("the end of a replacement does not lift a suspension that started during it", async () => {
     const { clock, writer, writes, apply } = harness();
     const ends: (() => void)[] = [];
     const replace = (): Promise<void> =>
@@ -185,7 +185,7 @@ describe("the store writer", () => {
     expect(writes).toMatchObject([{ puts: { young: "1" }, deletes: [] }]);
   });
 
-  it("a replacement waits for the write under way", async () => {
+  it("a replacement waits for the write in progress", async () => {
     const { clock, writer, writes, apply } = harness();
     apply({ a: "1" });
     clock.advanceSync(storeFlushDelayMs);
@@ -202,7 +202,7 @@ describe("the store writer", () => {
     expect(replacing).toBe(true);
   });
 
-  it("closed, it writes what is left and never again", async () => {
+  it("when closed, writes the remaining changes and nothing afterwards", async () => {
     const { clock, writer, writes, apply } = harness();
     let end: (() => void) | undefined;
     const replaced = writer.replaceAll(
@@ -227,7 +227,7 @@ describe("the store writer", () => {
     expect(writes).toHaveLength(1);
   });
 
-  it("closed while it waits for a replacement that does not come, it writes nothing", async () => {
+  it("writes nothing if closed while waiting for a replacement that never arrives", async () => {
     const { writer, writes, apply } = harness();
     apply({ a: "1" });
     writer.suspend();

@@ -85,7 +85,7 @@ describe("a large state store", () => {
     await store.close();
   });
 
-  it("that is gone, or has no valid record of what is applied, is a doubt", async () => {
+  it("that is missing, or has no valid record of the applied position, is suspect", async () => {
     const path = join(scratchDirectory(), "content");
     const missing = new ThreadedReading(path);
     await expect(missing.pages().next()).rejects.toThrow("does not exist");

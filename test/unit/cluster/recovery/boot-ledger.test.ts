@@ -59,7 +59,7 @@ describe("own starts", () => {
     }
   });
 
-  it("are refused when what they had come to is damaged, wherever", () => {
+  it("are rejected if their count is damaged at any position", () => {
     const disk = empty();
     open(disk);
     const { byteLength } = disk.bytesOf(boots);
@@ -87,7 +87,7 @@ describe("a peer's start", () => {
     ["a lower one of the same number in between", [[5, 1], [6, 2, 1], [5, 1]], false], // prettier-ignore
     ["an equal one of another process", [[5, 1], [5, 2]], false], // prettier-ignore
     ["a higher one of an older copy that was refused before", [[5, 1], [5, 2], [6, 3, 2]], false], // prettier-ignore
-    ["a much higher one of an older copy that nobody met before", [[5, 1], [8, 6, 5, 4, 3]], false], // prettier-ignore
+    ["a much higher one of an older copy that no peer has seen", [[5, 1], [8, 6, 5, 4, 3]], false], // prettier-ignore
     ["the highest known one, after a hello its last process had under way", [[5, 1], [6, 2, 1], [5, 1], [6, 2, 1]], true], // prettier-ignore
     ["the next one, after a hello its last process had under way", [[5, 1], [6, 2, 1], [5, 1], [7, 3, 2, 1]], true], // prettier-ignore
     ["one that does not count", [[5, 1], [0, 2]], true], // prettier-ignore

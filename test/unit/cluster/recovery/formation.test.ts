@@ -126,7 +126,7 @@ describe("one probe round of a member that is configured to join", () => {
     }
   });
 
-  it("a voter without a record has forgotten what it promised, a founder has not", () => {
+  it("a voter without a record has lost its promises, but a founder has not", () => {
     const voter = answer(7, { formation, members: [current("voter")] });
     expect(decideFormation(probes(voter), joiner)).toMatchObject({ kind: "refuse", exit: 79 });
     const founders = formationOf(1, 7);
@@ -195,7 +195,7 @@ describe("one round of probes", () => {
       "b:1 has different peers: a:1,b:1; here: a:1,b:1,c:1",
     ],
     [
-      "one that was in a cluster, and is to begin it again or to come back to it",
+      "one that was in a cluster, and must restart or rejoin it",
       probes(answer(1), answer(2, { joining: true, replaces: former }), answer(3)),
       "b:1 belongs to an existing cluster: start this member with --join",
     ],
@@ -287,7 +287,7 @@ describe("one round of probes", () => {
     });
   });
 
-  it("refuses a cluster that is not the configured one, though it knows this member", () => {
+  it("rejects a cluster other than the configured one, even if it knows this member", () => {
     const formation = formationOf(1, 2, 3);
     const probed = probes(undefined, answer(2, { formation }), undefined);
     const step = decideFormation(probed, { ...self, clusterUuid: "ours" });
@@ -318,7 +318,7 @@ describe("one round of probes", () => {
   it.each([
     ["names the founders alone", [current("voter", 7)]],
     ["names nobody yet", []],
-  ])("is not refused on the word of a member that was just let in and %s", (_, members) => {
+  ])("is not rejected based on a member that has just joined and %s", (_, members) => {
     for (const formation of [formationOf(7), formationOf(7, 8, 9)]) {
       const probed = probes(undefined, answer(2, { formation, members }), undefined);
       expect(decideFormation(probed, self)).toEqual({

@@ -77,7 +77,7 @@ describe("a cluster of one that holds nothing", () => {
     await areOne(members, [0, 1, 2]);
   });
 
-  it("stays while one of the founders that list its member is not there", async () => {
+  it("stays while one of the founders that list its member is absent", async () => {
     const members = prepared();
     await foundsAlone(members, 0);
     await members.restart(1);
@@ -142,7 +142,7 @@ describe("a cluster of one that holds something", () => {
     expect(members.plane(2).local().state.indices.has("kept")).toBe(true);
   });
 
-  it("does so although all that it held is gone", async () => {
+  it("does so even if all its content was deleted", async () => {
     const members = prepared();
     const id = await foundsAlone(members, 0);
     await write(members, "gone");

@@ -19,7 +19,7 @@ describe("a member without its log", () => {
   it.each([
     ["emptied, with all that would tell", ["wal", "state", "snapshots"] as const],
     ["gone alone", ["wal"] as const],
-  ])("%s: it is refused with 79, and nothing is made anew", async (_, parts) => {
+  ])("%s: it is refused with status 79, and nothing is recreated", async (_, parts) => {
     const members = await SimCluster.formed({ size: 3 });
     cluster = members;
     const leader = await members.leader();

@@ -331,7 +331,7 @@ describe("a data directory that is an older copy of itself", () => {
   });
 });
 
-describe("a state that is not what the entries made", () => {
+describe("a state that does not match the log", () => {
   async function alter(members: SimCluster, at: number): Promise<void> {
     await members.stop(at);
     await alterStoredState(members.paths(at), indexCreate("from-nowhere"));
@@ -371,7 +371,7 @@ describe("a state that is not what the entries made", () => {
     await votesAgain(members, at);
   });
 
-  it("is noticed on the leader, which hands over before it goes", async () => {
+  it("is detected on the leader, which transfers leadership before it stops", async () => {
     const members = await formed();
     const at = members.others(await members.leader())[0] ?? 0;
     const oldId = members.idOf(at);
@@ -415,7 +415,7 @@ describe("a state that is not what the entries made", () => {
     expect(members.takeFatal()).toHaveLength(1);
   });
 
-  it("is never suspected while writes, pauses and snapshots go on", async () => {
+  it("is never suspected during writes, pauses and snapshots", async () => {
     const snapshot = { entriesCount: 20, logBytes: 2 ** 30, trailingEntries: 5 };
     const members = await formed({ snapshot });
     for (let round = 0; round < 30; round += 1) {

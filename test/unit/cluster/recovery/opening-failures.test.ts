@@ -106,7 +106,7 @@ function damage(disk: MemoryDisk, path: string): void {
 }
 
 describe("a member that cannot be opened", () => {
-  it("lets go of the lock when its identity is damaged", async () => {
+  it("releases the lock if its identity is damaged", async () => {
     const disk = await formed();
     damage(disk, dataPaths(dataDir).identity);
     const deps = depsOn(disk);
@@ -135,7 +135,7 @@ describe("a disk that is full at any call of a life", () => {
   it.each([
     ["first", (): MemoryDisk => new MemoryDisk()],
     ["later", formed],
-  ] as const)("ends a %s one with 75 and words, and the next one has room", async (_, prepare) => {
+  ] as const)("ends a %s one with status 75 and a message, and the next one has free space", async (_, prepare) => {
     const before = await prepare();
     const whole = before.restart();
     await lifeOn(whole);

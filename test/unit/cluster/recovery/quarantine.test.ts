@@ -106,7 +106,7 @@ describe("a member in quarantine", () => {
     expect(one.done.slice(1)).toEqual(["stop", "fatal"]);
   });
 
-  it("says nothing more at all when its log is in doubt, leader or not", () => {
+  it("sends nothing more if its log is suspect, leader or not", () => {
     const one = held(3);
     one.role = "leader";
     one.begin(regressed);
@@ -120,7 +120,7 @@ describe("a member in quarantine", () => {
     expect(readSuspicion(one.disk, dataDir)).toEqual(regressed);
   });
 
-  it("ends once, for the first doubt", () => {
+  it("stops once, for the first suspicion", () => {
     const one = held();
     one.begin(diverged);
     one.begin(regressed);

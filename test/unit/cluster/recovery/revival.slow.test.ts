@@ -249,7 +249,7 @@ describe("a cluster whose data nodes may know later primaries", { timeout }, () 
 });
 
 describe("a cluster whose members know each other by name", { timeout }, () => {
-  it("still does when it began again", async () => {
+  it("still does after the cluster restarted", async () => {
     const members = await formed({ named: true });
     for (const at of members.members) await members.stop(at);
     await revive(members, 0);
@@ -265,7 +265,7 @@ describe("a cluster whose members know each other by name", { timeout }, () => {
   });
 });
 
-describe("the command that looks first", { timeout }, () => {
+describe("the command that checks first", { timeout }, () => {
   it.each(["sound", "damaged"])("leaves every file of a %s state store", async (how) => {
     const members = await formed();
     await members.agreement();
@@ -326,7 +326,7 @@ describe("a single member whose log is damaged in the middle", { timeout }, () =
   it.each([
     ["a snapshot", 20],
     ["the state store", 1000],
-  ])("loses nothing when %s has what was damaged", async (holder, entriesCount) => {
+  ])("loses nothing if %s has the damaged entries", async (holder, entriesCount) => {
     const members = await formed({ size: 1, snapshot: { entriesCount, logBytes: 2 ** 30 } });
     for (let n = 0; n < 50; n += 1) await write(members, 0, `more-${String(n)}`);
     await members.stop(0);
@@ -403,7 +403,7 @@ describe("a member that is ordered to restart the cluster", { timeout }, () => {
     expect(await members.settle(Promise.all(ends))).toEqual([refused, refused]);
   });
 
-  it("waits while another one is to begin as well, which then comes back", async () => {
+  it("waits while another one has the same order, which then rejoins", async () => {
     const members = await formed();
     for (const at of members.members) await members.stop(at);
     for (const at of [0, 1]) await revive(members, at);
@@ -422,7 +422,7 @@ describe("a member that is ordered to restart the cluster", { timeout }, () => {
   });
 });
 
-describe("from what the others answer", () => {
+describe("based on the answers of the others", () => {
   const founders = [1, 2, 3].map((memberId) => ({
     memberId,
     nodeId: `m${String(memberId)}`,

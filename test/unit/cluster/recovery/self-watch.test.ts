@@ -133,7 +133,7 @@ function watched(): Watched {
 const wrong = stateAt(5, "wrong");
 
 describe("a report", () => {
-  it("goes out at the start and each second, until the end", () => {
+  it("is sent at the start and every second until the stop", () => {
     const one = watched();
     one.clock.advanceSync(3000);
     expect(one.sent).toHaveLength(4);
@@ -142,7 +142,7 @@ describe("a report", () => {
     expect(one.sent).toHaveLength(4);
   });
 
-  it("of a follower tells the hash of the position that its leader told last", () => {
+  it("of a follower contains the hash at the position that its leader last reported", () => {
     const one = watched();
     one.apply(9);
     one.told(3, 4);
@@ -216,7 +216,7 @@ describe("a different state", () => {
     expect(one.suspicions).toHaveLength(1);
   });
 
-  it("of one peer against a majority is said once, and the peer is left to itself", () => {
+  it("of one peer against a majority is logged once, and handling is left to the peer", () => {
     const one = watched();
     one.apply(6);
     one.told(2, 5);
@@ -237,7 +237,7 @@ describe("a different state", () => {
     expect(one.eventsNamed("peer-state-differs")).toHaveLength(2);
   });
 
-  it("without a majority is said once, and only when it stays", () => {
+  it("without a majority is logged once, and only if it persists", () => {
     const one = watched();
     one.apply(5);
     one.told(2, 5, wrong);

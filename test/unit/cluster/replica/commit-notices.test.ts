@@ -18,7 +18,7 @@ function opened(): { notices: CommitNotices; clock: VirtualClock; late: Message[
   return { notices: new CommitNotices(clock, (news) => late.push(...news)), clock, late };
 }
 
-it("goes late and once, the newest for each member", () => {
+it("is sent late and once, only the newest for each member", () => {
   const { notices, clock, late } = opened();
   expect(notices.filter([append(2, 7), append(3, 7)])).toEqual([]);
   expect(notices.filter([append(2, 8)])).toEqual([]);
@@ -28,7 +28,7 @@ it("goes late and once, the newest for each member", () => {
   expect(late).toHaveLength(2);
 });
 
-it("is spared when entries follow, and goes along with anything else", () => {
+it("is omitted if entries follow, and is sent along with any other message", () => {
   const { notices, clock, late } = opened();
   notices.filter([append(2, 8), append(3, 8)]);
   const entries = append(2, 8, [entry]);
@@ -48,7 +48,7 @@ it("is sent at once to a member with waiting callers, until all their entries ar
   expect(notices.filter([append(2, 8)])).toEqual([]);
 });
 
-it("goes at once for each awaited entry, in whatever order these were noted", () => {
+it("is sent at once for each awaited entry, in whatever order they were registered", () => {
   const { notices } = opened();
   notices.noteAwaited(2, 7);
   notices.noteAwaited(2, 5);
@@ -57,7 +57,7 @@ it("goes at once for each awaited entry, in whatever order these were noted", ()
   expect(notices.filter([append(2, 8)])).toEqual([]);
 });
 
-it("is not told by a member that has stopped", () => {
+it("is not sent by a member that has stopped", () => {
   const { notices, clock, late } = opened();
   notices.filter([append(2, 7)]);
   notices.close();

@@ -122,7 +122,7 @@ describe("a leader", () => {
       { kind: "handOver", to: 2 },
     ],
     [
-      "is low, and nobody answered",
+      "is low, and no peer answered",
       view("low", []),
       [peer(2, 9, { recentActive: false }), peer(3, 9, { recentActive: false })],
       { kind: "refuse" },
@@ -245,7 +245,7 @@ describe("the watch on the disk", () => {
     entries: [{ logIndex: 1, term: 1, kind: "normal", data: new Uint8Array() }],
   } as unknown as Message;
 
-  it("drops and counts what carries entries, and nothing else, while a follower is low", () => {
+  it("drops and counts only messages with entries while a follower is low on space", () => {
     const one = watched();
     for (const peer of [2, 3]) one.watch.onReport(peer, roomy);
     one.watch.check();
@@ -287,7 +287,7 @@ describe("the watch on the disk", () => {
     expect(dropsAfter([3, roomy])).toBe(true);
   });
 
-  it("takes entries at once when one that had room is lost", () => {
+  it("accepts entries at once when a member with free space is lost", () => {
     const one = watched();
     for (const peer of [2, 3]) one.watch.onReport(peer, roomy);
     one.freeBytes = 60;
@@ -339,7 +339,7 @@ describe("the watch on the disk", () => {
     expect(one.handed).toEqual([]);
   });
 
-  it("refuses nothing once it does not lead any more", () => {
+  it("rejects nothing once it is no longer the leader", () => {
     const one = watched();
     one.role = "leader";
     one.freeBytes = 10;
@@ -354,7 +354,7 @@ describe("the watch on the disk", () => {
     expect(one.watch.refusal).toBeUndefined();
   });
 
-  it("keeps its last finding when the disk does not say, and says so once", () => {
+  it("keeps its last result if the disk check fails, and logs that once", () => {
     const one = watched();
     one.freeBytes = 60;
     one.watch.check();

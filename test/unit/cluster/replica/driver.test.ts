@@ -116,7 +116,7 @@ function loopOf(node: RaftNode): Loop {
 }
 
 describe("many entries that are committed at once", () => {
-  it.each([false, true])("are applied over several turns, all of them", (changesMembers) => {
+  it.each([false, true])("are all applied, over several iterations", (changesMembers) => {
     const { membership } = foundingDirectory(founders);
     const entries = Array.from({ length: 450 }, (_, n) =>
       entryOf(n + 1, nodeRegister(`n${String(n + 1)}`)),
@@ -228,7 +228,7 @@ describe("answers to a leader", () => {
     expect(fatal).toEqual([]);
   });
 
-  it("are repeated to a leader that asks again, as one may have been lost", () => {
+  it("are sent again when a leader repeats its request, because one may have been lost", () => {
     const { hear } = follower();
     hear({ ...first, entries: [entry] });
     expect(hear({ ...next, commit: 1 })).toEqual([]);
@@ -285,7 +285,7 @@ describe("messages from a member", () => {
     readRound: 0,
   } as const;
 
-  it("are answered at once, or with what is due in the next turn", () => {
+  it("are answered at once, or with the output of the next iteration", () => {
     const { driver, later, sent } = follower();
     driver.onMessages([heartbeat]);
     expect(sent).toMatchObject([{ kind: "heartbeatResponse" }]);
@@ -304,7 +304,7 @@ describe("proposals to a leader", () => {
     for (let turn = later.shift(); turn !== undefined; turn = later.shift()) turn();
   };
 
-  it("go together while many others wait for their commit, and leave after 1 ms at the latest", () => {
+  it("are batched while many others wait for their commit, and sent within 1 ms", () => {
     const { membership } = foundingDirectory(founders);
     const node = new RaftNode(defaultRaftConfig(1, createRandom(1)), {
       hardState: { term: 0, vote: 0, commit: 0 },

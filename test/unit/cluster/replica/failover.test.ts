@@ -38,7 +38,7 @@ function harness(seed: number): {
 const longMs = 10_000;
 
 describe("fast failover", () => {
-  it("the first campaigns within the jitter, the next only after the first's turn", () => {
+  it("the first member campaigns within the jitter, the next only after the first's slot", () => {
     for (let seed = 1; seed <= 50; seed += 1) {
       const [first, second] = [harness(seed), harness(seed * 31)];
       first.failover.onLeaderLost(0);
@@ -64,7 +64,7 @@ describe("fast failover", () => {
     }
   });
 
-  it("who granted a vote holds its own campaign back", () => {
+  it("a member that granted a vote delays its own campaign", () => {
     const { clock, failover, campaigns, state } = harness(4);
     state.lastGrantMs = clock.monotonicMs();
     failover.onLeaderLost(1);

@@ -111,7 +111,7 @@ describe("a leader that stood still", () => {
     }
   });
 
-  it("does not lose or repeat what it was given before it stood still", async () => {
+  it("does not lose or repeat proposals received before it stalled", async () => {
     const members = await formed();
     const old = await members.leader();
     const calls = Array.from({ length: 10 }, (_, n) =>

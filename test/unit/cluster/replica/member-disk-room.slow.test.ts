@@ -125,7 +125,7 @@ describe("a nearly full disk", () => {
     },
   );
 
-  it("answers who waits when it begins to fall behind", async () => {
+  it("answers waiting callers when it starts to fall behind", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [full] = followersOf(members, leader);
@@ -142,7 +142,7 @@ describe("a nearly full disk", () => {
     expect(members.plane(leader).local().state.indices.has("waits")).toBe(true);
   });
 
-  it("of a majority refuses writes by name and bytes, and reads and elections go on", async () => {
+  it("of a majority rejects writes with names and bytes, while reads and elections continue", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [a, b] = followersOf(members, leader);
@@ -243,7 +243,7 @@ describe("a follower with a nearly full disk", () => {
     expect(message).toContain(`the disks of members ${String(members.idOf(full))} are`);
   });
 
-  it("does not lead after a leader that stops, as long as one with room can", async () => {
+  it("does not succeed a stopped leader while a member with free space can", async () => {
     const members = await formed();
     const leader = await members.leader();
     for (const full of members.others(leader)) {
@@ -258,7 +258,7 @@ describe("a follower with a nearly full disk", () => {
     }
   });
 
-  it("refuses no write that others have room for when it is elected", async () => {
+  it("when elected, rejects no write that others have space for", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [full, other] = followersOf(members, leader);

@@ -194,7 +194,7 @@ class Story {
 
 describe("members at random", () => {
   it.each([1, 2, 3, 4, 5, 6])(
-    "nothing acknowledged is lost, and who is left agrees on everything (%d)",
+    "no acknowledged write is lost, and the remaining members agree on everything (%d)",
     async (seed) => {
       const members = await SimCluster.formed({ size: 3, seed, snapshot: often });
       cluster = members;

@@ -118,7 +118,7 @@ describe("a member that joins", () => {
     expect(await messageOf(again)).toBe("m4 is already a voter");
   });
 
-  it("with no room for the log does not vote until it has some", async () => {
+  it("without space for the log does not vote until it has some", async () => {
     const members = await formed();
     members.freeBytes.set(3, 1000);
     await members.startJoining(3);
@@ -149,7 +149,7 @@ describe("a member that joins", () => {
     expect(await messageOf(call)).toBe("m4 cannot be promoted: it is not reachable");
   });
 
-  it("is in every member's log with who asked for it", async () => {
+  it("is recorded in every member's log with the requester", async () => {
     const members = await formed();
     await members.startJoining(3);
     const follower = members.others(await members.leader())[0] ?? 0;
@@ -207,7 +207,7 @@ describe("a member that joins", () => {
     await members.agreement([0, 1, 2, 3]);
   });
 
-  it("is not taken in twice, nor under another one's name or address", async () => {
+  it("is not added twice, or under another member's name or address", async () => {
     const members = await formed();
     const refusalOf = (at: number, peerAddress = members.addressOf(at)): Promise<string> =>
       messageOf(administer(members, 0, { kind: "add", peerAddress, suffrage: "voter" }));
@@ -452,7 +452,7 @@ describe("a cluster", () => {
     expect(nobody).toEqual({ code: "node_not_found", message: "there is no member 4711" });
   });
 
-  it("says so when another one took over leadership than it was to", async () => {
+  it("reports when leadership went to a member other than the target", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [to = 0, other = 0] = members.others(leader);
@@ -467,7 +467,7 @@ describe("a cluster", () => {
     });
   });
 
-  it("started again as a whole knows its members, and who was removed", async () => {
+  it("restarted as a whole remembers its current and removed members", async () => {
     const members = await formed();
     await grow(members, 3);
     const leader = await members.leader([0, 1, 2, 3]);
@@ -489,7 +489,7 @@ describe("a cluster", () => {
 });
 
 describe("a member that was removed", () => {
-  it("cannot come back: it is refused, and never votes", async () => {
+  it("cannot rejoin: it is rejected and never votes", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [gone = 0, other = 0] = members.others(leader);
@@ -516,7 +516,7 @@ describe("a member that was removed", () => {
     expect(again.message).toBe(`member ${String(memberId)} was already removed`);
   });
 
-  it("while it was away learns of it from the first one it speaks to", async () => {
+  it("while it was down learns of it from the first member that it contacts", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [gone = 0, other = 0] = members.others(leader);

@@ -235,7 +235,7 @@ describe("a proposal whose leader is lost", () => {
     expect(await outcome).toBe("leader_lost");
   });
 
-  it("a snapshot hides nothing of what was not offered", async () => {
+  it("a snapshot does not hide proposals that were never sent", async () => {
     const { host, outcome } = await start(undefined);
     host.proposals.onSnapshotInstalled();
     await host.lead(self(4));
@@ -314,7 +314,7 @@ describe("a proposal for one epoch", () => {
 });
 
 describe("all proposals", () => {
-  it("beyond the bound are refused; a stop ends them by what is known of each", async () => {
+  it("beyond the limit are rejected; a stop ends each with its known outcome", async () => {
     const host = new Host();
     const ask = (): Promise<string> =>
       host.proposals.propose(new Uint8Array(), { deadlineMs: undefined, origin: "t" }).then(

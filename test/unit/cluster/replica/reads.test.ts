@@ -125,7 +125,7 @@ describe("read rounds", () => {
     expect(done).toEqual(["a"]);
   });
 
-  it("a change of leader asks for all again at once", () => {
+  it("a leader change resends all of them at once", () => {
     const { reads, asked, ask } = harness();
     ask("a");
     reads.startRound();
@@ -146,7 +146,7 @@ describe("read rounds", () => {
     expect(asked).toEqual([100, 100]);
   });
 
-  it("reads that come while a round is out share the next one", () => {
+  it("reads that arrive during a round share the next one", () => {
     const { reads, clock, asked, done, ask } = harness();
     ask("first");
     reads.startRound();
@@ -179,7 +179,7 @@ describe("read rounds", () => {
   });
 
   it.each(["queued", "asked", "applying"])(
-    "who gives up while %s is not counted or called",
+    "a caller that cancels while %s is not counted or called back",
     (at) => {
       const { reads, done, ask } = harness();
       const giveUp = ask("gone");
@@ -197,7 +197,7 @@ describe("read rounds", () => {
     },
   );
 
-  it("holds nothing for those who gave up before this member had applied enough", () => {
+  it("retains nothing for callers that cancelled before this member caught up", () => {
     const { reads, state, ask } = harness();
     for (let n = 0; n < 100; n += 1) {
       const giveUp = ask("gone");

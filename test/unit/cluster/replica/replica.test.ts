@@ -12,8 +12,8 @@ afterEach(async () => {
   cluster = undefined;
 });
 
-describe("the members as the log durably knows them", () => {
-  it("are kept without the state that they come from, which may be large", async () => {
+describe("the membership that is durable in the log", () => {
+  it("is kept without its source state, which may be large", async () => {
     const members = await SimCluster.formed({ size: 1 });
     cluster = members;
     const call = { origin: "test", budgetMs: 8000 };

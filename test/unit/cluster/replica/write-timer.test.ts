@@ -12,7 +12,7 @@ function timed(): { timer: WriteTimer; stages: string[]; wait: (ms: number) => v
   return { timer, stages, wait: (ms) => (nowMs += ms) };
 }
 
-it("times each stage of one write, and after a pause the next one that comes", () => {
+it("times each stage of one write, and of the next write after a pause", () => {
   const { timer, stages, wait } = timed();
   timer.onLogged(7, 100);
   wait(4);
@@ -34,7 +34,7 @@ it("times each stage of one write, and after a pause the next one that comes", (
   expect(stages).toHaveLength(4);
 });
 
-it("gives up a write that a snapshot holds", () => {
+it("abandons a write that is covered by a snapshot", () => {
   const { timer, stages, wait } = timed();
   timer.onLogged(7, 100);
   timer.onApplied(500);

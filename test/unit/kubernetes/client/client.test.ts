@@ -110,7 +110,7 @@ describe("a call", () => {
     await Promise.allSettled(others);
   });
 
-  it("passes on the words of a proxy that does not speak JSON", async () => {
+  it("passes on the message of a proxy that does not answer in JSON", async () => {
     const client = await plainClient((_, response) => response.writeHead(502).end("<p>Bad"));
     const { status, body } = await client.call("GET", "/a", { timeoutMs: 5000 });
     expect([status, body]).toEqual([502, { message: "<p>Bad" }]);
@@ -207,7 +207,7 @@ describe("a watch", () => {
   const event = (type: string, object: object): string => `${JSON.stringify({ type, object })}\n`;
   const named = (type: string, name: string): string => event(type, { metadata: { name } });
 
-  it("tells objects in order, whatever pieces they arrive in, and passes bookmarks over", async () => {
+  it("delivers objects in order, however they are split, and skips bookmarks", async () => {
     let asked = "";
     const client = await plainClient((request, response) => {
       asked = request.url ?? "";

@@ -24,7 +24,7 @@ describe("names of a cluster's objects", () => {
     expect(clusterObjectName(clusterName)).toBe(expected);
   });
 
-  it("leaves room for what follows", () => {
+  it("leaves space for suffixes", () => {
     expect(clusterObjectName("x".repeat(200))).toMatch(/^x{31}-[0-9a-f]{8}$/);
   });
 });

@@ -8,7 +8,7 @@ const texts = (batch: readonly Uint8Array[] | undefined): readonly string[] | un
   batch?.map((bytes) => Buffer.from(bytes).toString());
 
 describe("the entries of one position", () => {
-  it("come back as they were, an empty one included", () => {
+  it("are decoded unchanged, including an empty one", () => {
     const entries = ["one", "", "three"].map((text) => Buffer.from(text));
     expect(texts(decodeBatch(encodeBatch(entries)))).toEqual(["one", "", "three"]);
   });

@@ -14,7 +14,7 @@ import { ServerTime } from "../../../../src/kubernetes/log/server-time.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 
 describe("a budget", () => {
-  it("allows a burst, then so much a second, and makes up for what was taken too much", () => {
+  it("allows a burst, then a fixed rate, and compensates for overuse", () => {
     const clock = new VirtualClock();
     const budget = new RateBudget(clock, { perSecond: 10, burst: 5 });
     for (let no = 0; no < 5; no += 1) {
@@ -33,7 +33,7 @@ describe("a budget", () => {
 });
 
 describe("writes", () => {
-  it("are refused when the share of bytes is used up, and go on after a while", () => {
+  it("are rejected when the byte budget is used up, and resume after a while", () => {
     const clock = new VirtualClock();
     const limits = new WriteLimits(clock);
     expect([limits.refusal, limits.waitMs]).toEqual([undefined, 0]);
@@ -92,7 +92,7 @@ describe("the server's time", () => {
     expect(Math.abs(time.wallMs() - trueMs)).toBeLessThan(150);
   });
 
-  it("stays what it was as long as the answers agree with it", () => {
+  it("is unchanged as long as the answers agree with it", () => {
     const clock = new VirtualClock();
     const time = new ServerTime(clock);
     const before = time.wallMs();

@@ -39,7 +39,7 @@ afterEach(async () => {
 });
 
 describe("the masters", () => {
-  it("are shown alike by each of them, with the leader and who lags", async () => {
+  it("are shown identically by each of them, with the leader and lagging masters", async () => {
     const masters = await start();
     const leader = await masters.leader();
     await masters.settle(masters.plane(0).propose(indexCreate("one"), caller));
@@ -60,7 +60,7 @@ describe("the masters", () => {
     }
   });
 
-  it("leave when they stop, and after a while when they end without a word", async () => {
+  it("leave when they stop, or after a while if they exit without notice", async () => {
     const masters = await start();
     await masters.stop(2);
     const after = async (): Promise<string[]> => {
@@ -134,7 +134,7 @@ describe("operations on masters", () => {
 });
 
 describe("the feature version", () => {
-  it("waits for masters that do not know the newest", async () => {
+  it("waits for masters that do not support the newest", async () => {
     const masters = await start(2);
     const { upgrade } = masters.member(0);
     const current = upgrade.upgrade()?.featureVersion ?? 0;

@@ -81,7 +81,7 @@ describe("a damaged log", () => {
     await masters.agreement();
   });
 
-  it("is refused to a master that knows less than another one, and while nothing is wrong", async () => {
+  it("is not rewritten by a master that is behind another, or while nothing is wrong", async () => {
     const masters = await start(64);
     await create(masters, 0, "one");
     await masters.agreement();
@@ -165,7 +165,7 @@ describe("a damaged log", () => {
     }
   });
 
-  it("is not taken for a new cluster by a master that begins", async () => {
+  it("is not mistaken for a new cluster by a starting master", async () => {
     const masters = await start(64);
     await create(masters, 0, "one");
     // The Lease says how far the log had come.

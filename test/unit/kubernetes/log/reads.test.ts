@@ -30,7 +30,7 @@ describe("a linearizable read", () => {
     expect(masters.world.clock.monotonicMs() - beforeMs).toBeLessThan(10);
   });
 
-  it("of a damaged log takes the time it has, as without a leader, and says what is wrong", async () => {
+  it("of a damaged log waits until its timeout, as without a leader, and reports the problem", async () => {
     const masters = await start();
     masters.world.server.removeDefinition("quidditchlogs");
     await masters.world.until("it says so", () => masters.member(0).waitsBecause !== undefined);

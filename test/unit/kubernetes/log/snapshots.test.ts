@@ -43,7 +43,7 @@ function namesIn(server: ModelServer): string[] {
 }
 
 describe("a snapshot", () => {
-  it("comes back as the state that it was, with its place in the log", async () => {
+  it("is restored as the same state, with its log position", async () => {
     const { writerOf } = setUp();
     const state = stateOf(30);
     await writerOf("1").save({ position: 7, base: 5, state });
@@ -54,7 +54,7 @@ describe("a snapshot", () => {
     expect(await writerOf("2").newest()).toEqual({ position: 7, base: 5 });
   });
 
-  it("is replaced by a later one only, and takes away what is left of others", async () => {
+  it("is replaced only by a later one, and removes the remains of others", async () => {
     const { server, writerOf } = setUp();
     const leftover = {
       apiVersion: "quidditch.io/v1",

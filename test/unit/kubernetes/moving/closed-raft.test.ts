@@ -60,7 +60,7 @@ describe("a cluster that has moved away", () => {
     expect(after.state.indices.sortedKeys()).toEqual(["late", "logs"]);
   });
 
-  it("cannot come to be while a member may not know the command", async () => {
+  it("cannot occur while a member may not support the command", async () => {
     const leader = await founded(1);
     for (const at of [leader, ...members.others(leader)]) {
       const moved = propose(at, { kind: "cluster.move", to: "kubernetes" });

@@ -199,7 +199,7 @@ describe("a Raft master whose copy restarts from a newer state", () => {
 });
 
 describe("a leader of Raft masters that was deposed in the middle of a move", () => {
-  it("and still reaches the API, changes nothing there any more", async () => {
+  it("and still reaches the API no longer changes anything there", async () => {
     const isCopying = copyBegins();
     const moving = homes.moveOut();
     await homes.until("it copies the state", isCopying);
@@ -211,7 +211,7 @@ describe("a leader of Raft masters that was deposed in the middle of a move", ()
   });
 });
 
-describe("a move that is taken back at the last moment", () => {
+describe("a move that is cancelled at the last moment", () => {
   const orRefused = (call: Promise<unknown>): Promise<unknown> =>
     homes.raft.settle(call).catch((thrown: unknown) => MasterError.from(thrown).code);
 

@@ -51,7 +51,7 @@ describe("a cluster in Raft masters", () => {
     expect(plane.leader().movedTo).toBe("kubernetes");
   });
 
-  it("loses no acknowledged write on the way there and back", async () => {
+  it("loses no acknowledged write when it moves to the API and back", async () => {
     const writers = homes.write(2);
     await homes.pass(500);
     await homes.moveOut();

@@ -126,7 +126,7 @@ describe("an index that a user creates", () => {
     expect(kubectl.status("products").message).toMatch(/too many levels/);
   });
 
-  it("is tried again when what kept it from being created has passed", async () => {
+  it("is retried after the obstacle to its creation is gone", async () => {
     await kubectl.leader.propose(indexCreate("logs", {}, { aliases: { products: "" } }));
     kubectl.create("products", { shards: 1 });
     await kubectl.pass(1_000);
@@ -136,7 +136,7 @@ describe("an index that a user creates", () => {
     expect(kubectl.status("products")).toMatchObject({ state: "ACTIVE", message: "" });
   });
 
-  it("that is there already is taken over, if it has as many shards", async () => {
+  it("that already exists is adopted if it has the same number of shards", async () => {
     await kubectl.leader.createIndex("logs", { numberOfShards: 2, numberOfReplicas: 0 });
     await kubectl.pass(2_000);
     expect(kubectl.names()).toEqual(["logs"]);
@@ -163,7 +163,7 @@ describe("an index that a user changes", () => {
     await kubectl.pass(3_000);
   });
 
-  it("gets the new settings, and those that were removed go back", async () => {
+  it("gets the new settings, and removed settings are reset", async () => {
     kubectl.patch("products", { spec: { replicas: 1, settings: { "index.blocks.write": null } } });
     await kubectl.pass(3_000);
     const { settings } = kubectl.leader.plane.cluster.index("products");
@@ -223,7 +223,7 @@ describe("an index that a user changes", () => {
 });
 
 describe("an index whose object a user deletes", () => {
-  it("is deleted first, and then the object goes", async () => {
+  it("is deleted first, and then the object is removed", async () => {
     kubectl.create("products", { shards: 2 });
     await kubectl.pass(3_000);
     kubectl.delete("products");

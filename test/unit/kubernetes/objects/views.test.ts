@@ -25,7 +25,7 @@ function writesPerSec(): number {
 }
 
 describe("a view of an index", () => {
-  it("comes, changes and goes with the index", async () => {
+  it("is created, updated and deleted with the index", async () => {
     await kubectl.leader.createIndex("logs", { numberOfShards: 2, numberOfReplicas: 0 });
     await kubectl.pass(3_000);
     expect(kubectl.index("logs").spec).toMatchObject({ shards: 2, replicas: 0 });
@@ -205,7 +205,7 @@ describe("nodes and the cluster", () => {
 });
 
 describe("writes to the API server", () => {
-  it("are at most ten in any second, and orders come first", async () => {
+  it("are limited to ten per second, and orders have priority", async () => {
     kubectl.writes.length = 0;
     for (let n = 0; n < 60; n += 1) {
       await kubectl.leader.propose(indexCreate(`logs-${String(n)}`));
@@ -252,7 +252,7 @@ describe("writes to the API server", () => {
     expect(kubectl.get("quidditch", "quidditchclusters")?.status).toMatchObject({ indices: 1 });
   });
 
-  it.each([1, 2, 3])("are repeated when no answer comes to number %i", async (number) => {
+  it.each([1, 2, 3])("are repeated if write number %i gets no answer", async (number) => {
     await kubectl.pass(5_000);
     kubectl.writes.length = 0;
     kubectl.answerFor = (method) => {
@@ -275,7 +275,7 @@ describe("writes to the API server", () => {
     expect(kubectl.writes).toEqual([]);
   });
 
-  it("go on after the server was away, and after its definitions came late", async () => {
+  it("resume after a server outage, and after its definitions are installed late", async () => {
     kubectl.server.stop();
     await kubectl.leader.createIndex("logs", {});
     await kubectl.pass(20_000);
@@ -288,7 +288,7 @@ describe("writes to the API server", () => {
 });
 
 describe("more indices than are shown", () => {
-  it("leave the cluster's object, which says so, and what people made", async () => {
+  it("keep the cluster's object, which reports this, and objects that users created", async () => {
     const { shownIndicesCountMax: max, shownAgainIndicesCount: again } = limits;
     limits.shownIndicesCountMax = 4;
     limits.shownAgainIndicesCount = 2;

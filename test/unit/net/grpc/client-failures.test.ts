@@ -227,7 +227,7 @@ describe("a call fails of", () => {
   });
 });
 
-describe("a connection that ended while nothing was under way", () => {
+describe("a connection that ended while no call was in progress", () => {
   it.each([
     // The system knows of it at once, and the client's event loop has not heard yet.
     ["was reset", (socket: Socket): unknown => socket.resetAndDestroy()],

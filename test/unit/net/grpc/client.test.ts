@@ -87,7 +87,7 @@ describe("a call", () => {
     expect(server.links).toHaveLength(1);
   });
 
-  it("takes answers that are cut, padded and continued in every legal way", async () => {
+  it("accepts answers that are split, padded and continued in every legal way", async () => {
     server.reply = (id) => {
       const block = Buffer.concat([
         // The table gets other sizes, and a field that the trailers name by its number.
@@ -246,8 +246,8 @@ describe("a server that takes few requests at a time", () => {
   });
 });
 
-describe("a server that goes away", () => {
-  it("finishes what it has begun; the rest goes to the next connection", async () => {
+describe("a server that shuts down", () => {
+  it("finishes started calls, and the rest use the next connection", async () => {
     const asked = [ask("a"), ask("b")];
     await settled();
     const [first] = server.links;
@@ -303,7 +303,7 @@ describe("after silence", () => {
     expect(server.links.map(({ socket }) => socket.destroyed)).toEqual([true, false]);
   });
 
-  it("a connection on which anything came is kept: it is the call that hangs", async () => {
+  it("a connection that received any data is kept, because only the call hangs", async () => {
     server.reply = echoed;
     expect(await ask("a")).toBe("a");
     server.reply = () => pingFrame(Buffer.alloc(8), false);
@@ -346,7 +346,7 @@ describe("after silence", () => {
 });
 
 describe("a client that is closed", () => {
-  it("finishes its calls, ends those that wait, and takes no more", async () => {
+  it("finishes running calls, ends waiting ones, and accepts no more", async () => {
     server.greeting = settingsFrame([[settingId.streamsCountMax, 1]]);
     server.reply = echoed;
     expect(await ask("a")).toBe("a");

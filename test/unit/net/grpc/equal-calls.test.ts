@@ -119,7 +119,7 @@ it("compares no large requests", async () => {
   expect(served).toHaveLength(2);
 });
 
-it("takes calls together whose deadlines are as good as equal", async () => {
+it("merges calls with nearly equal deadlines", async () => {
   const timeout = (ms: number): readonly Header[] => [["grpc-timeout", `${String(ms)}m`]];
   client.send(
     call(1, "a", timeout(1000)),
@@ -157,7 +157,7 @@ it("does not merge a call into one that all its callers have abandoned", async (
   expect(served).toHaveLength(2);
 });
 
-it("tells all that the handler failed", async () => {
+it("reports a handler failure to all callers", async () => {
   service.handlers.alike = () => {
     throw new Error("secret");
   };

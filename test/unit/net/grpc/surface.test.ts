@@ -70,7 +70,7 @@ describe("the server", () => {
     },
   );
 
-  it("tells the deadline and the end of a call", async () => {
+  it("exposes the deadline and the end of a call", async () => {
     const deadline = Date.now() + 20_000;
     const over = new Promise<void>((resolve) => {
       service.handlers.one = (call, respond) => {
@@ -103,7 +103,7 @@ describe("the server", () => {
     expect(events).toEqual(["cancelled"]);
   });
 
-  it("refuses what is too large, unknown or not there", async () => {
+  it("rejects requests that are too large, unknown or missing", async () => {
     expect(await service.one(Buffer.alloc(requestBytesMax))).toMatchObject({ code: status.OK });
     const larger = await service.one(Buffer.alloc(requestBytesMax + 1));
     expect(larger).toMatchObject({ code: status.RESOURCE_EXHAUSTED });
@@ -175,7 +175,7 @@ describe("the server", () => {
     expect(bytes).toBe(messagesCount * message.length);
   });
 
-  it("ends a stream with the error that its handler emits, behind what was written", async () => {
+  it("ends a stream with its handler's error, after the written messages", async () => {
     service.handlers.many = (call) => {
       call.write(Buffer.from("one"));
       call.write(Buffer.from("two"));
@@ -189,7 +189,7 @@ describe("the server", () => {
     expect(seen).toEqual(["one", "two"]);
   });
 
-  it("answers each of many calls at once with its own, whatever their sizes", async () => {
+  it("gives each of many concurrent calls its own answer, whatever their sizes", async () => {
     service.handlers.one = (call, respond) => {
       const turns = (call.request[0] ?? 0) % 4;
       const later = (left: number): void => {

@@ -86,7 +86,7 @@ function givenUp(first: number, count: number): Buffer {
   return Buffer.concat(calls);
 }
 
-describe("a client that gives up calls", () => {
+describe("a client that cancels calls", () => {
   it.each([
     ["10 000 in half a minute", 30, 334],
     ["9000 at once", 1, 9000],
@@ -106,7 +106,7 @@ describe("a client that gives up calls", () => {
     expect(server.openCount).toBe(1);
   });
 
-  it("in a flood is disconnected, and told the limit", async () => {
+  it("in a flood is disconnected with an error that names the limit", async () => {
     const client = new MemoryClient();
     const { burst } = limits.frameAllowances.reset;
     await client.send(givenUp(1, burst + 1));
@@ -144,7 +144,7 @@ describe("a client that gets large answers", () => {
     expect(client.answeredCount).toBe(callsCount);
   });
 
-  it("may ask for signs of life while one is on its way, however large its frames", async () => {
+  it("may send pings while one is being sent, however large its frames", async () => {
     const settings = [
       [settingId.initialWindowBytes, 16 * MiB],
       [settingId.frameBytesMax, 8 * MiB],

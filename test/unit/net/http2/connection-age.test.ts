@@ -4,7 +4,7 @@ import { ConnectionAge } from "../../../../src/net/http2/server-connection.js";
 
 const limits = { keepaliveIntervalMs: 10, keepaliveTimeoutMs: 5, idleMsMax: 100, ageMsMax: 1000 };
 
-it("asks a silent connection for a sign of life, once, and gives it up without one", () => {
+it("pings a silent connection once, and closes it if there is no reply", () => {
   const age = new ConnectionAge(limits);
   expect(age.pass(9, true)).toBeUndefined();
   expect(age.pass(1, true)).toBe("ping");

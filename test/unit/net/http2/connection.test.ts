@@ -109,7 +109,7 @@ describe("a connection", () => {
     expect(sizes()).toEqual([10, 2, 88]);
   });
 
-  it("takes turns between answers that are larger than their windows", async () => {
+  it("interleaves answers that are larger than their windows", async () => {
     const body = Buffer.alloc(60_000, 1);
     client.send(windowUpdateFrame(0, 1_000_000));
     for (const id of [1, 3]) {
@@ -155,7 +155,7 @@ describe("a connection", () => {
       await client.find(({ type }) => type === frameType.goAway);
     });
 
-    it("after it has served requests that were under way", async () => {
+    it("after it has served the requests in progress", async () => {
       expect(client.lastStreams).toEqual([streamIdMax]);
       client.send(request(1, true), request(3, false), client.pong());
       expect(await client.body(1)).toBe("/echo");

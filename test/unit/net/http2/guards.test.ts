@@ -286,7 +286,7 @@ describe("a client that requests too much at once", () => {
     await othersAreServed();
   });
 
-  it("is disconnected when it reads no answer and asks on", async () => {
+  it("is disconnected if it keeps sending requests without reading answers", async () => {
     const client = greeted([[settingId.initialWindowBytes, 0]]);
     const data = Buffer.alloc(limits.frameBytesMax);
     const answersCount = testLimits.unsentBytesMax / data.length;
@@ -298,7 +298,7 @@ describe("a client that requests too much at once", () => {
     await othersAreServed();
   });
 
-  it("is disconnected when it asks for signs of life and never reads one", async () => {
+  it("is disconnected if it sends pings and never reads the replies", async () => {
     // A connection that takes nothing, as one does whose buffers are full.
     const patient = new EchoServer({ idleMsMax: Infinity, ageMsMax: Infinity });
     const deaf = new Duplex({ read: () => undefined, write: () => undefined });

@@ -31,7 +31,7 @@ function refusedField(run: () => unknown): unknown {
 }
 
 describe("peer messages", () => {
-  it("of every kind come back equal", () => {
+  it("of every kind survive a round trip", () => {
     fc.assert(
       fc.property(fc.array(anyMessage, { maxLength: 20 }), (messages) => {
         expect(comparable(throughWire(messages))).toEqual(comparable(messages));
@@ -40,7 +40,7 @@ describe("peer messages", () => {
     );
   });
 
-  it("a refusal that tells no commit position tells none", () => {
+  it("a refusal without a commit position is decoded without one", () => {
     const refusal: Message = { from: 1, to: 2, term: 3, kind: "voteResponse", reject: true };
     expect(throughWire([refusal])).toEqual([refusal]);
     const nothing: Message = { ...refusal, commit: 0, commitTerm: 0 };

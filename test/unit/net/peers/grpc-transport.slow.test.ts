@@ -179,7 +179,7 @@ describe.each([
   const pair = (): ReturnType<typeof members.pair> => members.pair({ plain: isPlain });
   const connected = (peer: Peer): Promise<true> => members.connected(peer, isPlain);
 
-  it("connect to one that was not there yet, or is there again, as soon as it speaks", async () => {
+  it("connect to a new or returned member as soon as it sends a message", async () => {
     const formation = await formationOf(2);
     const one = await listen(1, addressOf(formation, 0));
     one.transport.join(formation);
@@ -308,7 +308,7 @@ describe.each([
     await expect(one.transport.forward(2, request, 2000)).rejects.toThrow("did not answer");
   });
 
-  it("pull a snapshot whole, one that is not there, and one they stop reading", async () => {
+  it("pull a complete snapshot, a missing one, and one that they stop reading", async () => {
     const { one } = await pair();
     const warnings: Error[] = [];
     const onWarning = (warning: Error): unknown => warnings.push(warning);
@@ -333,7 +333,7 @@ describe.each([
     expect(warnings).toEqual([]);
   });
 
-  it("tell a refused hello why: another cluster, another receiver, an older disk", async () => {
+  it("give the reason for a rejected hello: wrong cluster, wrong receiver, older disk", async () => {
     const cluster = await formationOf(3);
     const two = await listen(2, addressOf(cluster, 1));
     two.transport.join(cluster);
@@ -430,7 +430,7 @@ describe.each([
     await eventually("it arrives", () => (again.received.length > 0 ? true : undefined));
   });
 
-  it("find one whose names lead nowhere where it was reached last", async () => {
+  it("find one whose names do not resolve at its last known address", async () => {
     const cluster = await formationOf(4);
     const [first, second] = cluster.members;
     if (first === undefined || second === undefined) throw new Error("there are four");
@@ -486,7 +486,7 @@ describe.each([
     expect(two.transport.connectedAt(1)).toBe(first.address);
   });
 
-  it("answer one who is no member as far as they know, for as long as it is there", async () => {
+  it("answer an unknown member for as long as it is present", async () => {
     const cluster = await formationOf(2);
     const two = await listen(2, addressOf(cluster, 1));
     const [, second] = cluster.members;

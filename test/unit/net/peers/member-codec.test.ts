@@ -135,8 +135,8 @@ function resultBack(outcome: AdministerResult): AdministerResult {
   return decodeAdministered(Administer.responseDeserialize(bytes));
 }
 
-describe("what members say about members", () => {
-  it("comes back as it was", () => {
+describe("a membership message", () => {
+  it("survives a round trip", () => {
     const same = <T>(arbitrary: fc.Arbitrary<T>, back: (value: T) => T): void => {
       fc.assert(
         fc.property(arbitrary, (value) => {

@@ -42,7 +42,7 @@ function isLetIn(localAddress: string): Promise<boolean> {
   });
 }
 
-it("lets in so many connections of one host, so many in all, and others once they are gone", async () => {
+it("limits connections per host and in total, and accepts others once they close", async () => {
   expect(await isLetIn("127.0.0.1")).toBe(true);
   expect(await isLetIn("127.0.0.1")).toBe(true);
   expect(await isLetIn("127.0.0.1")).toBe(false);
@@ -61,7 +61,7 @@ it("says that it refuses, but not each time", async () => {
   expect(log.lines[1]?.fields).toMatchObject({ refusedCount: 3 });
 });
 
-it("serves whom it lets in", async () => {
+it("serves the connections that it accepts", async () => {
   const client = new Client(`127.0.0.1:${String(port)}`, credentials.createInsecure());
   const error = await new Promise<ServiceError | null>((resolve) => {
     const same = (bytes: Buffer): Buffer => bytes;

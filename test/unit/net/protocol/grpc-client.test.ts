@@ -118,7 +118,7 @@ describe.each([
   ["FreshConnection", libraryAsker, 2 + 3],
   // The first, its replacement, and another one: the greeting of each was a sign of life.
   ["the client of data nodes", dataNodeAsker, 3],
-] as const)("with %s a connection on which nothing comes back", (_name, askerOf, countWhenHung) => {
+] as const)("with %s a connection that returns no data", (_name, askerOf, countWhenHung) => {
   let asker: Asker;
   beforeEach(() => {
     asker = askerOf();
@@ -127,7 +127,7 @@ describe.each([
     asker.close();
   });
 
-  it("is replaced by a new one as soon as that is taken", async () => {
+  it("is replaced by a new one as soon as that is accepted", async () => {
     expect(await asker.ask(5_000)).toBe("n1");
     swallow(passing[0]);
     expect(await asker.ask(100)).toBe("timeout");

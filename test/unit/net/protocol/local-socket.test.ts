@@ -76,7 +76,7 @@ it("is done without where its path is too long", async () => {
   expect((await harness.ok("GetClusterState", {})).version).toBeDefined();
 });
 
-it("is found by the admin program, which tells only that it may not be opened", async () => {
+it("is found by the admin program, which reports only that it may not be opened", async () => {
   const path = join(scratchDirectory(), "admin.sock");
   await serving(path);
   const said: string[] = [];

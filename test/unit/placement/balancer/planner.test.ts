@@ -11,8 +11,8 @@ import { carryOut, planned, settle } from "../../../support/placement/random-clu
 
 const mebibyte = 1024 * 1024;
 
-describe("what must leave", () => {
-  it("goes first, the copies without others before those with, then the biggest", () => {
+describe("copies that must leave", () => {
+  it("move first: copies without other copies before the rest, then the largest", () => {
     const { cluster, planner } = settled(4, [
       ["alone", 3, 0],
       ["pair", 4, 1],
@@ -36,7 +36,7 @@ describe("what must leave", () => {
     }
   });
 
-  it("goes to the replacement and nowhere else, which takes nothing else meanwhile", () => {
+  it("move only to the replacement, which receives nothing else meanwhile", () => {
     const { cluster, planner } = settled(3, [["a", 6, 1]]);
     planner.feed(cluster.addNode("spare"));
     planner.feed(cluster.setIntent("replace", "n001", "spare"));
@@ -95,7 +95,7 @@ describe("what must leave", () => {
   });
 });
 
-describe("what is on no node", () => {
+describe("an unassigned copy", () => {
   it("waits for its node as long as its index says, or as long as a restart is announced", () => {
     const { cluster, planner } = settled(4, [["a", 8, 1]]);
     cluster.nowMs = 5_000;
@@ -110,7 +110,7 @@ describe("what is on no node", () => {
     expect(placesOf(planned(planner, 1e9).moves)).toHaveLength(4);
   });
 
-  it("goes back to its node when that is back before, and only then", () => {
+  it("returns to its node only if that node is back in time", () => {
     const { cluster, planner } = settled(4, [["a", 8, 1]]);
     planner.feed(cluster.lose("n001"));
     cluster.silent.add("n001");
@@ -128,7 +128,7 @@ describe("what is on no node", () => {
     expect(planned(planner, 1e9).moves).toEqual([]);
   });
 
-  it("is not sent where it failed last, nor where it was refused, while there is another", () => {
+  it("avoids the node where it last failed or was rejected, if there is another", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(3);
     cluster.addIndex("a", 1, { replicas: 0 });

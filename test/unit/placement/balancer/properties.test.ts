@@ -76,7 +76,7 @@ describe.each([
     ]);
   });
 
-  it("what could be done about a copy without a place, or in a wrong one, is planned", () => {
+  it("every possible step for an unassigned or misplaced copy is planned", () => {
     each((seed) => {
       const cluster = mixedCluster(createRandom(seed), engineKinds);
       const { moves } = planned(plannerOf(cluster));
@@ -210,7 +210,7 @@ describe("in a uniform cluster", patient, () => {
     });
   });
 
-  it("what a lost node had is placed elsewhere after the delay, and little else moves", () => {
+  it("the copies of a lost node are placed elsewhere after the delay, and little else moves", () => {
     let still = 0;
     each((seed) => {
       const cluster = uniformCluster(createRandom(seed));

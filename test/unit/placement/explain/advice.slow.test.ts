@@ -80,7 +80,7 @@ function changesOf(advice: Advice): readonly Change[] {
 }
 
 describe("advice in random situations", () => {
-  it("of every kind comes true, with changes of every kind", () => {
+  it("of every kind has the predicted effect, with changes of every kind", () => {
     const kinds = new Map<string, number>();
     const count = (kind: string): void => {
       kinds.set(kind, (kinds.get(kind) ?? 0) + 1);
@@ -125,7 +125,7 @@ describe("advice in chosen situations", () => {
     return world;
   }
 
-  it("is silent about what is not there, and about what is well", () => {
+  it("is not given for missing or healthy shards", () => {
     const world = worldOf(2, 1);
     expect(advise(world)).toMatchObject({ kind: "nothing_to_do" });
     expect(advise(world, 7)).toBeUndefined();
@@ -133,7 +133,7 @@ describe("advice in chosen situations", () => {
     expect(adviseShard(world.view, world.leaderStats, query)).toBeUndefined();
   });
 
-  it("waits for a node that may come back, when another could take the copy later", () => {
+  it("waits for a node that may return, if another could take the copy later", () => {
     const world = worldOf(3, 1);
     const { nodeId } = world.cluster.copy(stuckIndex, 1);
     world.ok(nodeOffline(nodeId));
@@ -142,7 +142,7 @@ describe("advice in chosen situations", () => {
     expect(advice?.kind === "will_be_assigned" && advice.atMs).toBeGreaterThan(world.nowMs);
   });
 
-  it("asks for the one setting that is in the way, and for the node when none is", () => {
+  it("suggests the one blocking setting, or a node if no setting blocks", () => {
     const world = worldOf(2, 0);
     const key = "cluster.routing.allocation.enable";
     world.ok({ kind: "cluster.settings", changes: { [key]: "primaries" } });
@@ -154,7 +154,7 @@ describe("advice in chosen situations", () => {
     expect(advise(alone)).toMatchObject({ kind: "fix", changes: [node] });
   });
 
-  it("gives up documents only when no node can bring them back", () => {
+  it("accepts the loss of documents only if no node can restore them", () => {
     const world = worldOf(2, 0);
     const { nodeId } = world.cluster.copy(stuckIndex, 0);
     world.ok(nodeOffline(nodeId));

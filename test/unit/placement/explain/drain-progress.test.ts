@@ -50,7 +50,7 @@ function relocate(world: PlacementCluster, shard: number, nodeId: string): void 
 }
 
 describe("the progress of a drain", () => {
-  it("counts what is left, what moves, and what waits for its turn, until nothing is left", () => {
+  it("counts remaining, moving and queued copies until none is left", () => {
     const world = drainedWorld(4, 2);
     expect(progress(world)).toMatchObject({
       copiesLeft: 4,
@@ -84,7 +84,7 @@ describe("the progress of a drain", () => {
     });
   });
 
-  it("calls stuck what no node would ever take, with the reason and the advice", () => {
+  it("reports copies that no node would accept as stuck, with reason and advice", () => {
     const world = drainedWorld(1, 2);
     const key = "index.routing.allocation.require._name";
     world.ok({ kind: "index.settings", name: "logs", patch: { custom: { [key]: "n1" } } });
@@ -114,13 +114,13 @@ describe("the progress of a drain", () => {
     });
   });
 
-  it("does not call stuck what waits for copies that are moving away, or for a report", () => {
+  it("does not report copies as stuck that wait for outgoing copies or for a report", () => {
     const world = drainedWorld(1, 2);
     world.silent.add("n2");
     expect(progress(world)).toMatchObject({ stuckCount: 0, waiting: { node_not_reported: 1 } });
   });
 
-  it("puts the most endangered and then the largest first, and estimates by bytes or copies", () => {
+  it("lists the most endangered first, then the largest, and estimates by bytes or copies", () => {
     const world = drainedWorld(3, 2);
     world.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 0 } });
     world.sizes.set("logs/2", 500);

@@ -52,7 +52,7 @@ describe("explaining a shard", () => {
     expect(explain(goCluster(1))).toBeUndefined();
   });
 
-  it("tells how nodes compare, the emptiest first", () => {
+  it("ranks the nodes, the emptiest first", () => {
     const cluster = StateFixture.withNodes(3);
     startedOn(cluster, "other", "n1");
     createIndex(cluster, "logs");
@@ -64,7 +64,7 @@ describe("explaining a shard", () => {
     ]);
   });
 
-  it("says of an assigned copy whether it may stay, and where it would go if not", () => {
+  it("says whether an assigned copy may stay, and where it would move otherwise", () => {
     const cluster = StateFixture.withNodes(2);
     startedOn(cluster, "logs", "n1");
     expect(explain(cluster)?.copies[0]).toMatchObject({
@@ -80,7 +80,7 @@ describe("explaining a shard", () => {
     });
   });
 
-  it("says what the allocator does next, in 150 random situations", () => {
+  it("predicts the allocator's next step in 150 random situations", () => {
     const seen = new Map<string, number>();
     for (let seed = 1; seed <= 150; seed += 1) {
       const world = stuckWorld(seed);
@@ -182,8 +182,8 @@ describe("an operator's placement", () => {
   });
 });
 
-describe("what is said of moves for balance", () => {
-  it("is what the plan does: after a node came, of exactly the copies that it moves", () => {
+describe("the explanation of moves for balance", () => {
+  it("matches the plan: after a node joins, it names exactly the copies that move", () => {
     let said = 0;
     for (let seed = 1; seed <= 10; seed += 1) {
       const random = createRandom(seed);

@@ -87,7 +87,7 @@ describe("steps of one shard", () => {
 });
 
 describe("steps since a version", () => {
-  it("come in pages, in order, none twice and none left out", () => {
+  it("are paged in order, without duplicates or gaps", () => {
     const state = afterSteps(25);
     const seqs: number[] = [];
     let cursor = 0;

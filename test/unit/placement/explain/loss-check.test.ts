@@ -238,7 +238,7 @@ describe("the checks of a leader", () => {
     expect(watch.checksCount).toBe(1);
   });
 
-  it("keep the result if a plan is in the way, and drop it after an error", async () => {
+  it("keep the result if a plan is running, and drop it after an error", async () => {
     const watch = watchOf(clusterOf({ percent: 65 }));
     await watch.after(5 * minuteMs);
     watch.run = () => Promise.reject(new MasterError("overloaded", "a plan is running"));

@@ -33,7 +33,7 @@ function put(cluster: StateFixture, name: string, nodes: readonly string[]): voi
 }
 
 describe("a node that is left out", () => {
-  it("is said to be safe alone, with the shard that the others would take down with it", () => {
+  it("is reported as safe alone, with the shard that would be down together with the others", () => {
     const cluster = StateFixture.withNodes(3);
     put(cluster, "logs", ["n1", "n2"]);
     put(cluster, "other", ["n2", "n3"]);
@@ -153,7 +153,7 @@ function randomCluster(random: Random): StateFixture {
 }
 
 describe("the largest set to restart together", () => {
-  it("is safe, and as large as any where it is said to be, in 80 random clusters", () => {
+  it("is safe, and is the largest possible if it claims so, in 80 random clusters", () => {
     let manyTogether = 0;
     let proven = 0;
     let unsafe = 0;

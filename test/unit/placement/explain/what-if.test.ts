@@ -115,7 +115,7 @@ describe("a what-if plan", () => {
     for (const round of rounds) expect(round.activeCopiesLeast).toBeLessThanOrEqual(3);
   });
 
-  it("of a lost zone tells how few copies are left, and what finds no place and why", () => {
+  it("of a lost zone shows the remaining copies, and which cannot be placed and why", () => {
     const prefix = "cluster.routing.allocation.awareness";
     const world = settledWorld({ [`${prefix}.attributes`]: "zone" });
     const removeZone = { attribute: "zone", value: "b" };
@@ -149,7 +149,7 @@ describe("a what-if plan", () => {
     expect(applyPlan(world.view, plan, () => "x")).toMatchObject({ ok: false, stale: [] });
   });
 
-  it("lets what is on its way arrive first, and fills disks of unknown size", () => {
+  it("completes running moves first, and fills disks of unknown size", () => {
     const one = { "cluster.routing.allocation.node_concurrent_recoveries": "1" };
     const world = settledWorld(one);
     world.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 2 } });
@@ -174,7 +174,7 @@ describe("a what-if plan", () => {
     expect(ids[0]).toMatch(/^[0-9a-f]{16}$/);
   });
 
-  it("is refused with words for what does not exist or is not valid", () => {
+  it("is rejected with a message for unknown or invalid input", () => {
     const { view, leaderStats } = settledWorld();
     const problem = (asked: Partial<Hypothetical>): string => {
       const answer = planWhatIf(view, leaderStats, { ...nothing, ...asked }, leavingPlanner);
@@ -192,7 +192,7 @@ describe("a what-if plan", () => {
 });
 
 describe("applying a plan", () => {
-  it("does in the cluster what was foreseen", () => {
+  it("changes the cluster as predicted", () => {
     const world = settledWorld();
     const plan = ask(world, { drain: ["n1"] });
     const applied = applyPlan(world.view, plan, () => world.cluster.freshId());

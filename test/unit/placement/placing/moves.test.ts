@@ -97,7 +97,7 @@ describe("moves for balance", () => {
     expect(made.moves.isDone).toBe(true);
   });
 
-  it("are not made to a node that the rules refuse", () => {
+  it("never target a node that the rules reject", () => {
     made.desire([move(0, { toNode: "n1" })]);
     expect(made.actAll()).toEqual([]);
     expect(made.moves.refusedCount).toBe(1);
@@ -115,7 +115,7 @@ describe("moves for balance", () => {
     expect(made.actAll()).toHaveLength(1);
   });
 
-  it("let a copy that was moved go again after a long time", () => {
+  it("may move a moved copy again after a long time", () => {
     made.desire([move(0)]);
     made.settle();
     made.nowMs += limits.movedCopyRestMs;
@@ -179,7 +179,7 @@ describe("moves for balance", () => {
 });
 
 describe("copies that may not stay", () => {
-  it("move though rebalancing is off and others wait for their turn, with the reason", () => {
+  it("move with the reason, although rebalancing is off and others are queued", () => {
     setting(made, "cluster.routing.rebalance.enable", "none");
     drain(made, "n2");
     const forced = [0, 1, 2].map((shard) => move(shard, { cause: "must_leave" }));
@@ -191,7 +191,7 @@ describe("copies that may not stay", () => {
     expect(shardsOf(made.steps)).toEqual([0, 1, 2]);
   });
 
-  it("go before those that could stay", () => {
+  it("move before those that could stay", () => {
     drain(made, "n1");
     const forced = { slot: 0, fromNode: "n1", cause: "must_leave", toNode: "n4" } as const;
     made.desire([move(0), move(1), move(2, forced), move(3, forced)]);
@@ -199,7 +199,7 @@ describe("copies that may not stay", () => {
   });
 
   it.each(["must_leave", "balance"] as const)(
-    "move though copies that fit nowhere never come to an end (%s)",
+    "move although copies that fit nowhere remain forever (%s)",
     (cause) => {
       if (cause === "must_leave") drain(made, "n2");
       const custom = { "index.routing.allocation.require.zone": "nowhere" };
@@ -241,7 +241,7 @@ describe("copies that may not stay", () => {
 });
 
 describe("primary roles", () => {
-  it("are handed over at once, all of them, while moves wait for room", () => {
+  it("are all transferred at once, while moves wait for capacity", () => {
     setting(made, "cluster.routing.allocation.node_concurrent_recoveries", "3");
     made.desire([move(3), move(4), move(5), swap(0), swap(1), swap(2)]);
     const actions = made.act().map(({ assignment }) => assignment.action);
@@ -249,7 +249,7 @@ describe("primary roles", () => {
     expect(actions.filter((action) => action === "relocate")).toHaveLength(2);
   });
 
-  it("go to no copy that is not in-sync, and to no node that is to be emptied", () => {
+  it("never go to a copy that is not in-sync or to a node that is being emptied", () => {
     made.desire([swap(0, { toNode: "n3" }), swap(1, { slot: 0 }), swap(2, { fromNode: "n4" })]);
     expect(made.actAll()).toEqual([]);
     drain(made, "n2");
@@ -259,7 +259,7 @@ describe("primary roles", () => {
   });
 });
 
-describe("places for copies that are nowhere", () => {
+describe("places for unassigned copies", () => {
   it("are taken from the plan", () => {
     const cluster = StateFixture.withNodes(4);
     createIndex(cluster, "docs", { numberOfReplicas: 1 });

@@ -28,7 +28,7 @@ describe("placing a new index", () => {
     }
   });
 
-  it("places all primaries of 1000 shards on 4 nodes at one go, in bounded slices", () => {
+  it("places all primaries of 1000 shards on 4 nodes in one pass, in bounded slices", () => {
     const cluster = goCluster(4);
     createIndex(cluster, "logs", { numberOfShards: 1000 });
     const life = new AllocationLife(cluster);
@@ -198,7 +198,7 @@ describe("balancing", () => {
     }
   });
 
-  it("does not wait for quiet: an index that comes every time does not keep moves back", () => {
+  it("does not wait for a quiet period: constant index creation does not delay moves", () => {
     const life = grown(2, 6);
     life.apply(nodeRegister("n3"));
     life.replan();

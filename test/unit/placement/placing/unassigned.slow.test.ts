@@ -60,7 +60,7 @@ describe("first placement", () => {
     }
   });
 
-  it("has another copy make way when the only good node is taken by the shard itself", () => {
+  it("moves another copy aside if the only suitable node already holds the shard", () => {
     // Primaries lie so that the last replica finds its primary on the one node with room.
     const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "docs", { numberOfShards: 3, numberOfReplicas: 1 });
@@ -90,7 +90,7 @@ describe("first placement", () => {
     expect([primary, meant]).not.toContain(replica.nodeId);
   });
 
-  it("forgets what was meant for copies that are placed otherwise or deleted", () => {
+  it("forgets the targets of copies that are placed elsewhere or deleted", () => {
     const life = new AllocationLife(StateFixture.withNodes(3));
     for (const name of ["a", "b"]) {
       life.apply(indexCreate(name, { numberOfReplicas: 1, tiering: anyTier }));

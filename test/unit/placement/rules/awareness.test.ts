@@ -74,7 +74,7 @@ describe("awareness", () => {
     expect(stays(cluster, "x1", 1)).toBe(text);
   });
 
-  it("what every object has is no label", () => {
+  it("a property that every object has is not a label", () => {
     const cluster = zones("a", "b");
     placed(cluster, 1, "a1");
     configure(cluster, { [setting]: "constructor" });
@@ -98,7 +98,7 @@ describe("awareness", () => {
     expect(comes(cluster, "b2", 0)).toBe(tooMany(2, 2, "b"));
   });
 
-  it("a copy that moves away leaves its room to others, its target takes room", () => {
+  it("an outgoing copy frees its capacity for others, and its target uses capacity", () => {
     const cluster = zones("a", "b");
     placed(cluster, 1, "a1");
     const move = { action: "relocate", slot: 0, nodeId: "b1", allocationId: "m1" } as const;

@@ -36,14 +36,14 @@ describe("delayed", () => {
     expect(answer(cluster, { leaderStats: { nowMs: 5_000 } })).toBe("yes");
   });
 
-  it("the wait ends when the node is back and has said what it holds", () => {
+  it("the wait ends when the node is back and has reported its copies", () => {
     const cluster = lost();
     cluster.ok(nodeRegister("n2"));
     expect(answer(cluster, { leaderStats: { isReady: () => false } })).toBe(waits(5));
     expect(answer(cluster, {})).toBe("yes");
   });
 
-  it("an announced restart is waited for until it is taken back", () => {
+  it("an announced restart is waited for until it is cancelled", () => {
     const cluster = lost();
     intend(cluster, "n2", "restart");
     const announced = "throttle delayed: waiting for n2 to restart, as announced by ops";

@@ -48,7 +48,7 @@ function lowNo(percent: string, value = "85%"): string {
   return `no disk_low_watermark: ${what} [${low}=${value}] (${low})`;
 }
 
-describe("disk_watermark: what comes", () => {
+describe("disk_watermark: incoming copies", () => {
   it.each([
     ["well below", 10, 5, "yes"],
     ["just below low with its bytes", 84.9, 0, "yes"],
@@ -60,7 +60,7 @@ describe("disk_watermark: what comes", () => {
     expect(comes(primaries(), disks({ n2: used }, size))).toBe(expected);
   });
 
-  it("bytes on their way count, in the state and in the plan", () => {
+  it("incoming bytes count, in the state and in the plan", () => {
     const cluster = primaries();
     const leaderStats = disks({ n2: 65 }, 8);
     expect(comes(cluster, leaderStats)).toBe("yes");
@@ -90,7 +90,7 @@ describe("disk_watermark: what comes", () => {
     expect(asked(90)).toBe(`no disk_high_watermark: ${what} [${high}=90%] (${high})`);
   });
 
-  it("a copy that comes back to its files adds nothing; without them, or elsewhere, it does", () => {
+  it("a copy that returns to its files adds no bytes; without them, or elsewhere, it does", () => {
     const cluster = primaries();
     cluster.assign("logs", 1, "n2");
     cluster.start("logs", 1);
@@ -108,7 +108,7 @@ describe("disk_watermark: what comes", () => {
     expect(comes(primaries(), disks({ n2: 86 }), 0)).toBe(lowNo("86.0"));
   });
 
-  it("what is not known is not judged", () => {
+  it("unknown values are not evaluated", () => {
     expect(comes(primaries(), disks({ n1: 99 }))).toBe("yes");
     const empty = { disk: () => ({ totalBytes: 0, usedBytes: 0 }) };
     expect(comes(primaries(), empty)).toBe("yes");
@@ -164,7 +164,7 @@ function lastStays(cluster: StateFixture, leaderStats: Partial<LeaderStats>): st
   return said(decideDiskRemain(askNode(cluster, "n1", { ...question, leaderStats })));
 }
 
-describe("disk_watermark: what stays", () => {
+describe("disk_watermark: existing copies", () => {
   it.each([
     ["below low", 84, "yes"],
     ["between the marks", 89.9, "yes"],
@@ -174,7 +174,7 @@ describe("disk_watermark: what stays", () => {
     expect(stays(primaries(), disks({ n1: used }, 1))).toBe(expected);
   });
 
-  it("from high on copies leave until what is on its way has the node below low", () => {
+  it("from the high watermark on, copies leave until the node will be below low", () => {
     const cluster = primaries();
     const leaderStats = disks({ n1: 91 }, 4);
     expect(lastStays(cluster, leaderStats)).toBe(highNo("91.0"));
@@ -213,7 +213,7 @@ describe("disk_watermark: what stays", () => {
     expect(lastStays(cluster, disks({ n1: 84 }, 2))).toBe("yes");
   });
 
-  it("files that the node has yet to delete are on their way out, unless it cannot delete", () => {
+  it("files pending deletion count as freed, unless the node cannot delete them", () => {
     const cluster = primaries();
     for (const shard of [0, 1]) {
       moving(cluster, shard);
@@ -225,7 +225,7 @@ describe("disk_watermark: what stays", () => {
     expect(lastStays(cluster, leaderStats)).toBe(highNo("91.0"));
   });
 
-  it("what arrives counts against the node", () => {
+  it("incoming copies count against the node", () => {
     const cluster = primaries();
     createIndex(cluster, "other", { numberOfReplicas: 1 });
     cluster.assign("other", 0, "n3");
@@ -238,7 +238,7 @@ describe("disk_watermark: what stays", () => {
     expect(lastStays(cluster, leaderStats)).toBe(highNo("87.0"));
   });
 
-  it("speaks of bytes in the unit that suits them", () => {
+  it("formats bytes in a suitable unit", () => {
     const cluster = goCluster(2);
     createIndex(cluster, "logs");
     const text = (totalBytes: number): string =>

@@ -46,7 +46,7 @@ describe("enable", () => {
     expect(answers(value)).toEqual(expected);
   });
 
-  it("that of the index goes before, either way", () => {
+  it("the index setting takes precedence, in both directions", () => {
     expect(answers("none", "all")).toEqual([yes, yes, yes, yes]);
     const own = no("replicas are not placed", "primaries", ofIndex);
     expect(answers("all", "primaries")).toEqual([yes, yes, yes, own]);

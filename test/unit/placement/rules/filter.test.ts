@@ -55,7 +55,7 @@ const include: readonly Row[] = [
     refused(`matches none of [${cluster}.include.colour=*]`, `${cluster}.include.colour`),
   ],
   [
-    "what every object has is no label",
+    "a property that every object has is not a label",
     { "include.constructor": "*" },
     refused(`matches none of [${cluster}.include.constructor=*]`, `${cluster}.include.constructor`),
   ],

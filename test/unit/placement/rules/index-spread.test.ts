@@ -45,13 +45,13 @@ describe("index_spread", () => {
     expect(answer(cluster)).toBe("yes");
   });
 
-  it("says nothing when there is no such node", () => {
+  it("has no effect if there is no such node", () => {
     const cluster = spread(3);
     for (const n of [1, 2, 3, 4]) intend(cluster, `n${String(n)}`, "drain");
     expect(answer(cluster)).toBe("yes");
   });
 
-  it("what the plan decided counts", () => {
+  it("counts the plan's earlier decisions", () => {
     const cluster = spread(1);
     const planned = askNode(cluster, "n1", {
       shard: 5,

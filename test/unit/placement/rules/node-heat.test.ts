@@ -48,7 +48,7 @@ describe("node_heat", () => {
     expect(answer(heats(95, 85, 0, 0), cluster)).toBe("yes");
   });
 
-  it("the mean is taken once for all copies of a plan", () => {
+  it("the mean is computed once for all copies of a plan", () => {
     const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "logs");
     const asked: string[] = [];

@@ -35,7 +35,7 @@ describe("node_intent", () => {
     ["exclude", words.exclude, "yes"],
     ["restart", words.restart, "yes"],
     ["replace", words.replace, words.replace],
-  ] as const)("%s: what comes, and what is there", (kind, comes, stays) => {
+  ] as const)("%s: incoming and existing copies", (kind, comes, stays) => {
     const cluster = started();
     const isReplaced = kind === "replace";
     intend(cluster, "n1", kind, isReplaced ? { replacementId: "n4" } : {});
@@ -59,7 +59,7 @@ describe("node_intent", () => {
     expect(said(decideNodeIntent(askNode(cluster, "n3")))).toBe(text);
   });
 
-  it("restart: what left with the node comes back to it, and nothing else comes", () => {
+  it("restart: the node gets back its own copies and no others", () => {
     const cluster = started();
     intend(cluster, "n2", "restart");
     cluster.ok(nodeOffline("n2"));
@@ -67,7 +67,7 @@ describe("node_intent", () => {
     expect(decideNodeIntent(askNode(cluster, "n2", { name: "other" })).code).toBe("node_restart");
   });
 
-  it("drain: what left with the node does not come back to it", () => {
+  it("drain: the node does not get back its copies", () => {
     const cluster = started();
     intend(cluster, "n2", "drain");
     cluster.ok(nodeOffline("n2"));
@@ -95,7 +95,7 @@ describe("node_intent", () => {
     expect(said(decideNodeIntent(askNode(cluster, "n4", { name: "other" })))).toBe("yes");
   });
 
-  it("replace: the copies of a partner that is gone keep their room, but may go anywhere", () => {
+  it("replace: the copies of a lost partner keep their reserved space, but may go anywhere", () => {
     const cluster = started();
     intend(cluster, "n2", "replace", { replacementId: "n4" });
     cluster.ok(nodeOffline("n2"));

@@ -32,7 +32,7 @@ describe("rebalance_enable", () => {
     expect(answers(value)).toEqual(expected);
   });
 
-  it("that of the index goes before, either way", () => {
+  it("the index setting takes precedence, in both directions", () => {
     expect(answers("none", "all")).toEqual(["yes", "yes"]);
     expect(answers("all", "replicas")).toEqual([no("primary", "replicas", ofIndex), "yes"]);
   });

@@ -35,7 +35,7 @@ describe("same_shard", () => {
     expect(said(decideSameShard(askNode(cluster, nodeId, { slot: 1 })))).toBe(expected);
   });
 
-  it("a copy is not in its own way when it moves on its host", () => {
+  it("a copy does not block itself when it moves within its host", () => {
     const cluster = twoHosts();
     configure(cluster, { [hostSetting]: "true" });
     expect(said(decideSameShard(askNode(cluster, "n2", { slot: 0 })))).toBe("yes");
@@ -50,7 +50,7 @@ describe("same_shard", () => {
     expect(said(decideSameShard(askNode(cluster, "n2", { slot: 1 })))).toBe(onHost);
   });
 
-  it("what the plan decided counts as if it were done", () => {
+  it("counts the plan's earlier decisions as done", () => {
     const cluster = twoHosts();
     configure(cluster, { [hostSetting]: "true" });
     const placement = { nodeId: "n3", indexName: "logs", key: "logs/0", primary: false };

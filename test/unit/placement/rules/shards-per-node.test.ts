@@ -69,7 +69,7 @@ describe("total_shards_per_node", () => {
     expect(comes(made)).toBe(no(2, " of index logs", ofIndex, "1"));
   });
 
-  it("what the plan decided counts", () => {
+  it("counts the plan's earlier decisions", () => {
     const made = cluster("3");
     const question = askNode(made, "n1", {
       shard: 2,

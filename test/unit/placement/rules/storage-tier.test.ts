@@ -86,7 +86,7 @@ describe("storage_tier", () => {
     expect(remains(cluster)).toEqual([true, false, false]);
   });
 
-  it("the preference by OpenSearch's name goes before the index's own tier", () => {
+  it("the preference under OpenSearch's name takes precedence over the index's tier", () => {
     const cluster = tiers("hot");
     createIndex(cluster, "other", {
       tiering: { defaultTier: "hot", tierRules: {} },

@@ -71,7 +71,7 @@ describe("throttle", () => {
     expect(replica(cluster, "n8")).toBe(fed);
   });
 
-  it("what the plan decided counts", () => {
+  it("counts the plan's earlier decisions", () => {
     const cluster = primaries(spread);
     const full = replica(cluster, "n8", (loads) => {
       loads.place(put(0, "n8", false));
@@ -132,7 +132,7 @@ function kept(nodeId: string, setting: string): string {
 }
 
 describe("throttle of moves for balance", () => {
-  it("keeps the last place of the node that a copy would come to", () => {
+  it("reserves the last slot of the target node", () => {
     expect(balance([])).toBe("yes");
     expect(balance(["n2"])).toBe(kept("n3", incoming));
     expect(balance(["n2"], { [incoming]: "3" })).toBe("yes");
@@ -143,7 +143,7 @@ describe("throttle of moves for balance", () => {
     expect(balance(["n1"], { [incoming]: "9" })).toBe(kept("n1", outgoing));
   });
 
-  it("keeps nothing where there is a single one", () => {
+  it("reserves nothing if there is only one slot", () => {
     expect(balance(["n1"], { [both]: "1" })).toBe("yes");
   });
 });

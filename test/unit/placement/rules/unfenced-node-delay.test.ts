@@ -40,7 +40,7 @@ describe("held_back", () => {
     expect(resultAt(50).assignment).toMatchObject({ action: kind, nodeId: "n2" });
   });
 
-  it("asks about the place of this very copy", () => {
+  it("checks the location of this specific copy", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "n1");

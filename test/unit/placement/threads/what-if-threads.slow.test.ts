@@ -98,8 +98,8 @@ describe("the simulation of losses in a thread", () => {
   }, 20_000);
 });
 
-describe("retelling what a leader knows", () => {
-  it("goes in bounded portions, from which the same is put together", () => {
+describe("transferring the leader's data", () => {
+  it("uses bounded portions that reassemble to the same data", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(4);
     for (const name of ["a", "b", "c"]) cluster.addIndex(name, 500);

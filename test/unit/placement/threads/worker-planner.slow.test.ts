@@ -43,7 +43,7 @@ describe.each(kinds)("a planner %s", (_, create) => {
     expect((await finalOf(port)).moves).toEqual([]);
   });
 
-  it("plans from what was fed before the request, and knows the rest at the next", async () => {
+  it("plans from the input before the request, and uses later input for the next", async () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(2);
     cluster.addIndex("a", 2, { replicas: 0 });

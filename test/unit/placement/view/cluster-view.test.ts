@@ -143,7 +143,7 @@ describe("the cluster view", () => {
     expect(relocations).toBeGreaterThan(5);
   });
 
-  it("forgets a node that left when nothing names it any more", () => {
+  it("forgets a departed node once nothing refers to it", () => {
     const cluster = StateFixture.withNodes(2);
     const view = new ClusterView(cluster.state, 0);
     const follow = (command: Command): void => {

@@ -76,7 +76,7 @@ describe("an order of nodes", () => {
   });
 });
 
-describe("the order that a plan begins with", () => {
+describe("the initial order of a plan", () => {
   it("is that of the loads as they are, after any history", () => {
     for (let seed = 1; seed <= 15; seed += 1) {
       const random = createRandom(seed);

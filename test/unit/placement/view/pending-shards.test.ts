@@ -16,7 +16,7 @@ function drain(pending: PendingShards): string[] {
 }
 
 describe("pending shards", () => {
-  it("come up by danger, and among equals in order of arrival", () => {
+  it("are returned by urgency, and among equals in order of arrival", () => {
     const pending = new PendingShards();
     pending.touch("safe/0", 3);
     pending.touch("b/0", 1);
@@ -35,7 +35,7 @@ describe("pending shards", () => {
     expect(drain(pending)).toEqual(["a/0", "b/0"]);
   });
 
-  it("come up once in a round that concerns all, the urgent ones before those that are ready", () => {
+  it("are returned once in a full round, urgent ones before ready ones", () => {
     const pending = new PendingShards();
     for (const key of ["a/0", "b/0", "c/0"]) pending.touch(key, 1);
     pending.touch("p/0", 0);
@@ -48,7 +48,7 @@ describe("pending shards", () => {
     expect(drain(pending).sort()).toEqual(["a/0", "c/0", "p/0"]);
   });
 
-  it("wait for room on any of their nodes, a bounded number at a time", () => {
+  it("wait for capacity on any of their nodes, a bounded number at a time", () => {
     const pending = new PendingShards();
     const keys = Array.from({ length: 20 }, (_, i) => `i/${String(i)}`);
     for (const key of keys) {
@@ -89,7 +89,7 @@ describe("pending shards", () => {
     expect(pending.nextDueMs()).toBeUndefined();
   });
 
-  it("come up now and then whatever they wait for, each in its turn", () => {
+  it("are each retried periodically, whatever they wait for", () => {
     const pending = new PendingShards();
     const keys = Array.from({ length: 30 }, (_, i) => `i/${String(i)}`);
     for (const key of keys) pending.touch(key, 1);

@@ -65,7 +65,7 @@ const mayDo: Readonly<Record<string, string>> = {
   metrics: "open metrics",
 };
 
-it("gives each role what the docs say", () => {
+it("gives each role the documented permissions", () => {
   const permissions = (mayDo["admin"] ?? "").split(" ") as Permission[];
   const given = accessRoles.map((role) => {
     const caller = { name: "x", via: "token", roles: [role] } as const;

@@ -27,7 +27,7 @@ it("is the token's caller until it expires", () => {
   expect(tokenAt(state, secret, 10_000)).toEqual({ kind: "expired", name: "ci" });
 });
 
-it("speaks for one data node only", () => {
+it("is valid for one data node only", () => {
   const secret = newSecret();
   const { state } = clusterWith("data-1", secret, "node");
   expect(tokenAt(state, secret, 1)).toMatchObject({

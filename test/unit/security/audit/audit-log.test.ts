@@ -105,7 +105,7 @@ it("has nothing of a request but names, and not without end", () => {
   expect(namesIn({ reason: "secret" })).toBeUndefined();
 });
 
-it("begins a new file when one is full, and keeps so many", async () => {
+it("starts a new file when one is full, and keeps a limited number", async () => {
   const { audit, path } = opened({ fileBytesMax: 400, filesCountMax: 3 });
   for (let version = 1; version <= 9; version += 1) {
     audit.write({ ...entry, version });
@@ -162,7 +162,7 @@ it("writes nothing after it was closed, not even the lines that had failed", asy
   expect(existsSync(path)).toBe(false);
 });
 
-it("lets changes go on while the disk is full, keeps lines, and counts those that are lost", async () => {
+it("allows changes while the disk is full, buffers lines, and counts lost ones", async () => {
   const path = join(scratchDirectory(), "audit.log");
   symlinkSync("/dev/full", path);
   const { audit, log, clock } = opened({ path });
@@ -205,7 +205,7 @@ it("refuses changes while it cannot be written, if it is required", async () => 
   expect(await refusalOf(audit)).toBeUndefined();
 });
 
-it("does not let those who are denied push out what others did", async () => {
+it("does not let denied requests displace the records of others", async () => {
   const { audit, path, clock } = opened();
   const denied = { ...entry, outcome: "denied" } as const;
   for (let n = 0; n < deniedBurstCount + 5; n += 1) audit.write(denied);

@@ -61,7 +61,7 @@ async function open(port: number): Promise<TLSSocket> {
   return socket;
 }
 
-it("uses new files for new connections, while calls go on", async () => {
+it("uses new files for new connections, while calls continue", async () => {
   const tls = await opened();
   const harness = new GrpcHarness({ security: tls.of("grpc") });
   await harness.start();
@@ -76,7 +76,7 @@ it("uses new files for new connections, while calls go on", async () => {
   expect(before.destroyed).toBe(false);
 });
 
-it("keeps what it has while the new files do not fit together, and says so once", async () => {
+it("keeps the current files while the new ones do not match, and logs that once", async () => {
   const tls = await opened();
   copyFileSync(certificates.path("m2", "key"), certificates.path("m1", "key"));
   for (let n = 0; n < 2; n += 1) {
@@ -100,7 +100,7 @@ it("closes the connections of a client whose certificate is revoked", async () =
   await closed;
 });
 
-it("warns before a certificate ends, and tells the time that is left", async () => {
+it("warns before a certificate expires, with the remaining time", async () => {
   const tls = await opened();
   const metrics = createMetrics();
   tls.expose(metrics.registry);
@@ -189,7 +189,7 @@ it.each(mistakes)("refuses %s", async (_, text, make) => {
   });
 });
 
-it("a check tells a missing file of all listeners once, and nothing else of it", async () => {
+it("a check reports a missing file once for all listeners, and nothing else about it", async () => {
   const listener = {
     mode: "required",
     caFile: "/none/ca.crt",

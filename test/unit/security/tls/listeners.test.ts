@@ -95,7 +95,7 @@ describe("a secured listener", () => {
     );
   });
 
-  it("logs whom it rejected and why, once per interval for each reason", async () => {
+  it("logs rejected clients and the reason, once per interval for each reason", async () => {
     const log = new FakeLog();
     const { port, protocol } = await started("members", await daemon("required", log));
     for (const caller of ["node", "node", "stranger", "revoked"] as const) {
@@ -219,7 +219,7 @@ describe("members", () => {
     expect(tls.distrustedPeers).toEqual([]);
   });
 
-  it("never speak plain text to one that speaks TLS with the wrong certificate", async () => {
+  it("never use plain text with a member that uses TLS with the wrong certificate", async () => {
     const log = new FakeLog();
     const one = await certificates.daemon("optional", { clock: systemClock, log });
     // Its certificate was revoked since, which this member knows and the other one does not.

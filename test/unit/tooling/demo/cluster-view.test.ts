@@ -81,7 +81,7 @@ describe("all is green", () => {
 });
 
 describe("the screen", () => {
-  it("shows who leads, the processes, and a row for each shard", () => {
+  it("shows the leader, the processes, and a row for each shard", () => {
     const view = replaceShard(
       shardWith(1, copy("primary", "n2", "INITIALIZING"), copy("replica", "n1", "UNASSIGNED")),
     );
@@ -104,7 +104,7 @@ describe("the screen", () => {
 });
 
 describe("the lines about changes", () => {
-  it("tell everything at first and nothing when nothing changed", () => {
+  it("report everything at first, and nothing if nothing changed", () => {
     const first = renderChanges(undefined, { ...green, shards: [started(0)] });
     expect(first).toEqual([
       "m1 leads in term 4",
@@ -117,7 +117,7 @@ describe("the lines about changes", () => {
     expect(renderChanges(green, green)).toEqual([]);
   });
 
-  it("tell what is different", () => {
+  it("report the differences", () => {
     const after: ClusterView = {
       ...replaceShard(
         shardWith(2, copy("primary", "n2", "STARTED"), copy("replica", "n1", "UNASSIGNED")),

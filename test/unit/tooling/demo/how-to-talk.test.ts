@@ -17,7 +17,7 @@ const plan: DemoPlan = {
 };
 
 describe("how to talk to the demo", () => {
-  it("begins with the dashboard, which a low terminal shows, too", () => {
+  it("starts with the dashboard, so that a short terminal also shows it", () => {
     expect(exampleCommands(plan, "127.0.0.1")[0]).toContain("http://127.0.0.1:9400/");
   });
 

@@ -40,7 +40,7 @@ describe("the ports of a demo", () => {
     ]);
   });
 
-  it("are others where one is taken", async () => {
+  it("are replaced if one is in use", async () => {
     const plan = await makePlan(counts, portsWith([9301, 9323, 9202]));
     expect(plan.masters[0]).toEqual({ id: "m1", raftPort: 9300, grpcPort: 40_000, httpPort: 9400 });
     expect(plan.nodes[2]).toEqual({ id: "n3", grpcPort: 40_001, httpPort: 40_002 });

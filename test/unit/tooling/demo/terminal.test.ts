@@ -26,7 +26,7 @@ function capture(
 }
 
 describe("a terminal", () => {
-  it("draws over what it drew, and never wider than it is", () => {
+  it("redraws over its previous output, and never exceeds its width", () => {
     const output = capture(true);
     const terminal = createTerminal(output);
     terminal.show(view, undefined);
@@ -48,7 +48,7 @@ describe("a terminal with few lines", () => {
     return lines.map((line) => line.replace(/^\u001b\[\d+A/, ""));
   };
 
-  it("keeps the view, then the newest of what was said, then the footer", () => {
+  it("keeps the view, then the newest messages, then the footer", () => {
     const output = capture(true, 10);
     const terminal = createTerminal(output);
     terminal.show(view, undefined);

@@ -138,7 +138,7 @@ describe("members of different releases", () => {
 });
 
 describe("the port", () => {
-  it("takes a plain connection and HTTP/2, whose bytes come one by one", async () => {
+  it("accepts a plain connection and HTTP/2 whose bytes arrive one by one", async () => {
     const { two, address } = await memberTwo();
     const { token = "", end } = await greet(address);
     const plain = await dial(address);
@@ -159,7 +159,7 @@ describe("the port", () => {
     end();
   });
 
-  it("ends connections that do not say in time what they are", async () => {
+  it("closes connections that do not identify their protocol in time", async () => {
     const { two, address } = await memberTwo();
     const silent = await dial(address);
     const half = await dial(address);
@@ -303,7 +303,7 @@ describe("the link to a peer", () => {
     link.close();
   });
 
-  it("drops what a peer that reads nothing would have to take, and says so", async () => {
+  it("drops messages for a peer that does not read, and reports that", async () => {
     const { link, taken } = await fakePeer((socket) => {
       socket.write(alive);
       socket.pause();
@@ -372,7 +372,7 @@ describe("writes", () => {
     expect(writes).toHaveLength(1);
   });
 
-  it("are one for the proposals of many callbacks, which go along with a message", async () => {
+  it("combine the proposals of many callbacks, and send them along with a message", async () => {
     const { connection, writes } = counted();
     for (let id = 1; id <= 3; id += 1) {
       connection.sendWithOthers({ kind: "forward", id, request });

@@ -100,7 +100,7 @@ function sealed(body: Buffer): Buffer {
 }
 
 describe("records", () => {
-  it("of every kind come back equal, from frames cut into any pieces", () => {
+  it("of every kind survive a round trip, however the frames are split", () => {
     fc.assert(
       fc.property(records, records, fc.array(fc.nat(2000)), (first, second, cuts) => {
         const bytes = Buffer.concat([frameOf(first), frameOf(second)]);
@@ -113,7 +113,7 @@ describe("records", () => {
     );
   });
 
-  it("cut at every byte come back equal", () => {
+  it("split at every byte survive a round trip", () => {
     const [sent = []] = fc.sample(fc.array(record, { minLength: 30, maxLength: 30 }), {
       seed: 2,
       numRuns: 1,
