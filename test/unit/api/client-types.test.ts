@@ -1,7 +1,7 @@
 /**
- * The answers that tools read have what the types of OpenSearch's own client say, and the OpenAPI
- * document is one: TypeScript checks real answers against published types. `_cluster/state` has no
- * type there; openapi.test.ts has its form.
+ * The answers that tools read match the types of OpenSearch's client, and the OpenAPI document is
+ * valid: TypeScript checks real answers against published types. `_cluster/state` has no type
+ * there; openapi.test.ts has its form.
  */
 import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";

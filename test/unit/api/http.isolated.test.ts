@@ -517,7 +517,7 @@ describe("/_cluster/health", () => {
   });
 });
 
-/** Asks with a clock that ticks, and counts the turns of the event loop until the answer. */
+/** Sends a request with a ticking clock, and counts event loop iterations until the answer. */
 async function withTurns(
   path: string,
 ): Promise<{ answer: Awaited<ReturnType<typeof get>>; turnsCount: number }> {
@@ -768,7 +768,7 @@ describe("long answers", () => {
     const { answer, turnsCount } = await withTurns(path);
     const { status, text, json, type } = answer;
     expect(status).toBe(200);
-    // Old or new, the way there and back takes some turns.
+    // The round trip always takes a few iterations.
     expect(turnsCount).toBeGreaterThan(300);
     if (path.includes("pretty")) expect(text).toBe(`${JSON.stringify(json, undefined, 2)}\n`);
     if (type.includes("plain")) expect(text.split("\n")).toHaveLength(2 * 1_000 * 2 + 2);

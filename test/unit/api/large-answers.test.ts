@@ -58,7 +58,7 @@ describe("large answers", () => {
     await turn();
     expect(gone).toEqual(["a", "a"]);
     for (let n = 0; n < 5; n += 1) await turn();
-    // The third of the first connection has no room until one of the others was read.
+    // The third answer of the first connection must wait until one of the others is read.
     expect(gone).toEqual(["a", "a", "b", "c"]);
   });
 

@@ -1,4 +1,4 @@
-/** `/_openapi.json` has every route, whole, and the answers of the server are as it says. */
+/** `/_openapi.json` describes every route completely, and the server's answers match it. */
 import fastify from "fastify";
 import { beforeAll, describe, expect, it } from "vitest";
 

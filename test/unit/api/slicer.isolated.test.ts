@@ -43,7 +43,7 @@ it("lets short work overtake long work, which still progresses", async () => {
   };
   await Promise.all([...long, followed()]);
   const shortBefore = ended.indexOf("long");
-  // First come, first served, each would wait for all long ones twice: 20 in all.
+  // In arrival order, each would wait twice for all long tasks: 20 in total.
   expect(shortBefore).toBeGreaterThan(30);
   expect(shortBefore).toBeLessThan(120);
 });

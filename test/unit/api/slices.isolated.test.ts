@@ -12,7 +12,7 @@ import { testDeps } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
 const nodesCount = 100;
-/** Old or new, the way there and back takes some turns. */
+/** The round trip always takes a few iterations. */
 const turnsCountMin = 40;
 
 let server: HttpServer;

@@ -1,4 +1,4 @@
-/** Texts of statuses are bounded by what they take in a header. */
+/** Status texts are limited by their size in a header. */
 import { describe, expect, it } from "vitest";
 
 import { statusText, statusTextBytesMax } from "../../../src/base/status-text.js";

@@ -1,4 +1,4 @@
-/** Command lines: what each means, and that a wrong one is named together with its help. */
+/** Tests the parsing of command lines. An error names the wrong part and the matching help. */
 import { describe, expect, it } from "vitest";
 
 import { FatalError, exitCode } from "../../../src/base/errors.js";

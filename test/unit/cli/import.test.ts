@@ -20,7 +20,7 @@ interface Scene {
   readonly terminals: readonly RecordedTerminal[];
 }
 
-/** `states`: what the Go master answers, the last one for good. */
+/** `states`: the answers of the Go master. The last one repeats forever. */
 async function start(
   states: readonly ClusterStateResponse[],
   featureVersion = featureVersionMax,

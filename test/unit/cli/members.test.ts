@@ -64,7 +64,7 @@ function leave(): void {
   harness.server.stop(1_000).catch(() => undefined);
 }
 
-/** The endpoint of a server that takes connections and never says a word. */
+/** The endpoint of a server that accepts connections and never responds. */
 async function silentEndpoint(): Promise<string> {
   return listening(createServer((socket) => sockets.push(socket)));
 }
@@ -376,7 +376,7 @@ describe("a change", () => {
 });
 
 describe("a change with an unknown outcome", () => {
-  /** Does the operation, or does not, and then says that it does not know. */
+  /** Performs or skips the operation, and then reports an unknown outcome. */
   function lose(how: { readonly isDone: boolean }): void {
     const administer = admin.administer.bind(admin);
     admin.administer = async (operation, options) => {
@@ -468,7 +468,7 @@ describe("the name of a member", () => {
 });
 
 describe("waiting for a vote", () => {
-  /** Lets something happen at each look, the first of which is before the change. */
+  /** Runs an action at each read. The first read precedes the change. */
   function atLook(steps: Readonly<Record<number, () => void>>): void {
     admin.onList = () => {
       steps[admin.listedCount]?.();

@@ -1,4 +1,4 @@
-/** Settings as operators give them: each does what it says, or is refused with what would. */
+/** Each setting from an operator takes effect, or is rejected with an alternative. */
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
 import { FatalError } from "../../../src/base/errors.js";
@@ -25,7 +25,7 @@ beforeEach(async () => {
   scene.startedIndex("logs", ["n1"]);
 });
 
-/** Runs a command line; what it prints, warnings after all else. */
+/** Runs a command line and returns its output, with warnings last. */
 async function run(line: string): Promise<string> {
   const endpoint = `127.0.0.1:${String(harness.port)}`;
   terminal.stdout.length = 0;

@@ -1,4 +1,4 @@
-/** The command `status` against a real server: what it says, and with which exit code it ends. */
+/** Tests the output and exit status of `status` against a real server. */
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
 import { exitCode } from "../../../src/base/errors.js";

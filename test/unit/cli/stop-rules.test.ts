@@ -1,4 +1,4 @@
-/** The order in which masters are stopped, and what keeps the next one from it. */
+/** Tests the order in which masters are stopped, and what blocks the next stop. */
 import { describe, expect, it } from "vitest";
 
 import {

@@ -1,4 +1,4 @@
-/** The first command of a new cluster, which may find no room at first. */
+/** Tests the first command of a new cluster, which may find no free space at first. */
 import { describe, expect, it } from "vitest";
 
 import { MasterError } from "../../../src/base/errors.js";

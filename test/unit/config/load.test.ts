@@ -511,7 +511,7 @@ describe("settings that must fit together", () => {
       /^m\.yml:3: raft\.election_timeout: 299ms/,
     );
     expect(serve({ yaml: `${yaml}300ms` }).raft.electionTimeoutMs).toBe(300);
-    // A wrong value is one mistake, not another one of the default that stands in for it.
+    // An invalid value gives one error. The default that replaces it causes no second one.
     const wrong = "raft:\n  heartbeat_interval: 1s\n  election_timeout: 5";
     expect(refusal({ yaml: wrong })).toHaveLength(1);
   });

@@ -1,4 +1,4 @@
-/** The whole table of the choice: what is known, the mode that follows, and the line that says why. */
+/** The full decision table: the known facts, the resulting mode, and the line that explains it. */
 import { describe, expect, it } from "vitest";
 import { chooseMode, type ModeFacts } from "../../../src/daemon/mode.js";
 

@@ -26,7 +26,10 @@ function configured(yaml: string): Served {
   return invocation;
 }
 
-/** A server that answers every look with `status`, and says so of rights; gives its address. */
+/**
+ * Starts a server that answers every check with `status`, also for permissions. Returns its
+ * address.
+ */
 async function answering(status: number, asked: string[] = []): Promise<string> {
   const server = createServer((request, response) => {
     asked.push(`${request.method ?? ""} ${request.url ?? ""}`);

@@ -14,7 +14,7 @@ import type { ShardAssign } from "../../../src/state/commands/shard-assign.js";
 import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 import { intentSet } from "../../support/state/commands.js";
 
-/** A planner that answers when the test says so. */
+/** A planner whose answers the test triggers. */
 class SlowPlanner implements PlannerPort {
   readonly fed: FeedItem[] = [];
   readonly asked: PlanRequest[] = [];

@@ -1,4 +1,4 @@
-/** Moments at which the leader leaves for later what can wait, and for how long. */
+/** Tests when and for how long the leader postpones work that is not urgent. */
 import { expect, it } from "vitest";
 
 import { limits } from "../../../src/data-nodes/limits.js";

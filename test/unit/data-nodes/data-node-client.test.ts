@@ -1,4 +1,4 @@
-/** The gRPC client against a real server on loopback: what it sends, hears, and how it fails. */
+/** Tests the gRPC client against a real server on loopback: requests, answers and failures. */
 import {
   Server,
   ServerCredentials,

@@ -1,4 +1,4 @@
-/** Answers read from their bytes are what the generated decoder makes of them. */
+/** Answers read from their bytes equal the output of the generated decoder. */
 import { describe, expect, it } from "vitest";
 import { createRandom, type Random } from "../../../src/base/random.js";
 import { answerOf } from "../../support/data-nodes/wire-answer.js";

@@ -56,7 +56,7 @@ describe("files on a node that was forced to open an old copy", () => {
     return allocationId;
   }
 
-  /** The operator gives up the old copy on n2, and starts an empty primary on n3. */
+  /** The operator abandons the old copy on n2, and starts an empty primary on n3. */
   function afterSecondForce(): {
     readonly cluster: StateFixture;
     readonly cancelled: ReportedShard;

@@ -1,4 +1,4 @@
-/** Load as plans see it follows what lasts, and not what jumps. */
+/** The load that plans use follows lasting changes and ignores spikes. */
 import { describe, expect, it } from "vitest";
 import { createRandom } from "../../../src/base/random.js";
 import { limits } from "../../../src/data-nodes/limits.js";

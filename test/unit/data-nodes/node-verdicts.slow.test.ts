@@ -1,4 +1,4 @@
-/** From the loss of a node to the verdict in the state: how long it takes, and who is to blame. */
+/** Tests the time from the loss of a node to the verdict in the state, and which side is blamed. */
 import { describe, expect, it } from "vitest";
 import { limits } from "../../../src/data-nodes/limits.js";
 import { assertDefined } from "../../../src/base/assert.js";
@@ -20,7 +20,7 @@ async function untilOffline(harness: LeaderFixture, nodeId: string): Promise<num
   return harness.clock.nowMs - startMs;
 }
 
-/** A heartbeat that says nothing but that the node lives. */
+/** A heartbeat without any other data. */
 const silentStats: ReportedStats = {
   totalShards: 0,
   docsCount: 0,
@@ -63,7 +63,7 @@ describe("a node that is lost", () => {
     await beat();
     harness.node("n1").condition = "dead";
     for (let beats = 0; beats < 30; beats += 1) await beat();
-    // A new leader has heard no refusal yet.
+    // A new leader has not seen a refusal yet.
     harness.plane.lead(false);
     harness.plane.lead(true);
     for (let beats = 0; beats < 5; beats += 1) await beat();

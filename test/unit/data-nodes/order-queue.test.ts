@@ -1,4 +1,4 @@
-/** Concurrency per node and in all, turns between nodes, and the end. */
+/** Tests concurrency per node and in total, fairness between nodes, and closing. */
 import { describe, expect, it } from "vitest";
 import { OrderQueue } from "../../../src/data-nodes/order-queue.js";
 

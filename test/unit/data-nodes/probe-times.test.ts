@@ -57,7 +57,7 @@ class Crowd {
     }
   }
 
-  /** A question is put, or its answer comes. */
+  /** A probe is sent, or its answer arrives. */
   sign(tracker: NodeTracker, kind: "asked" | "answered" | "silent"): void {
     const sign: Sign = { kind };
     tracker.liveness = observe(tracker.liveness, sign, this.nowMs);

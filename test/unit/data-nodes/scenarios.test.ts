@@ -416,7 +416,7 @@ describe("nodes that join and leave", () => {
       harness.controller.mayRegister(id, { host: "10.9.9.9", port: harness.node(from).port });
     harness.node("n1").answersFrom = "a process";
     expect(await mayMove("n1")).toBe(true);
-    // A Go node does not name its process: it is known by what it holds.
+    // A Go node does not name its process, so it is identified by its shards.
     expect(await mayMove("g1")).toBe(false);
     await harness.createIndex("logs", { numberOfShards: 4 });
     await harness.clock.advance(2_000);

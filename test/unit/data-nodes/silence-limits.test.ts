@@ -90,7 +90,7 @@ describe("patience", () => {
     expect(after.unansweredSinceMs - before.unansweredSinceMs).toBe(30_000);
     expect(judge(before, capable, 151_500).status).toBe("offline");
     expect(judge(after, capable, 151_500).status).toBe("healthy");
-    // Never into the future, and nothing becomes of a node that was never heard.
+    // Never in the future, and a node that never answered is not affected.
     expect(discountPause(before, 90_000, 151_500).heardAtMs).toBe(151_500);
     const never = discountPause(initialLiveness(5, "offline"), 9000, 9000);
     expect(never.heardAtMs).toBe(-Infinity);
@@ -98,7 +98,7 @@ describe("patience", () => {
   });
 });
 
-/** A node that answered once a second for so many seconds. */
+/** A node that answered once per second for the given number of seconds. */
 function steady(seconds: number): Liveness {
   let liveness = initialLiveness(0, "healthy");
   for (let at = 1; at <= seconds; at += 1) {
@@ -108,7 +108,7 @@ function steady(seconds: number): Liveness {
   return liveness;
 }
 
-/** The node's delay for each answer; Infinity = it says nothing more. */
+/** The node's delay for each answer; Infinity = it stops answering. */
 type Answers = (random: Random, probe: number) => number;
 
 interface Watched {

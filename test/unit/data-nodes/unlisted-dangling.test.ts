@@ -1,6 +1,6 @@
 /**
- * Nodes that know shards by name only and hold more dangling ones than the state lists: what the
- * list leaves out is neither opened as a new index's copy nor deleted as an old one's.
+ * Tests nodes that identify shards by name only and hold more dangling shards than the state lists.
+ * An unlisted shard is neither opened for a new index nor deleted for an old one.
  */
 import { describe, expect, it } from "vitest";
 

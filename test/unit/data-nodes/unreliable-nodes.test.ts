@@ -51,7 +51,7 @@ describe("a node whose copy breaks again and again", () => {
   });
 });
 
-/** The replica's own node says that it is of no use any more. */
+/** The replica's own node reports that the replica is unusable. */
 function missing(harness: LeaderFixture): Parameters<LeaderFixture["propose"]>[0] {
   const replica = harness.copies("logs").find(({ role }) => role === "replica");
   const copy = { allocationId: replica?.allocationId ?? "", detail: "checksum" };

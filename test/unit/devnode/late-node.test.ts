@@ -1,7 +1,7 @@
 /**
- * A data node with the newest documents that is away while the masters come back from a backup and
- * others are chosen: its copy is kept and listed, no two take writes in one term, and an operator
- * can have it back or let it go.
+ * A data node with the newest documents is down while the masters are restored from a backup and
+ * other primaries are chosen. Its copy is kept and listed, no two copies accept writes in one term,
+ * and an operator can restore or discard it.
  */
 import { beforeEach, describe, expect, it } from "vitest";
 

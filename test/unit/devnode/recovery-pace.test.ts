@@ -12,7 +12,7 @@ function paceOf(rules: Partial<PaceRules>): { clock: VirtualClock; pace: Recover
   return { clock, pace: new RecoveryPace(clock, all) };
 }
 
-/** When a promise that needs time was done, or what it failed with. */
+/** The time at which a slow promise resolved, or its error. */
 async function doneAt(clock: VirtualClock, work: Promise<void>): Promise<number | string> {
   let done: number | string | undefined;
   work.then(

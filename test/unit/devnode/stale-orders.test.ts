@@ -212,7 +212,7 @@ describe("a write block", () => {
       code: status.FAILED_PRECONDITION,
     });
     expect(await client.get("d1")).toBe("one");
-    // An order that says nothing of it changes nothing about it.
+    // An order that does not mention it leaves it unchanged.
     await client.update(update("a1", 3, []));
     await expect(client.put("d2", "x")).rejects.toMatchObject({
       code: status.FAILED_PRECONDITION,

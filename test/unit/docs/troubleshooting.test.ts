@@ -1,4 +1,4 @@
-/** The page about failures names what there is. */
+/** The troubleshooting page names only things that exist. */
 import { readFileSync, readdirSync } from "node:fs";
 import { constants } from "node:os";
 import { join } from "node:path";

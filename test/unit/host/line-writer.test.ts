@@ -4,7 +4,10 @@ import { LineWriter } from "../../../src/host/line-writer.js";
 
 type Answer = number | "ENOSPC" | "EAGAIN" | "EPIPE";
 
-/** A descriptor that takes so many bytes or fails, write by write, and everything afterwards. */
+/**
+ * A descriptor that accepts the given byte counts or fails, write by write, and then accepts
+ * everything.
+ */
 function scripted(answers: Answer[]): { writer: LineWriter; text: () => string; pauses: number[] } {
   let text = "";
   const pauses: number[] = [];

@@ -1,4 +1,4 @@
-/** Another level of the log for a while, and what ends it. */
+/** Tests temporary log levels and how they end. */
 import { expect, it } from "vitest";
 
 import type { LogLevel } from "../../../src/config/model.js";

@@ -1,4 +1,4 @@
-/** The check that tests make of every log line finds what machines cannot read. */
+/** The check that tests run on every log line finds lines that machines cannot parse. */
 import { expect, it } from "vitest";
 import { lineFault, logFaults, mustMakeLine } from "../../support/log-lines.js";
 

@@ -250,7 +250,8 @@ describe("partitions", () => {
 });
 
 describe("a budget", () => {
-  // Readers who all saw something else of many writers at once: exponentially many orders fail.
+  // Readers that each saw a different one of many concurrent writes: exponentially many orders
+  // fail.
   const writers = Array.from({ length: 9 }, (_, n) => write(0, 1000, n));
   const hard = [...writers, read(10, 1000, 3), read(1001, 1002, 3), read(1003, 1004, 4)];
 
@@ -267,7 +268,7 @@ describe("a budget", () => {
 });
 
 describe("a model that leaves the next state open", () => {
-  /** A counter whose add may be rounded up; reads tell. */
+  /** A counter whose add may be rounded up. Reads reveal the result. */
   const coarse: Model<number, "add" | "read", number> = {
     init: 0,
     step: (state, input, output) => {

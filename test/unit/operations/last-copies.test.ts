@@ -1,4 +1,4 @@
-/** Drains, `node remove` and `index deleted` tell the truth about the last copy of a shard. */
+/** Drains, `node remove` and `index deleted` report the last copy of a shard correctly. */
 import { describe, expect, it } from "vitest";
 
 import { createRandom } from "../../../src/base/random.js";

@@ -1,7 +1,7 @@
 /**
- * Random histories of a cluster under the real rules and the real planner: what must hold of every
- * single decision, and what of the whole. The state itself is checked after every command, for two
- * copies of a shard on a node and for promotions of copies that are not in-sync.
+ * Tests random cluster histories with the real rules and planner, checking each decision and the
+ * overall result. The state itself is checked after every command, for two copies of a shard on a
+ * node and for promotions of copies that are not in-sync.
  */
 import { describe, expect, it } from "vitest";
 import { createRandom, type Random } from "../../../src/base/random.js";
@@ -18,7 +18,7 @@ import { casesCount } from "../../support/cases.js";
 const anyTier = { defaultTier: "", tierRules: {} };
 const zones = ["a", "b", "c"];
 
-/** A node that says where it is. */
+/** A node that reports its location. */
 function inZone(n: number): NodeRegister {
   const { attributes } = nodeRegister("n");
   const labels = { zone: zones[n % zones.length] ?? "" };

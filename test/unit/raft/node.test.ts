@@ -1,4 +1,7 @@
-/** The core through its interface: refusals, limits, what waits for durability, what is ignored. */
+/**
+ * Tests the core through its interface: rejections, limits, waiting for durability, and ignored
+ * input.
+ */
 import { describe, expect, it } from "vitest";
 import { createRandom } from "../../../src/base/random.js";
 import { assertConfig, defaultRaftConfig } from "../../../src/raft/limits.js";

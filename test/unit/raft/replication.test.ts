@@ -453,7 +453,7 @@ describe("the flow of appends", () => {
     for (let logIndex = 2; logIndex <= 5; logIndex += 1) {
       solo.acknowledge(2, logIndex);
       const left = Math.min(3, 6 - logIndex);
-      // The two that waited travel together, in the first append that has room.
+      // The two waiting entries are sent together, in the first append with free capacity.
       expect(solo.progressOf(2).inflightCount).toBeLessThanOrEqual(left);
     }
     solo.acknowledge(2, 6);

@@ -1,4 +1,4 @@
-/** The checks themselves: each notices what it is there for, and nothing that is right. */
+/** Tests the checkers: each detects its violation and accepts correct behavior. */
 import { beforeEach, describe, expect, it } from "vitest";
 
 import { encodeEnvelope } from "../../../src/cluster/machine/log-entry.js";

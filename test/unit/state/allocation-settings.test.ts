@@ -20,7 +20,7 @@ interface Row<F> {
   readonly key: string;
   readonly field: F;
   readonly byDefault: unknown;
-  /** Texts with what they are read as. */
+  /** Texts with their parsed values. */
   readonly good: readonly (readonly [string, unknown])[];
   readonly bad: readonly string[];
   readonly allowed: string;

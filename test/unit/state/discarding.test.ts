@@ -1,4 +1,7 @@
-/** Dangling shards that an operator gives up: which evidence that makes, and of what it never is. */
+/**
+ * Tests dangling shards that an operator discards: the evidence that this creates, and what is
+ * never discarded.
+ */
 import { describe, expect, it } from "vitest";
 
 import type { IndexDiscard, StrayShard } from "../../../src/state/commands/adoption.js";

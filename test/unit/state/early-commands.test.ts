@@ -1,4 +1,6 @@
-/** Commands of a newer feature version: refused with what to do, and never without effect on others. */
+/**
+ * Commands of a newer feature version are refused with advice, and never without effect on others.
+ */
 import { describe, expect, it } from "vitest";
 import { apply, type Command, featureGateProblem } from "../../../src/state/commands.js";
 import { itemsOf } from "../../../src/state/items.js";

@@ -1,4 +1,4 @@
-/** The records of steps: what each says, their chains, and the ring that they overwrite. */
+/** Tests the records of steps: their content, their chains, and the ring that they overwrite. */
 import { describe, expect, it } from "vitest";
 import type { Command } from "../../../src/state/commands.js";
 import { limits } from "../../../src/state/limits.js";

@@ -333,7 +333,10 @@ function cleanOf(cluster: StateFixture, nodeId: string): Command {
   return { kind: "shard.cleaned", epoch: 1, nodeId, superseded, tombstones };
 }
 
-/** A move, what comes too late, and a leader of the new home, or the old one that takes it back. */
+/**
+ * A move, commands that arrive too late, and a leader of the new home or the old one that cancels
+ * it.
+ */
 function* moveOf(cluster: StateFixture, step: Step): Generator<Command, undefined> {
   const from = cluster.home;
   const to = from === "raft" ? "kubernetes" : "raft";

@@ -212,7 +212,7 @@ describe("docs/settings.md", () => {
   });
 });
 
-/** As the page says it, where brackets are no links. */
+/** As written on the page, where brackets are not links. */
 function takes({ form }: OwnedSetting): string {
   return form.allowed.replace(/\[([^\]]*)\]/g, (_, words: string) =>
     words

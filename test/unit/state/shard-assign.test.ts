@@ -1,4 +1,4 @@
-/** Decisions about copies: what each makes of a shard, and everything that refuses one. */
+/** Tests decisions about copies: their effect on a shard, and every reason to reject one. */
 import { describe, expect, it } from "vitest";
 import type { Assignment } from "../../../src/state/commands/shard-assign.js";
 import type { Command } from "../../../src/state/commands.js";

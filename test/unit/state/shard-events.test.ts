@@ -1,4 +1,4 @@
-/** Reports about copies, and what the loss of a node or a copy makes of a shard. */
+/** Tests reports about copies, and the effect of a lost node or copy on a shard. */
 import { describe, expect, it } from "vitest";
 import type { ErrorCode } from "../../../src/base/errors.js";
 import type { ShardFailedItem, ShardStarted } from "../../../src/state/commands/shard-reports.js";

@@ -1,4 +1,4 @@
-/** Templates: kept as they were sent, tied to their components, all or none taken back. */
+/** Templates are stored as sent, tied to their components, and removed all or none. */
 import { describe, expect, it } from "vitest";
 import { canonicalJson } from "../../../src/base/canonical-json.js";
 import { PersistentMap } from "../../../src/base/persistent-map.js";

@@ -1,4 +1,7 @@
-/** Access tokens: made, exchanged with a time in which two secrets count, and taken back. */
+/**
+ * Tests access tokens: creation, rotation with a period in which two secrets are valid, and
+ * revocation.
+ */
 import { describe, expect, it } from "vitest";
 import { PersistentMap } from "../../../src/base/persistent-map.js";
 import type { AccessToken } from "../../../src/state/access-token.js";

@@ -26,7 +26,7 @@ interface Slow {
   readonly held: Set<string>;
   readonly durable: number[];
   readonly errors: FatalError[];
-  /** Lets the held writes go on, and all later ones. */
+  /** Releases the held writes and all later ones. */
   readonly release: () => void;
 }
 

@@ -150,7 +150,8 @@ describe("a failing disk", () => {
         if (thrown instanceof FatalError) {
           expect([label, thrown.exit]).toEqual([label, exitCode.temporary]);
         } else {
-          // A state store that cannot be opened is rebuilt: nothing was acknowledged on its word.
+          // A state store that cannot be opened is rebuilt, because no acknowledgement depended on
+          // it.
           expect([label, isStoreOpening({ call, path }), thrown]).toEqual([
             label,
             true,

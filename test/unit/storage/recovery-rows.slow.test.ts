@@ -44,7 +44,7 @@ interface Opening {
   readonly identity?: WalIdentity;
 }
 
-/** Opens a log; a refusal must have changed nothing and say what must be said. */
+/** Opens a log. A refusal must change nothing and have the required message. */
 function outcomeOf(disk: MemoryDisk, opening: Opening = {}): Outcome {
   const before = new Map(disk.paths.map((path) => [path, disk.bytesOf(path).slice()]));
   const options = { disk, directory, identity, segmentBytes: smallSegmentBytes, witnesses: [] };

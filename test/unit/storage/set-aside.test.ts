@@ -1,4 +1,7 @@
-/** A member becomes another one, whenever the power goes: exactly one of the two, nothing lost. */
+/**
+ * A member changes its identity. After a power cut at any point it has exactly one of the two, and
+ * nothing is lost.
+ */
 import { describe, expect, it } from "vitest";
 import { FatalError, exitCode } from "../../../src/base/errors.js";
 import { createRandom } from "../../../src/base/random.js";
@@ -56,7 +59,9 @@ function grown(): MemoryDisk {
   return disk;
 }
 
-/** Makes the log's folder a mount point, which cannot be moved; returns what ends that. */
+/**
+ * Makes the log's folder a mount point, which cannot be moved. Returns a function that undoes this.
+ */
 function mountLog(disk: MemoryDisk): () => void {
   const rename = disk.rename.bind(disk);
   disk.rename = (from, to): void => {

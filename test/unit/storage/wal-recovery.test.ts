@@ -79,7 +79,7 @@ describe("the recovery table", () => {
   });
 });
 
-/** The decision in other words: only what is harmless may be there for anything but a refusal. */
+/** The same decision, restated: any finding that is not harmless must cause a refusal. */
 function referenceDecision(holding: readonly RecoveryFact[]): RecoveryDecision {
   if (holding.length === 0) return "open";
   if (holding.every((fact) => fact === "tailWritten")) return "torn";
@@ -442,7 +442,7 @@ describe("a log that must be refused", () => {
 });
 
 describe("a start without disk space for the log", () => {
-  /** Fails to open, again and again, and says which files and open ones each attempt left. */
+  /** Fails to open repeatedly, and returns the files and open handles that each attempt left. */
   function expectNothingLeft(disk: MemoryDisk, roomBytes: number): void {
     disk.capacityBytes = disk.capacityBytes - disk.freeBytes() + roomBytes;
     const { paths, openCount } = disk;
@@ -576,7 +576,7 @@ describe("a torn tail", () => {
 });
 
 describe("power cuts", () => {
-  /** Appends until the disk crashes; what was acknowledged by then. */
+  /** Appends until the disk crashes, and returns what was acknowledged by then. */
   function runUntilCrash(disk: MemoryDisk): number {
     let acknowledged = 0;
     try {

@@ -21,7 +21,7 @@ import {
   smallSegmentBytes,
 } from "../../support/storage/wal-fixtures.js";
 
-/** A log in this thread whose disk works only when told to. */
+/** A log in this thread whose disk advances only when the test triggers it. */
 function openManual(
   disk: MemoryDisk,
   segmentBytes = smallSegmentBytes,

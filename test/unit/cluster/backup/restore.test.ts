@@ -419,7 +419,7 @@ describe("a backup is not restored", { timeout }, () => {
     );
     await expect(restore(members, 0, { path: `${path}.gone` })).rejects.toThrow(/ENOENT/);
     expect(createDisk().stat(members.paths(0).directory)).toBeUndefined();
-    // Nothing but what a master left that was killed; while one runs, its lock is held.
+    // Only the files of a killed master remain. A running master holds its lock.
     const { directory, lock: lockFolder, identity } = members.paths(0);
     mkdirSync(lockFolder, { recursive: true });
     for (const left of [join(directory, "admin.sock"), `${identity}.tmp`]) writeFileSync(left, "");

@@ -1,7 +1,7 @@
 /**
- * Data nodes whose masters come back from a backup that is older than what happened to the copies:
- * no acknowledged document is lost by promoting, overwriting or deleting. If the newest copy cannot
- * be determined, all copies are kept until an operator chooses one.
+ * Tests data nodes whose masters are restored from a backup older than the copies. No promotion,
+ * overwrite or deletion loses an acknowledged document. If the newest copy cannot be determined,
+ * all copies are kept until an operator chooses one.
  */
 import { describe, expect, it } from "vitest";
 
@@ -10,7 +10,7 @@ import { runChaos } from "../../../support/devnode/simulated-chaos.js";
 describe("data nodes in a storm, then a backup from the middle of it", { timeout: 60_000 }, () => {
   it("lose nothing and become complete, or wait for an operator", async () => {
     let undecidedCount = 0;
-    // 10 ends while a new primary was not told yet. In 63 a lost master has just consented to the
+    // 10 ends before a new primary is notified. In 63 a lost master has just consented to the
     // removal of a replica. In 66 no copy is chosen, and there are more copies than places.
     const seeds = [1, 2, 4, 10, 63, 66];
     for (const seed of seeds) {

@@ -1,4 +1,4 @@
-/** The envelope around log entries: what is read back is what was written, or nothing. */
+/** The envelope around log entries is decoded exactly as written, or rejected. */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 

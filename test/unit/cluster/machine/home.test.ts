@@ -27,7 +27,7 @@ function lived(
 
 describe("write permission", () => {
   it.each([
-    // where it lives, where the last leader led, who asks: first entry, command
+    // Columns: home, location of the last leader, caller: first entry, command
     ["raft", "raft", "raft", true, true],
     ["raft", "raft", "kubernetes", false, false],
     ["kubernetes", "raft", "raft", true, true],

@@ -1,4 +1,4 @@
-/** Members are who they are by id and cluster, wherever they are: moved, exchanged, or renamed. */
+/** Members are identified by id and cluster, even if they are moved, exchanged or renamed. */
 import { afterEach, describe, expect, it } from "vitest";
 
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";

@@ -1,4 +1,7 @@
-/** The feature version of a cluster: who has to know it, who raises it, and who stays outside. */
+/**
+ * Tests the feature version of a cluster: which members must support it, which one raises it, and
+ * which are kept out.
+ */
 import { afterEach, describe, expect, it } from "vitest";
 
 import { assertDefined } from "../../../../src/base/assert.js";

@@ -1,4 +1,4 @@
-/** A member that cannot answer for its cluster says so at once, with the reason and what would help. */
+/** A member that cannot answer for its cluster reports that at once, with the reason and advice. */
 import { afterEach, describe, expect, it } from "vitest";
 
 import { createDisk } from "../../../../src/storage/disk.js";

@@ -21,7 +21,7 @@ class PersistingMember {
   readonly persistence: Persistence;
   readonly logged: LogFields[] = [];
   readonly errors: unknown[] = [];
-  /** Up to where the log was given up on disk, and what it was compacted to in memory. */
+  /** The position up to which the log was discarded on disk, and its compaction point in memory. */
   readonly truncated: number[] = [];
   readonly compacted: number[] = [];
   state: MachineState = emptyMachineState(founders);
@@ -94,7 +94,7 @@ class PersistingMember {
   }
 }
 
-/** Everything on a disk in memory is done after a few turns. */
+/** All operations on an in-memory disk finish within a few iterations. */
 async function settled(): Promise<void> {
   for (let turn = 0; turn < 10; turn += 1) {
     await new Promise((resolve) => {

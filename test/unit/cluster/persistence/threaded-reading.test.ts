@@ -1,4 +1,7 @@
-/** A large state store read in a thread: the same items, the same doubts, and no thread left over. */
+/**
+ * Reading a large state store in a thread gives the same items and damage reports, and leaks no
+ * thread.
+ */
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 

@@ -1,4 +1,4 @@
-/** Starts are counted, and who comes back from an older copy of its disk is not let in. */
+/** Starts are counted, and a member that returns with an older copy of its disk is rejected. */
 import { describe, expect, it } from "vitest";
 
 import { FatalError, exitCode } from "../../../../src/base/errors.js";

@@ -37,7 +37,7 @@ async function write(members: SimCluster, name: string, at = 0): Promise<void> {
   expect(result.ok).toBe(true);
 }
 
-/** All three are in one cluster, and each gave way as often as `gaveWay` says. */
+/** All three are in one cluster, and each yielded as often as `gaveWay` specifies. */
 async function areOne(members: SimCluster, gaveWay: readonly number[]): Promise<void> {
   await members.until("they are one cluster", () =>
     members.members.every((at) => members.knows(at)?.members.length === 3),

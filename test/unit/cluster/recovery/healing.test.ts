@@ -151,7 +151,7 @@ describe("a member that is not trusted", () => {
   it("that was removed in the meantime does not rejoin automatically", () => {
     const probed = [at("m2:1", { leaderEpoch: 4, members: members.slice(1), removed: [1] })];
     expect(decideHealing(probed, old)).toEqual({ kind: "removed", leader: "m2:1" });
-    // Only a leader's word counts.
+    // Only a leader's answer counts.
     expect(decideHealing([at("m2:1", { removed: [1] })], old).kind).toBe("wait");
   });
 });

@@ -1,4 +1,4 @@
-/** A member whose log vanished must not speak under its id again: it forgot what it promised. */
+/** A member that lost its log must not use its id again, because it has lost its promises. */
 import { rmSync } from "node:fs";
 import { afterEach, describe, expect, it } from "vitest";
 

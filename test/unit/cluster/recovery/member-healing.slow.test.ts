@@ -72,7 +72,7 @@ async function comesBackQuietly(members: SimCluster, at: number, oldId: number):
   }
 }
 
-/** Every other voter is away: what is written now needs the reborn one's vote. */
+/** Every other voter is down, so new writes need the vote of the healed member. */
 async function votesAgain(members: SimCluster, at: number): Promise<void> {
   const [away, rest] = members.others(at);
   await members.stop(away ?? 0);
@@ -208,7 +208,7 @@ describe("a log whose tail is suspect", () => {
     const oldId = members.idOf(2);
     await members.stop(2);
     damageTail(members.paths(2));
-    // Whatever it had come to after so many milliseconds.
+    // Whatever stage it has reached after this many milliseconds.
     for (const ms of [1, 50, 300, 1100, 1500, 2500]) {
       await members.restart(2);
       const joined = members.joined(2).catch((error: unknown) => error);

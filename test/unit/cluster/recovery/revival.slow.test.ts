@@ -311,7 +311,7 @@ describe("a single member whose tail is suspect", { timeout }, () => {
   });
 });
 
-/** Starts the member and checks that it restored what the command had told. */
+/** Starts the member and checks that it restored the data that the command reported. */
 async function restartAsTold(members: SimCluster, said: string): Promise<void> {
   await members.restart(0);
   await allVoteAgain(members);

@@ -1,4 +1,4 @@
-/** News of a commit position: when it goes, with what, and when it is spared. */
+/** Tests commit notices: when they are sent, with which messages, and when they are omitted. */
 import { expect, it } from "vitest";
 
 import { CommitNotices } from "../../../../src/cluster/raft/replica/driver.js";

@@ -1,4 +1,4 @@
-/** Members whose disks fill up and get room again, under calls. */
+/** Tests members whose disks fill up and are freed again during calls. */
 import { afterEach, describe, expect, it } from "vitest";
 
 import { assertDefined } from "../../../../src/base/assert.js";
@@ -79,11 +79,11 @@ describe("a nearly full disk", () => {
     await members.pass(3000);
     expect(members.status(full).lastLogIndex).toBe(before);
     expect(members.status(full).care.droppedAppendsCount).toBeGreaterThan(0);
-    // Its own callers would never learn what became of their writes: others can take them.
+    // Its own callers would never learn the outcome of their writes. Other members can accept them.
     const refusal = await refusalOf(members, full, "never");
     expect(refusal.code).toBe("falling_behind");
     expect(refusal.message).toContain(members.paths(full).directory);
-    // Nor would its readers wait for anything: it is behind, and says so at once.
+    // Its readers do not wait either: it reports at once that it is behind.
     expect(members.status(full).care.fallsBehind).toBe(true);
     const known = members.admin(other).known()?.members ?? [];
     expect(known.filter(({ diskLow }) => diskLow).map((one) => one.memberId)).toEqual([

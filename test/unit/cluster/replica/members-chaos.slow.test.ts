@@ -1,4 +1,4 @@
-/** Members come and go at random while others crash, are cut off, and callers write. */
+/** Members join and leave at random, while others crash or are cut off and callers write. */
 import { afterEach, describe, expect, it } from "vitest";
 
 import { FatalError } from "../../../../src/base/errors.js";
@@ -85,7 +85,7 @@ class Story {
     }
   }
 
-  /** Lets everything come to rest; returns the places of those that are members then. */
+  /** Waits until the cluster settles, and returns the places of its members. */
   async end(): Promise<readonly number[]> {
     const { members } = this;
     members.network.heal();

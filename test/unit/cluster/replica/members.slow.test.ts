@@ -1,4 +1,4 @@
-/** Members come, become voters, are replaced and go, while the cluster works. */
+/** Members join, become voters, are replaced and leave while the cluster works. */
 import { afterEach, describe, expect, it } from "vitest";
 
 import { FatalError } from "../../../../src/base/errors.js";
@@ -268,7 +268,7 @@ class MemberWriters {
   }
 }
 
-/** Stops the member that was removed, once it has been told to end with 79. */
+/** Stops the removed member once it has been ordered to exit with status 79. */
 async function endsRemoved(members: SimCluster, at: number): Promise<void> {
   await members.until("it ends", () => members.fatal.length > 0);
   const [ended, ...more] = members.takeFatal();
@@ -684,7 +684,7 @@ describe("a member that was away", () => {
     await members.stop(away);
     await grow(members, 3, others[0]);
     await grow(members, 4, others[1]);
-    // The leader goes first, so that a newcomer leads when the others have gone.
+    // The leader leaves first, so that a newcomer leads when the others have left.
     for (const at of others) {
       const ask = 3;
       await administer(members, ask, { kind: "remove", memberId: members.idOf(at) });

@@ -1,4 +1,6 @@
-/** Read rounds: sharing, positions ahead of what is applied, lost answers, and giving up. */
+/**
+ * Tests read rounds: sharing, positions that are not applied yet, lost answers, and cancellation.
+ */
 import { describe, expect, it } from "vitest";
 
 import { readRetryMs, readRoundPauseMs, readRoundsMax } from "../../../../src/cluster/limits.js";

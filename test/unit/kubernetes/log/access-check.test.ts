@@ -1,4 +1,4 @@
-/** A member that may not do its work says what is missing, and ends. */
+/** A member without the required permissions reports the missing ones and exits. */
 import { describe, expect, it } from "vitest";
 import { exitCode, FatalError } from "../../../../src/base/errors.js";
 import { checkAccess, neededRights } from "../../../../src/kubernetes/log/access-check.js";

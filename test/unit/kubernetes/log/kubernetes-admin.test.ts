@@ -43,7 +43,7 @@ describe("the masters", () => {
     const masters = await start();
     const leader = await masters.leader();
     await masters.settle(masters.plane(0).propose(indexCreate("one"), caller));
-    // Each says every ten seconds how far it is.
+    // Each reports its position every ten seconds.
     await masters.world.pass(11_000);
     for (const at of masters.places) {
       const view = await masters.settle(adminOf(masters, at).members(caller));

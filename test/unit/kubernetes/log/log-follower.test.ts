@@ -1,4 +1,4 @@
-/** A member that finds its part of the log written over, while its watch still has much to tell. */
+/** A member finds its part of the log overwritten while its watch still has many pending events. */
 import { describe, expect, it } from "vitest";
 import { encodeBatch, LogRing } from "../../../../src/kubernetes/log/log-ring.js";
 import { LogFollower } from "../../../../src/kubernetes/log/log-follower.js";

@@ -88,7 +88,7 @@ describe("a damaged log", () => {
     expect(await codeOf(rewrite(masters, 0))).toBe("wrong_state");
     masters.cut(2);
     await create(masters, 0, "two");
-    // Their positions are known once they have said them.
+    // Their positions are known once they have reported them.
     await masters.world.pass(11_000);
     remove(masters, "quidditchlogs");
     masters.world.clients[2]?.reset("the connection was reset");
@@ -168,7 +168,7 @@ describe("a damaged log", () => {
   it("is not mistaken for a new cluster by a starting master", async () => {
     const masters = await start(64);
     await create(masters, 0, "one");
-    // The Lease says how far the log had come.
+    // The Lease records the last position of the log.
     await masters.world.pass(2000);
     masters.kill(0);
     remove(masters, "quidditchlogs");

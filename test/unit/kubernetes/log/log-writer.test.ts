@@ -16,7 +16,7 @@ afterEach(async () => {
   await open?.close();
 });
 
-/** A master whose next write to the log is answered by `change`; it hears nothing afterwards. */
+/** A master whose next write to the log is answered by `change`. It receives nothing afterwards. */
 async function cutAfterWrite(
   change: (write: () => KubeResponse) => KubeResponse,
 ): Promise<Cluster> {

@@ -1,4 +1,4 @@
-/** Raft masters after their cluster has moved away, and after the move was taken back. */
+/** Tests Raft masters after their cluster has moved away, and after the move was cancelled. */
 import { afterEach, describe, expect, it } from "vitest";
 
 import type { Command } from "../../../../src/state/commands.js";

@@ -184,7 +184,7 @@ describe("taking a move back", () => {
     );
     for (const at of homes.raft.members) {
       homes.raft.plane(at).onLeaderChange(({ movedTo }) => {
-        // They do not hear of the last entries, and cannot begin.
+        // They do not receive the last entries, and cannot start.
         if (movedTo === undefined) return;
         for (const there of homes.kubernetes.places) homes.kubernetes.cut(there);
       });

@@ -229,7 +229,7 @@ describe("a call fails of", () => {
 
 describe("a connection that ended while no call was in progress", () => {
   it.each([
-    // The system knows of it at once, and the client's event loop has not heard yet.
+    // The operating system knows at once, but the client's event loop has not noticed yet.
     ["was reset", (socket: Socket): unknown => socket.resetAndDestroy()],
     ["was closed", (socket: Socket): unknown => once(socket.end(), "close")],
   ])("because it %s does not fail the next call", async (_name, endIt) => {

@@ -21,7 +21,7 @@ interface Served {
 let service: TestService;
 let clock: VirtualClock;
 let client: RawClient;
-/** The calls of the handler, which answers when a test says so. */
+/** The calls of the handler, whose answers the test triggers. */
 let served: Served[];
 /** The last stream that only asks for an answer. */
 let settlingId: number;

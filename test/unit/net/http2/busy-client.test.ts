@@ -33,7 +33,7 @@ beforeEach(() => {
   server = new EchoServer({ streamsCountMax, ...bytes });
 });
 
-/** A client whose frames arrive within a turn; it reads what comes, or leaves it to pile up. */
+/** A client whose frames arrive within one iteration. It reads incoming data or lets it pile up. */
 class MemoryClient {
   readonly frames: SeenFrame[] = [];
   readonly socket: Duplex;

@@ -101,7 +101,7 @@ describe("a connection", () => {
       client.frames.filter(({ type }) => type === frameType.data).map((one) => one.payload.length);
     await client.find(({ type }) => type === frameType.data);
     expect(sizes()).toEqual([10]);
-    // A smaller window takes back what was given: 3 are owed before more may leave.
+    // A smaller window revokes credit: 3 are owed before more may be sent.
     client.send(settingsFrame([[settingId.initialWindowBytes, 7]]), windowUpdateFrame(1, 5));
     await client.find(({ payload }) => payload.length === 2);
     client.send(windowUpdateFrame(1, 1000));

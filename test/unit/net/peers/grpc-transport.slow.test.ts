@@ -1,6 +1,6 @@
 /**
- * Members talking over real connections on loopback. Their clocks stand still: what happens here
- * happens because of what was said, not because a back-off ended.
+ * Members talking over real connections on loopback. Their clocks are stopped, so only messages
+ * cause events here, never the end of a back-off.
  */
 import { once } from "node:events";
 import { createServer as createHttpServer } from "node:http";

@@ -225,7 +225,7 @@ describe("in a uniform cluster", patient, () => {
       expect(moves.length, `seed ${String(seed)}`).toBeLessThanOrEqual(Math.ceil(lost / 2));
       expect(spreadWithout(cluster, "n001"), `seed ${String(seed)}`).toBeLessThanOrEqual(1);
     }, allSeedsCount);
-    // Only where siblings stand in the way do others have to make room.
+    // Other copies must move aside only where copies of the same shard block a node.
     expect(still).toBeGreaterThan(0.85 * allSeedsCount);
   });
 

@@ -1,4 +1,7 @@
-/** Advice is followed for real: what it says comes true, in random situations and chosen ones. */
+/**
+ * The tests follow the advice and check that it has the predicted effect, in random and chosen
+ * situations.
+ */
 import { describe, expect, it } from "vitest";
 import { type Advice, adviseInSteps } from "../../../../src/placement/explain/advice.js";
 import type { Change } from "../../../../src/placement/explain/changes.js";
@@ -35,7 +38,7 @@ function isWaiting(world: PlacementCluster, { shard, slot }: Stuck): boolean {
   return copies.find((copy) => copy.slot === slot)?.state === "UNASSIGNED";
 }
 
-/** Follows the advice in the world that it was given for; what came of it, in a word. */
+/** Follows the advice in the world that it was given for, and returns the outcome as one word. */
 function outcomeOf(
   world: PlacementCluster,
   stuck: Stuck,
@@ -51,7 +54,9 @@ function outcomeOf(
   return copies.some((copy) => copy.slot === stuck.slot) ? "placed" : "gone";
 }
 
-/** All that can be done without giving up documents is done: no rule is left, no room is short. */
+/**
+ * Everything possible without losing documents is done: no rule blocks, and no capacity is lacking.
+ */
 function doEverything(world: PlacementCluster): void {
   const { cluster } = world;
   const { settings, intents } = cluster.state;

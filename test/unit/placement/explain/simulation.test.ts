@@ -1,4 +1,7 @@
-/** A supposed world goes its own way: equal to a real one after the same, and never seen outside. */
+/**
+ * A simulated world is independent: it equals a real one after the same steps, and is invisible
+ * from outside.
+ */
 import { describe, expect, it } from "vitest";
 import { ClusterView } from "../../../../src/placement/view/cluster-view.js";
 import { Loads } from "../../../../src/placement/view/loads.js";
@@ -8,7 +11,7 @@ import { adviseShard } from "../../../support/placement/at-once.js";
 import { stuckIndex, stuckWorld } from "../../../support/placement/stuck-situations.js";
 import { nodeRegister } from "../../../support/state/commands.js";
 
-/** All that a view says of its nodes. */
+/** All data that a view has about its nodes. */
 function picture(view: ClusterView): unknown {
   const loads = new Loads(view, noLeaderStats);
   const nodes = view.dataNodes.map(({ nodeId }) => {

@@ -61,7 +61,8 @@ describe("first placement", () => {
   });
 
   it("moves another copy aside if the only suitable node already holds the shard", () => {
-    // Primaries lie so that the last replica finds its primary on the one node with room.
+    // Primaries are placed so that the last replica finds its primary on the only node with
+    // capacity.
     const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "docs", { numberOfShards: 3, numberOfReplicas: 1 });
     for (const [shard, node] of ["n1", "n2", "n3"].entries()) {

@@ -8,7 +8,7 @@ import { StateFixture } from "../../../support/state/state-fixture.js";
 const target = "no no_peer_recovery: g1 cannot copy shards from other nodes";
 const source = "no no_peer_recovery: g1 has the primary and cannot send it to other nodes";
 
-/** n1 and n2 can do everything, g1 nothing; the primary is started where told. */
+/** n1 and n2 have all capabilities and g1 has none. The primary is started on the given node. */
 function primaryOn(nodeId: string | undefined): StateFixture {
   const cluster = StateFixture.withNodes(2);
   cluster.ok(nodeRegister("g1", { capabilities: [] }));

@@ -6,7 +6,7 @@ import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const setting = "cluster.routing.allocation.cluster_concurrent_rebalance";
 
-/** Four started shards, so many of which are moving, and so many that the plan moves. */
+/** Four started shards, with the given numbers already moving and moved by the plan. */
 function answer(moving: number, planned: number, value?: string): string {
   const cluster = StateFixture.withNodes(2);
   createIndex(cluster, "logs", { numberOfShards: 4 });

@@ -11,7 +11,7 @@ const low = `${prefix}.watermark.low`;
 const high = `${prefix}.watermark.high`;
 const gib = 2 ** 30;
 
-/** Disks of 100 GiB, used as told in GiB; each shard has as many GiB as told. */
+/** Disks of 100 GiB. Usage and shard sizes are given in GiB. */
 function disks(used: Readonly<Record<string, number>>, shardGib = 0): Partial<LeaderStats> {
   return {
     disk: (nodeId) => {

@@ -5,7 +5,7 @@ import { createIndex } from "../../../support/data-nodes/pictures.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
-/** Four nodes; an index of six shards, as many of them on n1 as told. */
+/** Four nodes and an index of six shards, with the given number on n1. */
 function spread(onN1: number, replicas = 0): StateFixture {
   const cluster = StateFixture.withNodes(4);
   createIndex(cluster, "logs", {

@@ -1,4 +1,4 @@
-/** The planner's thread: that it plans what the planner here plans, in order, and ends. */
+/** The planner's thread plans the same as a local planner, keeps the order, and stops. */
 import { afterEach, describe, expect, it } from "vitest";
 
 import type { PlannerPort, PlanResult } from "../../../../src/placement/balancer/planner-port.js";

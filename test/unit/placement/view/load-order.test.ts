@@ -1,4 +1,4 @@
-/** Nodes stay in order of their copies while single copies come and go. */
+/** Nodes stay sorted by their copies while single copies are added and removed. */
 import { describe, expect, it } from "vitest";
 import { LoadOrder } from "../../../../src/placement/view/load-order.js";
 import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";

@@ -1,4 +1,4 @@
-/** Which shards come up when, and that what waits costs nothing. */
+/** Tests when shards become due, and that waiting shards cost nothing. */
 import { describe, expect, it } from "vitest";
 import { limits } from "../../../../src/placement/limits.js";
 import { anyCapacity, PendingShards } from "../../../../src/placement/view/pending-shards.js";

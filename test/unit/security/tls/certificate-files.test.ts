@@ -1,4 +1,4 @@
-/** The files of a listener that change while it runs, and mistakes in them that a start refuses. */
+/** Tests listener files that change at run time, and errors in them that prevent a start. */
 import {
   chmodSync,
   copyFileSync,

@@ -42,7 +42,7 @@ describe("a terminal", () => {
 });
 
 describe("a terminal with few lines", () => {
-  /** The lines of the last drawing, without what moves the cursor and clears. */
+  /** The lines of the last drawing, without cursor and clear sequences. */
   const lastDrawn = (written: readonly string[]): string[] => {
     const lines = (written.at(-1) ?? "").split("\u001b[K\n").slice(0, -1);
     return lines.map((line) => line.replace(/^\u001b\[\d+A/, ""));

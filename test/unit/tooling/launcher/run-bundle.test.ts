@@ -23,7 +23,7 @@ it("a stack trace names lines of the sources, wherever the program is", () => {
   for (const part of ["run-bundle.js", "package.json", "storage"]) {
     cpSync(join(root, "dist", part), join(folder, part), { recursive: true });
   }
-  // It is the program of a thread, and says so when it is none.
+  // It is a thread's program, and reports an error if it runs outside a thread.
   const { stderr } = spawnSync(process.execPath, [join(folder, "storage/wal/worker.js")], {
     encoding: "utf8",
   });

@@ -1,5 +1,5 @@
 /**
- * Plain connections where they differ from gRPC streams: who may open one, what becomes of one that
+ * Tests how plain connections differ from gRPC streams: who may open one, what happens if one
  * breaks rules or stays silent, and how much is written at once.
  */
 import { once } from "node:events";
