@@ -46,7 +46,7 @@ describe("a shard that is new according to the state", () => {
     expect(cluster.indices.get("logs")?.shards[0]?.primaryTerm).toBe(limits.restoredTermGapCount);
   });
 
-  it.each(["a restarted node has it", "a node is silent"])("is not created empty when %s", (why) => {
+  it.each(["a restarted node has it", "a node is silent"])("never starts empty if %s", (why) => {
     const before = created();
     const isHeld = why !== "a node is silent";
     const copy = held(before, { allocationId: "later", primaryTerm: 1 });

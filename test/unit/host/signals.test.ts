@@ -10,7 +10,7 @@ import {
 } from "../../../src/host/signals.js";
 
 describe("stop signals", () => {
-  it.each(["SIGTERM", "SIGINT", "SIGQUIT"])("%s requests one stop, however often it is sent", (signal) => {
+  it.each(["SIGTERM", "SIGINT", "SIGQUIT"])("%s requests only one stop", (signal) => {
     const source = new EventEmitter();
     const stops: string[] = [];
     listenForStop((received) => stops.push(received), source);

@@ -92,14 +92,17 @@ describe("an election timeout (5.2)", () => {
     ]);
   });
 
-  it.each([1, 5, 14])("restarts with each message from the leader, here after %i ticks", (ticks) => {
-    const solo = inRole("follower", { drawnTicks: 5 });
-    for (let round = 0; round < 5; round += 1) {
-      solo.tick(ticks);
-      solo.heartbeat(2);
-    }
-    expect(solo.view).toMatchObject({ role: "follower", term: 1, leader: 2 });
-  });
+  it.each([1, 5, 14])(
+    "restarts with each message from the leader, here after %i ticks",
+    (ticks) => {
+      const solo = inRole("follower", { drawnTicks: 5 });
+      for (let round = 0; round < 5; round += 1) {
+        solo.tick(ticks);
+        solo.heartbeat(2);
+      }
+      expect(solo.view).toMatchObject({ role: "follower", term: 1, leader: 2 });
+    },
+  );
 
   it("is drawn evenly from once to twice the configured time", () => {
     const solo = new Solo({ random: seeded(3) });
@@ -314,7 +317,7 @@ describe("a vote (5.2, 5.4.1)", () => {
   it.each([
     ["a learner", { voters: [2, 3], learners: [1] }],
     ["a member that does not know of its promotion", { voters: [2], learners: [1, 3] }],
-  ])("is also granted by %s on request", (_, options) => {
+  ])("is also granted by %s", (_, options) => {
     const solo = new Solo(options);
     const request = { term: 2, lastLogIndex: 4, lastLogTerm: 1, transfer: false };
     const sent = solo.hear(2, "vote", request);
@@ -344,7 +347,7 @@ describe("a vote (5.2, 5.4.1)", () => {
 });
 
 describe("a member's own vote", () => {
-  it.each([false, true])("has no effect once the election is lost, pre-vote %s", (preVote) => {
+  it.each([false, true])("is ignored once the election is lost, pre-vote %s", (preVote) => {
     const solo = new Solo({ config: { preVote } });
     solo.node.stepLocal({ kind: "hup" });
     const { mark } = solo.take();

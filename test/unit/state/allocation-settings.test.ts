@@ -391,7 +391,7 @@ describe("the delay after a node left", () => {
     ["5m", 300_000],
     ["2H", 7_200_000],
     ["30d", 2_592_000_000],
-  ])("may be given among the flat names as %s, and is stored in its field", (text, delayedTimeoutMs) => {
+  ])("may be given as the flat name %s, and is stored in its field", (text, delayedTimeoutMs) => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs", { custom: { [key]: text, other: "x" } }));
     const kept = { delayedTimeoutMs, custom: { other: "x" } };

@@ -309,7 +309,7 @@ describe("cancel", () => {
     expect(cluster.shard("logs").superseded).toEqual([{ nodeId: "n2", allocationId }]);
   });
 
-  it.each([0, 1])("ends the move of the copy in slot %i, and its target's files may be deleted", (slot) => {
+  it.each([0, 1])("ends the move of the copy in slot %i and releases target files", (slot) => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const started = cluster.copies("logs");

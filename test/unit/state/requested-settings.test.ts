@@ -163,7 +163,7 @@ describe("a setting", () => {
     ["cluster", "cluster.name"],
     ["index", "index.max_result_window"],
     ["index", "note"],
-  ] as const)("of the %s with a custom name is kept and reported as having no effect: %s", (scope, name) => {
+  ] as const)("of the %s with a custom name is kept and reported as unused: %s", (scope, name) => {
     expect(give(scope, name, "x")).toEqual({ refused: false, changed: false, warned: true });
   });
 });

@@ -135,7 +135,7 @@ describe("a disk that is full at any call of a life", () => {
   it.each([
     ["first", (): MemoryDisk => new MemoryDisk()],
     ["later", formed],
-  ] as const)("ends a %s one with status 75 and a message, and the next one has free space", async (_, prepare) => {
+  ] as const)("ends a %s one with 75 and a message, and the next works", async (_, prepare) => {
     const before = await prepare();
     const whole = before.restart();
     await lifeOn(whole);

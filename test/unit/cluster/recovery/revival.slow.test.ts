@@ -388,7 +388,7 @@ describe("a member that is ordered to restart the cluster", { timeout }, () => {
     for (const at of members.members) expect(namesAt(members, at)).toEqual(["first", "meanwhile"]);
   });
 
-  it.each(["that", "no"])("is not left out by new machines configured with %s cluster", async (named) => {
+  it.each(["that", "no"])("is not left out by new machines given %s cluster", async (named) => {
     const members = await formed();
     await nameWithoutSpares(members);
     const clusterUuid = named === "that" ? members.member(0).clusterUuid : undefined;
