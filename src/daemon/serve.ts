@@ -54,7 +54,7 @@ import {
 import { soon, systemClock } from "../host/system-clock.js";
 import { Admission, ChangeRates } from "../api/admission.js";
 import type { SelfView, ServerDeps } from "../api/deps.js";
-import { GrpcMemberLink } from "../api/findings/member-link.js";
+import { GrpcMemberLink } from "../api/grpc/grpc-member-link.js";
 import type { FindingsMonitor } from "../api/findings/monitor.js";
 import { withFindings } from "../api/grpc/with-findings.js";
 import { requestIdMaker } from "../api/request-origin.js";

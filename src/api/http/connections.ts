@@ -34,3 +34,10 @@ export function addTlsGate(server: Server, security: IncomingSecurity): Gate {
   });
   return gate;
 }
+
+export interface ConnectionCounts {
+  readonly openCount: number;
+  /** Connections that were opened since the process started. */
+  readonly openedCount: number;
+}
+

@@ -4,6 +4,7 @@
  * OpenSearch node that was never used.
  */
 import { constantMembers, joinedMembers, zeros } from "./joined-members.js";
+import type { ConnectionCounts } from "./connections.js";
 import { sizeText } from "./human.js";
 import type { Member, TextRun } from "./lazy-json.js";
 import { unknownMachine, type DeviceStats, type MachineStats } from "./machine-stats.js";
@@ -14,12 +15,6 @@ export interface NodeMeasures {
   readonly process: ProcessStats;
   readonly machine: MachineStats;
   readonly connections: ConnectionCounts;
-}
-
-export interface ConnectionCounts {
-  readonly openCount: number;
-  /** Connections that were opened since the process started. */
-  readonly openedCount: number;
 }
 
 export const unknownNode: NodeMeasures = {

@@ -22,7 +22,7 @@ import { bodyOfGet, parseError } from "./body.js";
 import type { ClusterFigures } from "./figures.js";
 import { filtered } from "./filter-path.js";
 import { withReadable } from "./human.js";
-import type { ConnectionCounts } from "./node-statistics.js";
+import type { ConnectionCounts } from "./connections.js";
 import { lazyIfLarge } from "./lazy-json.js";
 import type { LongResponses, ResponseText } from "./long-responses.js";
 import { durationMsOf, flagOf, queryOf, type Query } from "./parameters.js";

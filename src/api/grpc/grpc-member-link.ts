@@ -1,0 +1,109 @@
+/** Fetches the findings of other masters from their gRPC API. */
+import { Metadata, type MethodDefinition, type ServiceError, status } from "@grpc/grpc-js";
+
+import type { Clock } from "../../base/clock.js";
+import type { FindingKind } from "../../base/finding-kinds.js";
+import type { Finding__Output } from "../../net/protocol/gen/quidditch/master/Finding.js";
+import type { ListFindingsResponse__Output } from "../../net/protocol/gen/quidditch/master/ListFindingsResponse.js";
+import type { ListMembersResponse__Output } from "../../net/protocol/gen/quidditch/master/ListMembersResponse.js";
+import { unaryCall } from "../../net/protocol/grpc-client.js";
+import { wire } from "../../net/protocol/load.js";
+import type { OutgoingSecurity } from "../../net/protocol/security.js";
+import type { MemberLink, MemberReport } from "../findings/member-link.js";
+import { forwardedMarker } from "../request-origin.js";
+import { LeaderConnection } from "./leader-link.js";
+
+export class GrpcMemberLink implements MemberLink {
+  readonly #clock: Clock;
+  readonly #security: OutgoingSecurity | undefined;
+  readonly #connections = new Map<string, LeaderConnection>();
+
+  constructor(clock: Clock, security: OutgoingSecurity | undefined) {
+    this.#clock = clock;
+    this.#security = security;
+  }
+
+  async report(address: string, budgetMs: number): Promise<MemberReport> {
+    const { ListMembers: method } = wire.AdminService.service;
+    try {
+      const response = await this.#call<object, ListMembersResponse__Output>(
+        { address, budgetMs },
+        method,
+        { local: true },
+      );
+      const findings = response.own_findings?.findings ?? legacyFindings(response);
+      return {
+        findings,
+        capacityBytes: response.capacity_bytes,
+        lastingCapacityBytes: response.lasting_capacity_bytes,
+      };
+    } catch (thrown) {
+      return { silence: failureReason(thrown as ServiceError) };
+    }
+  }
+
+  async clusterFindings(
+    address: string,
+    budgetMs: number,
+  ): Promise<ListFindingsResponse__Output | undefined> {
+    const { ListFindings: method } = wire.AdminService.service;
+    try {
+      return await this.#call<object, ListFindingsResponse__Output>(
+        { address, budgetMs },
+        method,
+        {},
+      );
+    } catch {
+      return undefined;
+    }
+  }
+
+  close(): void {
+    for (const connection of this.#connections.values()) connection.close();
+    this.#connections.clear();
+  }
+
+  #call<Request, Response>(
+    { address, budgetMs }: { readonly address: string; readonly budgetMs: number },
+    method: MethodDefinition<Request, Response>,
+    request: Request,
+  ): Promise<Response> {
+    const connection = this.#connections.get(address) ?? new LeaderConnection(this.#security);
+    this.#connections.set(address, connection);
+    const metadata = new Metadata();
+    metadata.set(forwardedMarker, "findings");
+    const deadline = this.#clock.wallMs() + budgetMs;
+    return connection
+      .to(address)
+      .call(budgetMs, (client) => unaryCall(client, method, { request, deadline, metadata }));
+  }
+}
+
+/** Converts the plain messages that members of older releases send instead of findings. */
+function legacyFindings({ troubles, warnings }: ListMembersResponse__Output): Finding__Output[] {
+  return [...new Set([...troubles, ...warnings])].map((text) => ({
+    kind: "master_report" satisfies FindingKind,
+    subjects: [],
+    severity: "SEVERITY_WARNING",
+    text,
+    consequences: [],
+    advice: "",
+    commands: [],
+    since_ms: 0,
+    is_older: false,
+  }));
+}
+
+/**
+ * Explains why the member did not respond, or returns "" if the cause is unknown or could be a
+ * problem of the calling master.
+ */
+function failureReason({ code, details }: ServiceError): string {
+  if (code === status.DEADLINE_EXCEEDED) return "its machine or the network does not respond";
+  const known = [
+    [/ECONNREFUSED/, "its machine responds, but no master runs there"],
+    [/EHOSTUNREACH|ENETUNREACH/, "there is no route to its machine"],
+    [/certificate has expired/, "its certificate has expired"],
+  ] as const;
+  return known.find(([pattern]) => pattern.test(details))?.[1] ?? "";
+}
