@@ -3,7 +3,7 @@ import { methodFacts, type MethodName } from "../net/protocol/methods.js";
 import { audited, type RequestedChange } from "../security/audit/audited-change.js";
 import type { ServerDeps } from "./deps.js";
 import { trustedOriginalClient } from "./request-origin.js";
-import type { CallContext } from "./grpc/call-context.js";
+import type { CallContext } from "./call-context.js";
 
 /**
  * Returns the audit rule for a gRPC method, or undefined if calls that pass authorization are not

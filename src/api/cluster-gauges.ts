@@ -13,7 +13,7 @@ import type { ShardFigures } from "../placement/view/leader-stats.js";
 import type { LossRisk } from "../placement/explain/loss-check.js";
 import type { SelfCheckFigures } from "../cluster/member.js";
 import type { KubernetesFigures, ServerDeps, WalFigures } from "./deps.js";
-import { Slicer } from "./grpc/slicer.js";
+import { Slicer } from "./slicer.js";
 import { metricIndicesMax, metricShardsMax, metricVersionsMax } from "./limits.js";
 import { canFinish } from "./upgrade.js";
 import { compareNumbers, compareStrings } from "../base/sorted.js";

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import { openSearchPaths } from "../../src/api/http/opensearch-paths.js";
+import { openSearchPaths } from "../../src/api/opensearch/opensearch-paths.js";
 import {
   differencesAt,
   startComparedCluster,

@@ -9,9 +9,9 @@ import {
   selectedIndices,
   selectIndices,
   selectNamedIndices,
-} from "../../src/api/http/index-selection.js";
-import type { ReadRequest } from "../../src/api/http/route.js";
-import { Slicer } from "../../src/api/grpc/slicer.js";
+} from "../../src/api/opensearch/requests/index-selection.js";
+import type { ReadRequest } from "../../src/api/rest/route.js";
+import { Slicer } from "../../src/api/slicer.js";
 import type { IndexRecord } from "../../src/state/model.js";
 import { FakeControlPlane } from "../support/fake-control-plane.js";
 import { GrpcHarness } from "../support/api/grpc-harness.js";

@@ -3,7 +3,7 @@ import { type Finding, newFinding } from "../../base/finding.js";
 import { delaysEndMs, isRecent } from "../../state/coordination-nodes.js";
 import { addressOf } from "../../state/node-attributes.js";
 import type { ClusterFacts } from "./facts.js";
-import { listed } from "./words.js";
+import { listed } from "../words.js";
 
 export function addressFindings({
   state,

@@ -11,7 +11,7 @@ import { allocationSettings } from "../../state/allocation-settings.js";
 import { clusterSettings } from "../../state/settings-table.js";
 import type { ClusterFacts } from "./facts.js";
 import type { Cause, CauseGroup, MissingOfIndex, OtherIndices } from "./missing-copies.js";
-import { counted, listed } from "./words.js";
+import { counted, listed } from "../words.js";
 
 const enableKey = clusterSettings.allocationEnable.key;
 

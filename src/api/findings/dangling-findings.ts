@@ -6,7 +6,7 @@ import { type Finding, newFinding } from "../../base/finding.js";
 import { indexNamesOfAlias } from "../../state/health.js";
 import type { ClusterState } from "../../state/model.js";
 import type { ClusterFacts, DanglingShards, UnusedCopy } from "./facts.js";
-import { counted, listed } from "./words.js";
+import { counted, listed } from "../words.js";
 
 const danglingNamesMax = 100;
 const discardsCountMax = 3;

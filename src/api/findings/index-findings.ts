@@ -4,7 +4,7 @@ import { floodBlockSetting } from "../../state/settings-table.js";
 import { timeText } from "./time-text.js";
 import type { ClusterState } from "../../state/model.js";
 import type { PurgeRecord } from "../../state/purge-record.js";
-import { counted, listed } from "./words.js";
+import { counted, listed } from "../words.js";
 
 /** As long as a deleted index is kept by default. */
 const purgeShownMs = 24 * 3_600_000;

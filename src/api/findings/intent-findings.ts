@@ -9,7 +9,7 @@ import { isEmptying } from "../../placement/rules/node-selection.js";
 import { isRemoved } from "../../state/absence.js";
 import type { NodeIntent, NodeIntentKind } from "../../state/model.js";
 import type { ClusterFacts } from "./facts.js";
-import { counted } from "./words.js";
+import { counted } from "../words.js";
 
 const hourMs = 3_600_000;
 

@@ -11,7 +11,7 @@ import type { LeaderStats } from "../../placement/view/leader-stats.js";
 import type { ClusterState } from "../../state/model.js";
 import { labelOf } from "../../state/node-attributes.js";
 import type { ServerDeps } from "../deps.js";
-import { counted, listed } from "./words.js";
+import { counted, listed } from "../words.js";
 
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;

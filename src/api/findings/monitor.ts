@@ -14,17 +14,17 @@ import { isEmptying } from "../../placement/rules/node-selection.js";
 import { type ClusterState, homeOf } from "../../state/model.js";
 import { clusterMovedRejection } from "../../state/outcome.js";
 import type { ServerDeps } from "../deps.js";
-import { Slicer } from "../grpc/slicer.js";
+import { Slicer } from "../slicer.js";
 import { canFinish } from "../upgrade.js";
 import { clusterFindings } from "./cluster-findings.js";
-import { type FindingsReport, fromMessage, fromTimedMessage, type TimedFinding } from "./report.js";
+import { type FindingsReport, fromMessage, fromTimedMessage, type TimedFinding } from "../findings-report.js";
 import { findDanglingShards } from "./dangling-findings.js";
 import type { ClusterFacts, DataNodeFacts, DrainObstacle, MasterFacts } from "./facts.js";
 import { LossChecks } from "./loss-risks.js";
 import type { MemberLink, MemberReport } from "./member-link.js";
 import { type CauseGroup, groupMissingCopies } from "./missing-copies.js";
 import { ownFindings } from "./master-findings.js";
-import { pendingOperations } from "./pending.js";
+import { pendingOperations } from "../pending-operations.js";
 import type { ShardAdvice, ShardAdvisor } from "./shard-advice.js";
 
 type Deps = Pick<

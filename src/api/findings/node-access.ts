@@ -12,8 +12,8 @@ import { hasCapability, type ClusterState, type NodeRecord } from "../../state/m
 import { addressOf } from "../../state/node-attributes.js";
 import type { DataNodeFacts, MasterFacts } from "./facts.js";
 import type { CauseGroup, CopyFailure } from "./missing-copies.js";
-import { refusalKind } from "./refused-nodes.js";
-import { listed } from "./words.js";
+import { refusalKind } from "../refused-nodes.js";
+import { listed } from "../words.js";
 
 export interface NodeAccessFacts {
   readonly state: Pick<ClusterState, "nodes">;

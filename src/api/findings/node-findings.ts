@@ -24,7 +24,7 @@ import { danglingFindings } from "./dangling-findings.js";
 import type { ClusterFacts, DataNodeFacts } from "./facts.js";
 import type { CauseGroup } from "./missing-copies.js";
 import { unreachableAdvice } from "./node-access.js";
-import { counted, listed } from "./words.js";
+import { counted, listed } from "../words.js";
 
 export function nodeFindings(facts: ClusterFacts): Finding[] {
   return [

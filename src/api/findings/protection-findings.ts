@@ -5,7 +5,7 @@ import { changeBlock, unenforcedKeys } from "../../state/protections.js";
 import { replicaRangeOf } from "../../state/replica-expansion.js";
 import { indexSettings } from "../../state/settings-table.js";
 import { isEnabled } from "../../state/versions.js";
-import { listed } from "./words.js";
+import { listed } from "../words.js";
 
 const namedIndicesMax = 5;
 const advice = "Set the value again to give it its effect, or unset it";

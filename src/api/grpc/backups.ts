@@ -11,7 +11,7 @@ import type { HandlerRequest, HandlerResponse } from "../../net/protocol/methods
 import type { ServerDeps } from "../deps.js";
 import { backupMsMax, backupSilenceMs, backupsMax } from "../limits.js";
 import type { Gate } from "./call.js";
-import type { CallContext } from "./call-context.js";
+import type { CallContext } from "../call-context.js";
 
 export type BackupCall = ServerWritableStream<
   HandlerRequest<"ReadBackup">,

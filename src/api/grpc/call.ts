@@ -42,11 +42,11 @@ import type { Admission } from "../admission.js";
 import { statusText } from "../../base/status-text.js";
 import { hostOf } from "../../base/host-port.js";
 import { bytesOfLongRequest } from "./bounded-requests.js";
-import { nextIteration } from "./slicer.js";
+import { nextIteration } from "../slicer.js";
 import type { StreamMethod, UnaryMethod } from "../../net/protocol/methods.js";
-import type { CallContext } from "./call-context.js";
-import { StaleResponse } from "./cluster-state.js";
-import type { BoundHandler } from "./handlers.js";
+import type { CallContext } from "../call-context.js";
+import { StaleResponse } from "../operations/cluster-state.js";
+import type { BoundHandler } from "../operations/handlers.js";
 
 /** State of the server that all calls share, and that decides if and when they may proceed. */
 export interface Gate {

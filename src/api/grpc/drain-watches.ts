@@ -11,13 +11,13 @@ import {
   drainWatchIntervalMs,
   drainWatchSilenceMs,
 } from "../limits.js";
-import type { AllocationDeps } from "./allocation-deps.js";
+import type { AllocationDeps } from "../operations/allocation-deps.js";
 import type { Gate } from "./call.js";
-import { type CallContext, withLimits } from "./call-context.js";
-import { requireText } from "./convert.js";
+import { type CallContext, withLimits } from "../call-context.js";
+import { requireText } from "../operations/convert.js";
 import type { CancelSignal } from "../../base/cancel-signal.js";
 import { pause } from "../../host/pause.js";
-import { listNodeIntents } from "./node-intents.js";
+import { listNodeIntents } from "../operations/node-intents.js";
 
 export type DrainCall = ServerWritableStream<
   HandlerRequest<"WatchDrain">,

@@ -16,10 +16,10 @@ import { answerBytesMax, heartbeatForwardMs, heartbeatsForwardedMax } from "../l
 import { forwardedMarker, requestIdField } from "../request-origin.js";
 import { fromStatus } from "./call.js";
 import { bytesOfLongRequest } from "./bounded-requests.js";
-import type { ForwardedCall, HeartbeatForwarder, LeaderLink } from "./leader-calls.js";
+import type { ForwardedCall, HeartbeatForwarder, LeaderLink } from "../operations/leader-calls.js";
 import type { ServerDeps } from "../deps.js";
 import type { Reader } from "../read-policy.js";
-import { type AllocationDeps, withSharedCalls } from "./allocation-deps.js";
+import { type AllocationDeps, withSharedCalls } from "../operations/allocation-deps.js";
 
 /** Like {@link withSharedCalls}. Without `security`, calls to the leader use plain text. */
 export function withLeaderLink<Deps extends ServerDeps & { readonly reader: Reader }>(

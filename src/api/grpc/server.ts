@@ -34,17 +34,17 @@ import {
   shutdownSlackMs,
   streamsPerConnectionMax,
 } from "../limits.js";
-import type { AllocationDeps } from "./allocation-deps.js";
+import type { AllocationDeps } from "../operations/allocation-deps.js";
 import { withShortRequests } from "./bounded-requests.js";
 import { type Gate, statusName, toStatus, tokenExpiryGuard } from "./call.js";
-import { Fragments } from "./encoded-records.js";
+import { Fragments } from "../operations/encoded-records.js";
 import { DrainWatches } from "./drain-watches.js";
 import { GrpcHeartbeatForwarder } from "./leader-link.js";
-import { LateCapabilities } from "./node-registration.js";
+import { LateCapabilities } from "../operations/node-registration.js";
 import { LargeAnswers } from "./large-answers.js";
 import { addReflection } from "./reflection.js";
 import { serviceDefinition, serviceImplementation, serviceNames } from "./services.js";
-import { StateAnswers } from "./cluster-state.js";
+import { StateAnswers } from "../operations/cluster-state.js";
 import { Watches } from "./watch.js";
 import { grpcPermissions } from "../../security/access/permissions.js";
 import type { Caller } from "../../security/access/callers.js";

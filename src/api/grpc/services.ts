@@ -20,7 +20,7 @@ import { readBackup } from "./backups.js";
 import { firstFields, withBoundedRequests } from "./bounded-requests.js";
 import { type Gate, streaming, unary } from "./call.js";
 import type { DrainWatches } from "./drain-watches.js";
-import { bindHandler, type BoundHandler, type HandlerDeps } from "./handlers.js";
+import { bindHandler, type BoundHandler, type HandlerDeps } from "../operations/handlers.js";
 import type { Watches } from "./watch.js";
 
 export const serviceNames: readonly string[] = [

@@ -21,11 +21,11 @@ import {
   eventBytesTarget,
   watchedMappingBytesMax,
 } from "../limits.js";
-import { mappingBytes, mappingBytesMin } from "./encoded-mappings.js";
-import { fieldHead } from "./encoded-records.js";
-import { routingTableSteps } from "./encoded-routing.js";
+import { mappingBytes, mappingBytesMin } from "../operations/encoded-mappings.js";
+import { fieldHead } from "../operations/encoded-records.js";
+import { routingTableSteps } from "../operations/encoded-routing.js";
 import { bytesOfMappings } from "../../state/shared-mappings.js";
-import { toIndexMetadata, toNodeInfo, toShardRouting } from "./convert.js";
+import { toIndexMetadata, toNodeInfo, toShardRouting } from "../operations/convert.js";
 import { isJsonObject } from "../../base/canonical-json.js";
 import { parseJson } from "../../base/exact-number.js";
 import { sortedStrings } from "../../base/sorted.js";
@@ -34,7 +34,7 @@ import { optionsOf } from "../../state/commands/aliases.js";
 import { clusterDefaults } from "../../state/allocation-settings.js";
 import type { Template } from "../../state/template.js";
 import { settingsInEffect } from "../../state/transient-settings.js";
-import { flatSettingsOf } from "./flat-settings.js";
+import { flatSettingsOf } from "../operations/flat-settings.js";
 
 /** A piece with a large mapping is encoded again when it is sent, so that it needs no memory. */
 type Piece = Buffer | { readonly length: number; readonly encode: () => Buffer };

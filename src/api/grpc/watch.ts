@@ -25,10 +25,10 @@ import {
 } from "../limits.js";
 import { awaitState } from "../await-state.js";
 import { admitStream, contextOf, type Gate, statusName, toMasterError, toStatus } from "./call.js";
-import type { CallContext } from "./call-context.js";
-import { requireCount } from "./convert.js";
+import type { CallContext } from "../call-context.js";
+import { requireCount } from "../operations/convert.js";
 import { withoutSourceVersions } from "./move-filter.js";
-import { Slicer } from "./slicer.js";
+import { Slicer } from "../slicer.js";
 import { homeOf } from "../../state/model.js";
 import { clusterMovedError, requireNotRetired } from "../retirement.js";
 import { type EventStream, eventsOf, snapshotEvents } from "./watch-events.js";

@@ -14,7 +14,7 @@ import type { Audit } from "../../security/audit/audit-log.js";
 import type { ChangeFacts } from "../../security/audit/audited-change.js";
 import type { Admission } from "../admission.js";
 import { clientAddressField, trustedOriginalClient } from "../request-origin.js";
-import { RestError } from "./errors.js";
+import { RestError } from "../rest/errors.js";
 
 declare module "fastify" {
   interface FastifyRequest {

@@ -1,7 +1,7 @@
 /** Generates the document for `/_openapi.json` from the route definitions. */
-import { commonParameters, describedParameter } from "./parameters.js";
-import type { ApiRoute } from "./route.js";
-import { count, listOf, object, open, text, type Schema } from "./schema.js";
+import { commonParameters, describedParameter } from "../rest/parameters.js";
+import type { ApiRoute } from "../rest/route.js";
+import { count, listOf, object, open, text, type Schema } from "../rest/schema.js";
 
 export function openApiDocument(routes: readonly ApiRoute[], version: string): Schema {
   const paths: Record<string, Record<string, Schema>> = {};

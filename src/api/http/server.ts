@@ -9,8 +9,8 @@ import type { IncomingSecurity } from "../../net/protocol/security.js";
 import type { Admission } from "../admission.js";
 import type { ServerDeps } from "../deps.js";
 import type { WithFindings } from "../findings/monitor.js";
-import type { AllocationDeps } from "../grpc/allocation-deps.js";
-import { LocalApi } from "../grpc/local-api.js";
+import type { AllocationDeps } from "../operations/allocation-deps.js";
+import { LocalApi } from "../operations/local-api.js";
 import {
   httpBodyBytesMax,
   httpConnectionsMax,
@@ -28,22 +28,22 @@ import {
   defaultHttpAccess,
   type HttpAccessOptions,
 } from "./access.js";
-import { acceptBodies } from "./body.js";
-import { addTlsGate, limitConnectionsPerHost } from "./connections.js";
-import { addDashboard } from "./dashboard/routes.js";
-import { resolveNames } from "./date-math.js";
-import { respondToErrors, respondToMalformed } from "./errors.js";
-import { ClusterFigures } from "./figures.js";
-import { filtered } from "./filter-path.js";
+import { acceptBodies } from "../rest/body.js";
+import { addTlsGate, limitConnectionsPerHost } from "../rest/connections.js";
+import { addDashboard } from "../dashboard/routes.js";
+import { resolveNames } from "../opensearch/dates/date-math.js";
+import { respondToErrors, respondToMalformed } from "../rest/errors.js";
+import { ClusterFigures } from "../rest/figures.js";
+import { filtered } from "../rest/filter-path.js";
 import { respondToInvalidHttp } from "./invalid-http.js";
-import { LongResponses } from "./long-responses.js";
-import { flagOf } from "./parameters.js";
-import { encodedWhole, mediaTypes, responseFormat } from "./response-format.js";
-import { addRoutes, type HttpDeps } from "./route.js";
+import { LongResponses } from "../rest/long-responses.js";
+import { flagOf } from "../rest/parameters.js";
+import { encodedWhole, mediaTypes, responseFormat } from "../rest/response-format.js";
+import { addRoutes, type HttpDeps } from "../rest/route.js";
 import { routes } from "./routes.js";
-import { TextCache } from "./text-cache.js";
-import { respondToUnserved } from "./unserved.js";
-import { addVary } from "./vary.js";
+import { TextCache } from "../rest/text-cache.js";
+import { respondToUnserved } from "../opensearch/unserved.js";
+import { addVary } from "../rest/vary.js";
 
 export interface HttpServerOptions {
   readonly host: string;

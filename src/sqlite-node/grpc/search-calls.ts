@@ -1,5 +1,5 @@
 /** The calls of DataService that search one shard. */
-import { RestError } from "../../api/http/errors.js";
+import { RestError } from "../../api/rest/errors.js";
 import type { CountRequest__Output as CountRequest } from "../../net/protocol/gen/quidditch/data/CountRequest.js";
 import type { CountResponse } from "../../net/protocol/gen/quidditch/data/CountResponse.js";
 import type { SearchRequest__Output as SearchRequest } from "../../net/protocol/gen/quidditch/data/SearchRequest.js";

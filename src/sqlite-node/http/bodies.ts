@@ -2,7 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import { createUnzip } from "node:zlib";
 
-import { RestError } from "../../api/http/errors.js";
+import { RestError } from "../../api/rest/errors.js";
 import { heldBytesMax } from "../limits.js";
 import { itemError } from "../requests/errors.js";
 

@@ -1,9 +1,9 @@
 /** Connects the routes for documents with fastify: access, parameters, bodies and responses. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
-import { RestError } from "../../api/http/errors.js";
-import { filtered } from "../../api/http/filter-path.js";
-import { flagOf, type Query, queryOf } from "../../api/http/parameters.js";
+import { RestError } from "../../api/rest/errors.js";
+import { filtered } from "../../api/rest/filter-path.js";
+import { flagOf, type Query, queryOf } from "../../api/rest/parameters.js";
 import { parseJsonSteps } from "../../base/exact-number.js";
 import type { Steps } from "../../base/steps.js";
 import { bodyBytesMax, prettyLengthMax } from "../limits.js";

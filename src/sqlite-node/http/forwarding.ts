@@ -4,7 +4,7 @@ import { text } from "node:stream/consumers";
 
 import type { FastifyReply, FastifyRequest } from "fastify";
 
-import { RestError } from "../../api/http/errors.js";
+import { RestError } from "../../api/rest/errors.js";
 import { httpBodyBytesMax } from "../../api/limits.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { denialOf } from "../../security/access/callers.js";

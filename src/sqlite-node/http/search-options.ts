@@ -1,5 +1,5 @@
 /** Parses the body and the parameters of `_search`. The shards parse its query and sort keys. */
-import { durationMsOf } from "../../api/http/parameters.js";
+import { durationMsOf } from "../../api/rest/parameters.js";
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { trackedHitsCount } from "../limits.js";
 import type { ShardRequest } from "../queries/messages.js";

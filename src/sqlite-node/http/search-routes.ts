@@ -1,7 +1,7 @@
 /** `_search`, `_count`, and the routes that only count copies: `_refresh` and `_flush`. */
-import { RestError } from "../../api/http/errors.js";
-import { selectionParameters } from "../../api/http/index-expressions.js";
-import type { Query } from "../../api/http/parameters.js";
+import { RestError } from "../../api/rest/errors.js";
+import { selectionParameters } from "../../api/opensearch/requests/index-expressions.js";
+import type { Query } from "../../api/rest/parameters.js";
 import type { Steps } from "../../base/steps.js";
 import { bodyBytesMax } from "../limits.js";
 import type { ShardRequest } from "../queries/messages.js";

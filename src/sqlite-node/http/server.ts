@@ -4,8 +4,8 @@ import { Server } from "node:net";
 import fastify, { type FastifyInstance } from "fastify";
 
 import { checkOrigins } from "../../api/http/access.js";
-import { addTlsGate, limitConnectionsPerHost } from "../../api/http/connections.js";
-import { respondToMalformed } from "../../api/http/errors.js";
+import { addTlsGate, limitConnectionsPerHost } from "../../api/rest/connections.js";
+import { respondToMalformed } from "../../api/rest/errors.js";
 import { respondToInvalidHttp } from "../../api/http/invalid-http.js";
 import { httpPathPartLengthMax } from "../../api/limits.js";
 import { opaqueIdField } from "../../api/request-origin.js";

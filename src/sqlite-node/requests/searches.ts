@@ -1,5 +1,5 @@
 /** Runs a search on the primaries of some indices, and merges their hits. */
-import { RestError } from "../../api/http/errors.js";
+import { RestError } from "../../api/rest/errors.js";
 import type { Clock } from "../../base/clock.js";
 import type { AssembledNode } from "../../node-library/assembly.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";

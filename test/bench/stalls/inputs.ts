@@ -1,5 +1,5 @@
 /** All inputs of the stalls benchmark, and the check that they cover each route and method. */
-import { dashboardRoutes } from "../../../src/api/http/dashboard/routes.js";
+import { dashboardRoutes } from "../../../src/api/dashboard/routes.js";
 import { routes } from "../../../src/api/http/routes.js";
 import { methodNames } from "../../../src/net/protocol/methods.js";
 import { targetOf, type DescribedRoute, type Input } from "./input.js";

@@ -15,7 +15,7 @@ import { AllocationOutcomeClient } from "../../support/api/allocation-outcome-cl
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { nodeRegister } from "../../support/state/commands.js";
-import type { CallContext } from "../../../src/api/grpc/call-context.js";
+import type { CallContext } from "../../../src/api/call-context.js";
 
 /** Stores the records that it receives. Changes are rejected with `refusal`. */
 class FakeAudit implements Audit {

@@ -63,7 +63,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "rejected-adoption-names-no-flag",
-    file: "api/grpc/dangling-indices.ts",
+    file: "api/operations/dangling-indices.ts",
     find: "command with --accept-data-loss, which",
     replace: "command, which",
     foundBy: "advice",
@@ -98,14 +98,14 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "rollout-is-not-pending",
-    file: "api/findings/pending.ts",
+    file: "api/pending-operations.ts",
     find: "...rolloutOf(state),",
     replace: "",
     foundBy: "pending",
   },
   {
     name: "history-shows-rollout-records",
-    file: "api/grpc/cluster-settings.ts",
+    file: "api/operations/cluster-settings.ts",
     find: " && !isOfRollout(key),",
     replace: ",",
     foundBy: "history",
@@ -175,7 +175,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "stopped-node-is-not-listed",
-    file: "api/grpc/lists.ts",
+    file: "api/operations/lists.ts",
     find: "rest.length > page.length ? [] : stoppedNodes(view)",
     replace: "[]",
     foundBy: "status",

@@ -2,7 +2,7 @@
 import { status } from "@grpc/grpc-js";
 
 import type { FindingsMonitor } from "../../../src/api/findings/monitor.js";
-import type { FindingsReport } from "../../../src/api/findings/report.js";
+import type { FindingsReport } from "../../../src/api/findings-report.js";
 import { ShardAdvisor } from "../../../src/api/findings/shard-advice.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
 import { danglingOn } from "../../../src/state/absence.js";

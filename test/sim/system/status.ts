@@ -1,5 +1,5 @@
 /** Compares `status` and `node list` with the truth. */
-import type { FindingsReport } from "../../../src/api/findings/report.js";
+import type { FindingsReport } from "../../../src/api/findings-report.js";
 import { headingOf } from "../../../src/base/finding.js";
 import type { ListDataNodesResponse__Output } from "../../../src/net/protocol/gen/quidditch/master/ListDataNodesResponse.js";
 import { isActive } from "../../../src/state/model.js";

@@ -11,12 +11,12 @@ import { Metadata, status, type ServiceError } from "@grpc/grpc-js";
 
 import { CallError } from "../../../src/node-library/call-error.js";
 import type { ServerDeps } from "../../../src/api/deps.js";
-import { Fragments } from "../../../src/api/grpc/encoded-records.js";
+import { Fragments } from "../../../src/api/operations/encoded-records.js";
 import { forwardedMarker } from "../../../src/api/request-origin.js";
-import { withSharedCalls } from "../../../src/api/grpc/allocation-deps.js";
-import { LateCapabilities } from "../../../src/api/grpc/node-registration.js";
-import type { LeaderLink, ForwardedCall } from "../../../src/api/grpc/leader-calls.js";
-import { StateAnswers } from "../../../src/api/grpc/cluster-state.js";
+import { withSharedCalls } from "../../../src/api/operations/allocation-deps.js";
+import { LateCapabilities } from "../../../src/api/operations/node-registration.js";
+import type { LeaderLink, ForwardedCall } from "../../../src/api/operations/leader-calls.js";
+import { StateAnswers } from "../../../src/api/operations/cluster-state.js";
 import { Watches } from "../../../src/api/grpc/watch.js";
 import { heartbeatForwardMs } from "../../../src/api/limits.js";
 import { Reader } from "../../../src/api/read-policy.js";

@@ -1,5 +1,5 @@
 /** The permission of each HTTP route, by method and path. */
-import { dashboardRoutes } from "../../../src/api/http/dashboard/routes.js";
+import { dashboardRoutes } from "../../../src/api/dashboard/routes.js";
 import { routes } from "../../../src/api/http/routes.js";
 import type { Permission } from "../../../src/security/access/callers.js";
 

@@ -1,7 +1,7 @@
 /** The HTTP server over a fake control plane, for requests that change something. */
 import type { Admission } from "../../../src/api/admission.js";
 import type { ServerDeps } from "../../../src/api/deps.js";
-import { Writer } from "../../../src/api/grpc/indices.js";
+import { Writer } from "../../../src/api/operations/indices.js";
 import { createHttpServer, type HttpServer } from "../../../src/api/http/server.js";
 import { defaultHttpAccess, type HttpAccessOptions } from "../../../src/api/http/access.js";
 import { featureVersionMax } from "../../../src/state/versions.js";

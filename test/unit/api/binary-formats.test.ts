@@ -4,9 +4,9 @@ import { describe, expect, it } from "vitest";
 
 import { runToEnd } from "../../../src/base/steps.js";
 import { parseJson } from "../../../src/base/exact-number.js";
-import * as cbor from "../../../src/api/http/cbor.js";
-import { encodedWhole } from "../../../src/api/http/response-format.js";
-import * as smile from "../../../src/api/http/smile.js";
+import * as cbor from "../../../src/api/rest/formats/cbor.js";
+import { encodedWhole } from "../../../src/api/rest/response-format.js";
+import * as smile from "../../../src/api/rest/formats/smile.js";
 
 const cborToJson = (bytes: Uint8Array): string => runToEnd(cbor.cborToJson(bytes));
 const smileToJson = (bytes: Uint8Array): string => runToEnd(smile.smileToJson(bytes));

@@ -1,9 +1,9 @@
 /** Tables sort by every column. Unknown values are lowest, as in OpenSearch. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import { type Cell, Figure, listed, Quantity, tableBody } from "../../../src/api/http/cat-table.js";
-import type { PlainText, ReadRequest } from "../../../src/api/http/route.js";
-import { Slicer } from "../../../src/api/grpc/slicer.js";
+import { type Cell, Figure, listed, Quantity, tableBody } from "../../../src/api/opensearch/responses/cat-table.js";
+import type { PlainText, ReadRequest } from "../../../src/api/rest/route.js";
+import { Slicer } from "../../../src/api/slicer.js";
 import { HttpWrites } from "../../support/api/http-writes.js";
 import { indexCreate } from "../../support/state/commands.js";
 import { VirtualClock } from "../../support/virtual-clock.js";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 
-import { changeEach } from "../../../src/api/http/index-selection.js";
+import { changeEach } from "../../../src/api/opensearch/requests/index-selection.js";
 import { indexChangesCountMax, longValidationMs } from "../../../src/api/limits.js";
 import type { Clock } from "../../../src/base/clock.js";
 

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 
 import { createRandom } from "../../../src/base/random.js";
-import { CopiesByNode } from "../../../src/api/http/shard-routing.js";
+import { CopiesByNode } from "../../../src/api/opensearch/responses/shard-routing.js";
 import type { IndexRecord } from "../../../src/state/model.js";
 
 it("finds the shards of each node in the order of the state, also of nodes not listed", () => {

@@ -13,8 +13,8 @@ import type {
   Page,
   ShardGrid,
   UnassignedGroup,
-} from "../../../src/api/http/dashboard/answers.js";
-import { withFindings } from "../../../src/api/grpc/with-findings.js";
+} from "../../../src/api/dashboard/answers.js";
+import { withFindings } from "../../../src/api/operations/with-findings.js";
 import { createHttpServer, type HttpServer } from "../../../src/api/http/server.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { AllocationScene } from "../../support/api/allocation-scene.js";

@@ -1,8 +1,8 @@
 /** The copies of a large index are encoded in steps, and decode like one message. */
 import { describe, expect, it } from "vitest";
 
-import { toIndexRouting } from "../../../src/api/grpc/convert.js";
-import { Fragments } from "../../../src/api/grpc/encoded-records.js";
+import { toIndexRouting } from "../../../src/api/operations/convert.js";
+import { Fragments } from "../../../src/api/operations/encoded-records.js";
 import { eventsOf, snapshotEvents } from "../../../src/api/grpc/watch-events.js";
 import { assertDefined } from "../../../src/base/assert.js";
 import { messages } from "../../../src/net/protocol/load.js";

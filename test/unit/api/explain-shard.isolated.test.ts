@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 
-import { explainShard } from "../../../src/api/grpc/explain-shard.js";
+import { explainShard } from "../../../src/api/operations/explain-shard.js";
 import { stuckIndex, stuckWorld } from "../../support/placement/stuck-situations.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 

@@ -4,10 +4,10 @@ import { runToEnd } from "../../../src/base/steps.js";
 import { parse } from "yaml";
 
 import type { Finding } from "../../../src/base/finding.js";
-import { cborToJson } from "../../../src/api/http/cbor.js";
+import { cborToJson } from "../../../src/api/rest/formats/cbor.js";
 import { createHttpServer } from "../../../src/api/http/server.js";
 import type { HttpServer } from "../../../src/api/http/server.js";
-import { smileToJson } from "../../../src/api/http/smile.js";
+import { smileToJson } from "../../../src/api/rest/formats/smile.js";
 import type { Command } from "../../../src/state/commands.js";
 import type { ShardRef } from "../../../src/state/model.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";

@@ -1,8 +1,8 @@
 /** The parameter `human` adds readable forms of sizes and durations. */
 import { expect, it } from "vitest";
 
-import { withReadable } from "../../../src/api/http/human.js";
-import { jsonPieces, LazyJson } from "../../../src/api/http/lazy-json.js";
+import { withReadable } from "../../../src/api/rest/human.js";
+import { jsonPieces, LazyJson } from "../../../src/api/rest/lazy-json.js";
 
 it.each([
   [{ size_in_bytes: 0 }, { size: "0b" }],

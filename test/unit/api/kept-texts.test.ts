@@ -1,6 +1,6 @@
 import { beforeEach, expect, it } from "vitest";
 
-import { TextCache } from "../../../src/api/http/text-cache.js";
+import { TextCache } from "../../../src/api/rest/text-cache.js";
 import { keptTextsLengthMax, textsKeptMs } from "../../../src/api/limits.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 

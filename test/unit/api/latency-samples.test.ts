@@ -1,8 +1,8 @@
 /** Tests the latency samples that a master records. */
 import { expect, it } from "vitest";
 
-import { LatencySamples, quantileMs } from "../../../src/api/http/dashboard/latency.js";
-import { samplesKeptCount } from "../../../src/api/http/dashboard/limits.js";
+import { LatencySamples, quantileMs } from "../../../src/api/dashboard/latency.js";
+import { samplesKeptCount } from "../../../src/api/dashboard/limits.js";
 import { createMetrics } from "../../../src/api/metrics.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { VirtualClock } from "../../support/virtual-clock.js";

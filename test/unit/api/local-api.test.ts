@@ -2,8 +2,8 @@
 import { expect, it } from "vitest";
 
 import { plainCaller } from "../../../src/security/access/callers.js";
-import type { CallContext } from "../../../src/api/grpc/call-context.js";
-import { LocalApi } from "../../../src/api/grpc/local-api.js";
+import type { CallContext } from "../../../src/api/call-context.js";
+import { LocalApi } from "../../../src/api/operations/local-api.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
 import { indexCreate } from "../../support/state/commands.js";

@@ -7,8 +7,8 @@ import {
   longAnswersMax,
   longAnswersWaitingCountMax,
 } from "../../../src/api/limits.js";
-import { respondToErrors } from "../../../src/api/http/errors.js";
-import { LongResponses } from "../../../src/api/http/long-responses.js";
+import { respondToErrors } from "../../../src/api/rest/errors.js";
+import { LongResponses } from "../../../src/api/rest/long-responses.js";
 import { FakeLog } from "../../support/api/grpc-harness.js";
 import { eventually } from "../../support/processes.js";
 import { VirtualClock } from "../../support/virtual-clock.js";

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 
 import { hostOf } from "../../../src/base/host-port.js";
-import { resolveNodeHost } from "../../../src/api/grpc/node-registration.js";
+import { resolveNodeHost } from "../../../src/api/operations/node-registration.js";
 
 describe("the host of a node that registers", () => {
   const remote = { peerHost: "10.1.2.3", advertiseHost: "10.1.2.1" };

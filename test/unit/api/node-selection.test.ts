@@ -1,7 +1,7 @@
 /** Node filters in paths such as `/_nodes/data:true`. */
 import { expect, it } from "vitest";
 
-import { selectNodes, type ListedNode } from "../../../src/api/http/node-list.js";
+import { selectNodes, type ListedNode } from "../../../src/api/opensearch/responses/node-list.js";
 import { runToEnd } from "../../../src/base/steps.js";
 import { countedSteps } from "../../support/counted-steps.js";
 import { nodeRegister } from "../../support/state/commands.js";

@@ -2,7 +2,7 @@ import { setImmediate as turn } from "node:timers/promises";
 
 import { expect, it } from "vitest";
 
-import { isCollectingGarbage } from "../../../src/api/grpc/slicer.js";
+import { isCollectingGarbage } from "../../../src/api/slicer.js";
 
 it("reports the start and end of a major garbage collection", async () => {
   expect(isCollectingGarbage()).toBe(false);

@@ -1,8 +1,8 @@
 /** Portions of long answers contain every piece in order, whatever its content and length. */
 import { describe, expect, it } from "vitest";
 
-import type { Piece } from "../../../src/api/http/lazy-json.js";
-import { ChunkBuffer } from "../../../src/api/http/long-responses.js";
+import type { Piece } from "../../../src/api/rest/lazy-json.js";
+import { ChunkBuffer } from "../../../src/api/rest/long-responses.js";
 import { answerPortionLength, portionTextLength } from "../../../src/api/limits.js";
 
 const long = "ü€😀x".repeat(portionTextLength);

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 
 import type { MemberStatus } from "../../../src/api/deps.js";
-import { checksOf } from "../../../src/api/http/routes/probes.js";
+import { checksOf } from "../../../src/api/http/probes.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";

@@ -1,6 +1,6 @@
 /** The filter of an alias is checked in every clause. */
 import { expect, it } from "vitest";
-import { requireFilter } from "../../../src/api/http/query-check.js";
+import { requireFilter } from "../../../src/api/opensearch/requests/query-check.js";
 import { runToEnd } from "../../../src/base/steps.js";
 
 it.each(["must", "filter", "should", "must_not", "mustNot"])("checks nested paths in %s", (key) => {

@@ -1,7 +1,7 @@
 /** The recoveries of a shard's copies, which for completed ones come from its history. */
 import { expect, it } from "vitest";
 
-import { recoveriesOf, type Recovery } from "../../../src/api/http/recoveries.js";
+import { recoveriesOf, type Recovery } from "../../../src/api/opensearch/responses/recoveries.js";
 import { nodeOffline } from "../../support/state/commands.js";
 import { situations } from "../../support/state/shard-life.js";
 import { StateFixture } from "../../support/state/state-fixture.js";

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { noLeaderStats } from "../../../src/placement/view/leader-stats.js";
-import { toAdvice } from "../../../src/api/grpc/allocation-convert.js";
+import { toAdvice } from "../../../src/api/operations/allocation-convert.js";
 import { adviseShard } from "../../support/placement/at-once.js";
 import { createIndex } from "../../support/data-nodes/pictures.js";
 import { nodeOffline } from "../../support/state/commands.js";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 
-import { prioritizeWrite, Slicer } from "../../../src/api/grpc/slicer.js";
+import { prioritizeWrite, Slicer } from "../../../src/api/slicer.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
 it("gives one task a slice in each iteration of the event loop, in order", async () => {

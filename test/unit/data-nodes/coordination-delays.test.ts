@@ -1,6 +1,6 @@
 /** The leader keeps primaries off the nodes that Go coordination nodes do not reach yet. */
 import { describe, expect, it } from "vitest";
-import type { LeaderContext } from "../../../src/api/grpc/leader-calls.js";
+import type { LeaderContext } from "../../../src/api/operations/leader-calls.js";
 import { assertDefined } from "../../../src/base/assert.js";
 import { createRandom } from "../../../src/base/random.js";
 import { runToEnd } from "../../../src/base/steps.js";

@@ -1,6 +1,6 @@
 /** Figures and refusals that the leader keeps for a data node. */
 import { expect, it } from "vitest";
-import { toStats } from "../../../src/api/grpc/convert.js";
+import { toStats } from "../../../src/api/operations/convert.js";
 import { assertDefined } from "../../../src/base/assert.js";
 import { NodeAgenda, NodeTracker } from "../../../src/data-nodes/node-tracker.js";
 import { FakeDataNode } from "../../support/data-nodes/fake-data-node.js";

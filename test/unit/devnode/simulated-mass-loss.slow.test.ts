@@ -1,7 +1,7 @@
 /** Reference nodes in three zones, of which some lose their network, in virtual time. */
 import { describe, expect, it } from "vitest";
 
-import type { TimedFinding } from "../../../src/api/findings/report.js";
+import type { TimedFinding } from "../../../src/api/findings-report.js";
 import type { Command } from "../../../src/state/commands.js";
 import { clusterHealth } from "../../../src/state/health.js";
 import { featureVersionMax } from "../../../src/state/versions.js";

@@ -1,7 +1,7 @@
 /** The finding about started copies that a restarted node does not finish opening. */
 import { expect, it } from "vitest";
 
-import type { TimedFinding } from "../../../src/api/findings/report.js";
+import type { TimedFinding } from "../../../src/api/findings-report.js";
 import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
 
 const minuteMs = 60_000;

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { afterEach, expect, it, vi } from "vitest";
 
-import { mappingBytesMin, mappingBytesSteps } from "../../../src/api/grpc/encoded-mappings.js";
+import { mappingBytesMin, mappingBytesSteps } from "../../../src/api/operations/encoded-mappings.js";
 import { runToEnd } from "../../../src/base/steps.js";
 import { messages } from "../../../src/net/protocol/load.js";
 import { apply, type Command } from "../../../src/state/commands.js";

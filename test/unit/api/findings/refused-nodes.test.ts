@@ -1,7 +1,7 @@
 /** Each master names the data nodes that it refuses. */
 import { expect, it } from "vitest";
 
-import { RefusedNodes } from "../../../../src/api/findings/refused-nodes.js";
+import { RefusedNodes } from "../../../../src/api/refused-nodes.js";
 import type { NodeRecord } from "../../../../src/state/model.js";
 
 const node: Pick<NodeRecord, "nodeId" | "nodeType" | "bindAddr" | "capabilities"> = {

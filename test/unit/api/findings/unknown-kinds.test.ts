@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 
-import { fromMessage, toMessage } from "../../../../src/api/findings/report.js";
+import { fromMessage, toMessage } from "../../../../src/api/findings-report.js";
 import { hasFlag } from "../../../../src/base/finding-kinds.js";
 import type { Finding__Output } from "../../../../src/net/protocol/gen/quidditch/master/Finding.js";
 

@@ -1,6 +1,6 @@
 /** Counts in the texts of findings. */
 import { expect, it, onTestFinished, vi } from "vitest";
-import { counted } from "../../../../src/api/findings/words.js";
+import { counted } from "../../../../src/api/words.js";
 
 it("separates thousands without the locale data of Node", () => {
   const counts = [0, 2, 999, 1000, 12_345, 100_000, 1_234_567];

@@ -2,9 +2,9 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { plainCaller } from "../../../../src/security/access/callers.js";
-import { createIndex } from "../../../../src/api/grpc/indices.js";
+import { createIndex } from "../../../../src/api/operations/indices.js";
 import { wire } from "../../../../src/net/protocol/load.js";
-import { doOverlap } from "../../../../src/api/http/pattern-overlap.js";
+import { doOverlap } from "../../../../src/api/opensearch/requests/pattern-overlap.js";
 import { toMappingTree } from "../../../../src/state/mapping.js";
 import type { IndexRecord } from "../../../../src/state/model.js";
 import { HttpWrites } from "../../../support/api/http-writes.js";

@@ -4,9 +4,9 @@ import { describe, expect, it } from "vitest";
 import { parse as parseYaml, stringify } from "yaml";
 
 import { runToEnd } from "../../../../src/base/steps.js";
-import { RestError } from "../../../../src/api/http/errors.js";
-import { bodySteps } from "../../../../src/api/http/body.js";
-import { encodedWhole } from "../../../../src/api/http/response-format.js";
+import { RestError } from "../../../../src/api/rest/errors.js";
+import { bodySteps } from "../../../../src/api/rest/body.js";
+import { encodedWhole } from "../../../../src/api/rest/response-format.js";
 
 const yaml = "application/yaml";
 const json = "application/json";

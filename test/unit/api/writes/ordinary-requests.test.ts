@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
 
 import { routes } from "../../../../src/api/http/routes.js";
-import { warningHeaders } from "../../../../src/api/http/warning-headers.js";
+import { warningHeaders } from "../../../../src/api/rest/warning-headers.js";
 import { HttpWrites } from "../../../support/api/http-writes.js";
 import { indexCreate } from "../../../support/state/commands.js";
 

@@ -2,8 +2,8 @@
 import { describe, expect, it } from "vitest";
 
 import { flatSettings, indexSettingsOf } from "../../../../src/state/setting-values.js";
-import { changeableSettings, newSettings } from "../../../../src/api/http/setting-checks.js";
-import { nestedSettings } from "../../../../src/api/http/settings.js";
+import { changeableSettings, newSettings } from "../../../../src/api/opensearch/requests/setting-checks.js";
+import { nestedSettings } from "../../../../src/api/opensearch/responses/settings.js";
 
 describe("settings of an index", () => {
   const same = { "index.number_of_shards": "2", "index.blocks.write": "true" };

@@ -2,8 +2,8 @@
 import { describe, expect, it } from "vitest";
 import { Document, isCollection, isNode, isPair, parseDocument, visit } from "yaml";
 
-import { RestError } from "../../../../src/api/http/errors.js";
-import { yamlToJson } from "../../../../src/api/http/yaml-body.js";
+import { RestError } from "../../../../src/api/rest/errors.js";
+import { yamlToJson } from "../../../../src/api/rest/formats/yaml-body.js";
 import { createRandom, type Random } from "../../../../src/base/random.js";
 import { runToEnd } from "../../../../src/base/steps.js";
 

@@ -1,7 +1,7 @@
 /** Rejects in a QuidditchIndex what `PUT /{index}` rejects. */
 import { beforeEach, describe, expect, it } from "vitest";
 import { runToEnd } from "../../../../src/base/steps.js";
-import { indexBodyOf } from "../../../../src/api/http/routes/indices.js";
+import { indexBodyOf } from "../../../../src/api/opensearch/routes/indices.js";
 import { KubectlHarness } from "../../../support/kubernetes/kubectl-harness.js";
 import { indexCreate } from "../../../support/state/commands.js";
 

@@ -1,0 +1,145 @@
+/**
+ * Builds the dashboard's rows for data nodes. A row combines the node in the cluster state with the
+ * disk usage, load and copies that the leader last reported, and with its intents (plans of
+ * operators, such as a drain).
+ */
+import { sortedBy } from "../../base/sorted.js";
+import { allExpectedBack, asNodeRecord } from "../../state/absence.js";
+import { allocationSettings, type AllocationSettings } from "../../state/allocation-settings.js";
+import type { ClusterState, NodeRecord } from "../../state/model.js";
+import { addressOf } from "../../state/node-attributes.js";
+import { watermarkBytes } from "../../state/setting-values.js";
+import type { NodeIntentStatus__Output } from "../../net/protocol/gen/quidditch/master/NodeIntentStatus.js";
+import type { DataNode__Output } from "../../net/protocol/gen/quidditch/master/DataNode.js";
+import type { NodeFiguresById } from "../rest/figures.js";
+import type { DataNodeRow, DiskStage, Intent, NodeOrder, NodeTotals } from "./answers.js";
+
+/** Sorted by node ID. */
+export function dataNodeRows(
+  state: ClusterState,
+  reported: NodeFiguresById,
+  intents: readonly NodeIntentStatus__Output[],
+): DataNodeRow[] {
+  const settings = allocationSettings(state.settings);
+  const intentsOf = new Map<string, Intent[]>();
+  for (const status of intents) {
+    const nodeId = status.intent?.node_id ?? "";
+    const intent = toIntent(status);
+    if (intent !== undefined) intentsOf.set(nodeId, [...(intentsOf.get(nodeId) ?? []), intent]);
+  }
+  const nodes = [...state.nodes.values()].filter((node) => node.nodeType === "data");
+  const rowOf = (node: NodeRecord): DataNodeRow =>
+    toRow(node, reported.get(node.nodeId), { settings, intents: intentsOf.get(node.nodeId) ?? [] });
+  // The leader lists the stopped nodes that copies wait for.
+  const isAwaited = (nodeId: string): boolean => reported.has(nodeId);
+  const stopped = allExpectedBack(state, isAwaited).map((absence): DataNodeRow => ({
+    ...rowOf(asNodeRecord(absence)),
+    status: "stopped",
+    statusReason: "",
+  }));
+  return sortedBy([...nodes.map(rowOf), ...stopped], (row) => row.nodeId);
+}
+
+function toRow(
+  node: NodeRecord,
+  reported: DataNode__Output | undefined,
+  context: { readonly settings: AllocationSettings; readonly intents: readonly Intent[] },
+): DataNodeRow {
+  // Reports from before a node went offline are outdated.
+  const figures = node.status === "offline" ? undefined : reported;
+  const diskTotalBytes = figures?.disk_total_bytes ?? null;
+  const diskUsedBytes = figures?.disk_used_bytes ?? null;
+  return {
+    nodeId: node.nodeId,
+    address: addressOf(node),
+    version: node.attributes.version,
+    tier: node.attributes.storageTier,
+    status: node.status,
+    statusReason: node.statusReason,
+    diskStage: stageOf(diskTotalBytes, diskUsedBytes, context.settings),
+    diskTotalBytes,
+    diskUsedBytes,
+    cpuPercent: figures?.cpu_percent ?? null,
+    primariesCount: reported?.primaries_count ?? null,
+    replicasCount: reported?.replicas_count ?? null,
+    intents: context.intents,
+  };
+}
+
+function stageOf(
+  totalBytes: number | null,
+  usedBytes: number | null,
+  { diskLow, diskHigh, diskFlood }: AllocationSettings,
+): DiskStage {
+  if (totalBytes === null || usedBytes === null || totalBytes <= 0) return "unknown";
+  if (usedBytes >= watermarkBytes(diskFlood, totalBytes)) return "flood";
+  if (usedBytes >= watermarkBytes(diskHigh, totalBytes)) return "high";
+  return usedBytes >= watermarkBytes(diskLow, totalBytes) ? "low" : "ok";
+}
+
+const intentKinds: Readonly<Record<string, Intent["kind"]>> = {
+  NODE_INTENT_KIND_DRAIN: "drain",
+  NODE_INTENT_KIND_EXCLUDE: "exclude",
+  NODE_INTENT_KIND_RESTART: "restart",
+  NODE_INTENT_KIND_REPLACE: "replace",
+};
+
+function toIntent({ intent, progress }: NodeIntentStatus__Output): Intent | undefined {
+  const kind = intentKinds[intent?.kind ?? ""];
+  if (intent === null || kind === undefined) return undefined;
+  return {
+    kind,
+    owner: intent.owner,
+    reason: intent.reason,
+    sinceMs: intent.since_ms,
+    expiresAtMs: intent.expires_at_ms,
+    fractionDone: progress?.fraction_done ?? null,
+    copiesLeftCount: progress?.copies_left ?? null,
+    etaSeconds: progress?.eta_seconds ?? null,
+  };
+}
+
+export function nodeTotals(rows: readonly DataNodeRow[], reported: NodeFiguresById): NodeTotals {
+  const sum = (values: readonly (number | null | undefined)[]): number | null => {
+    const known = values.filter((value) => value !== null && value !== undefined);
+    return known.length === 0 ? null : known.reduce((all, value) => all + value, 0);
+  };
+  const online = rows.flatMap(({ nodeId, status }) =>
+    status === "offline" ? [] : [reported.get(nodeId)],
+  );
+  return {
+    count: rows.length,
+    healthyCount: rows.filter((row) => row.status === "healthy").length,
+    diskTotalBytes: sum(rows.map((row) => row.diskTotalBytes)),
+    diskUsedBytes: sum(rows.map((row) => row.diskUsedBytes)),
+    searchPerSec: sum(online.map((node) => node?.search_per_sec)),
+    indexingPerSec: sum(online.map((node) => node?.indexing_per_sec)),
+  };
+}
+
+/** Status, disk and intents share one scale, from 0 (worst, listed first) to 4 (no problem). */
+const statusRanks = { offline: 0, stopped: 1, unhealthy: 1, degraded: 2, healthy: 4 } as const;
+const diskRanks = { flood: 0, high: 1, low: 3, ok: 4, unknown: 4 } as const;
+
+function severityRankOf({ status, diskStage, intents }: DataNodeRow): number {
+  return Math.min(statusRanks[status], diskRanks[diskStage], intents.length > 0 ? 3 : 4);
+}
+
+function usedShareOf({ diskTotalBytes, diskUsedBytes }: DataNodeRow): number {
+  return diskTotalBytes === null || diskTotalBytes <= 0
+    ? -1
+    : (diskUsedBytes ?? 0) / diskTotalBytes;
+}
+
+const orders: Readonly<Record<NodeOrder, (row: DataNodeRow) => number>> = {
+  trouble: severityRankOf,
+  disk: (row) => -usedShareOf(row),
+  shards: (row) => -((row.primariesCount ?? 0) + (row.replicasCount ?? 0)),
+  name: () => 0,
+};
+
+/** `rows` must be sorted by node ID, and rows with the same rank keep that order. */
+export function orderedNodes(rows: readonly DataNodeRow[], order: NodeOrder): DataNodeRow[] {
+  const rankOf = orders[order];
+  return [...rows].sort((a, b) => rankOf(a) - rankOf(b));
+}

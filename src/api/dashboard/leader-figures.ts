@@ -1,0 +1,122 @@
+/**
+ * Requests and caches the dashboard data that only the leader has, so that every master can show
+ * it: members, data nodes, recoveries, and intents (plans of operators for a data node, such as a
+ * drain). Without a leader, the last data stays available.
+ */
+import { Cache } from "../../base/cache.js";
+import type { Clock } from "../../base/clock.js";
+import type { Caller } from "../../security/access/callers.js";
+import type { MembersView } from "../../cluster/member.js";
+import type { LeaderView, Subscription } from "../../cluster/control-plane.js";
+import type { ListRecoveriesResponse__Output } from "../../net/protocol/gen/quidditch/master/ListRecoveriesResponse.js";
+import type { NodeIntentStatus__Output } from "../../net/protocol/gen/quidditch/master/NodeIntentStatus.js";
+import type { CallContext } from "../call-context.js";
+import { listNodes, type NodeFiguresById } from "../rest/figures.js";
+import type { HttpDeps } from "../rest/route.js";
+import { figuresKeptMs, leaderBudgetMs, movesListedMax, leaderLoadPercentMax } from "./limits.js";
+
+/** Identity for calls to the leader. The routes have already authorized the viewer. */
+const dashboard: Caller = { name: "dashboard", via: "plain", roles: ["reader"] };
+
+/** A value from the leader, and the wall clock time at which this master received it. */
+interface Reported<T> {
+  readonly value: T;
+  readonly atMs: number;
+}
+
+class LeaderValue<T> {
+  readonly #clock: Clock;
+  readonly #load: (signal: AbortSignal) => Promise<T>;
+  readonly #cache: Cache<Reported<T>>;
+
+  constructor(clock: Clock, load: (signal: AbortSignal) => Promise<T>) {
+    this.#clock = clock;
+    this.#load = load;
+    this.#cache = new Cache(clock, {
+      ttlMs: figuresKeptMs,
+      loadPercentMax: leaderLoadPercentMax,
+    });
+  }
+
+  get last(): Reported<T> | undefined {
+    return this.#cache.last("");
+  }
+
+  /** Returns the last value instead of rejecting if the call to the leader fails. */
+  async latest(signal: AbortSignal): Promise<Reported<T> | undefined> {
+    if (signal.aborted) return this.last;
+    const load = async (): Promise<Reported<T>> => ({
+      value: await this.#load(signal),
+      atMs: this.#clock.wallMs(),
+    });
+    return this.#cache.get("", load).catch(() => this.last);
+  }
+}
+
+export class LeaderFigures {
+  readonly members: LeaderValue<MembersView | undefined>;
+  readonly nodes: LeaderValue<NodeFiguresById>;
+  readonly intents: LeaderValue<readonly NodeIntentStatus__Output[]>;
+  readonly recoveries: LeaderValue<ListRecoveriesResponse__Output>;
+  readonly #deps: HttpDeps;
+  readonly #subscription: Subscription;
+  /**
+   * Aborted when the leader changes, and stays aborted while there is no leader or after the
+   * cluster has moved between Raft and Kubernetes. Requests then get the last value.
+   */
+  #leaderAborter = new AbortController();
+
+  constructor(deps: HttpDeps) {
+    this.#deps = deps;
+    const { clock } = deps;
+    this.members = new LeaderValue(clock, (signal) => this.#loadMembers(signal));
+    this.nodes = new LeaderValue(clock, (signal) =>
+      listNodes(deps, this.#context(signal), { withStopped: true }),
+    );
+    this.intents = new LeaderValue(clock, async (signal) => {
+      const context = this.#context(signal);
+      return (await deps.api.call("ListNodeIntents", {}, context)).intents;
+    });
+    this.recoveries = new LeaderValue(clock, (signal) => {
+      const request = { page_size: movesListedMax };
+      return deps.api.call("ListRecoveries", request, this.#context(signal));
+    });
+    this.#subscription = deps.controlPlane.onLeaderChange((leader) => {
+      this.#onLeaderChange(leader);
+    });
+    this.#onLeaderChange(deps.controlPlane.leader());
+  }
+
+  /** Without a leader, returns the last value immediately. */
+  of<T>(value: LeaderValue<T>): Promise<Reported<T> | undefined> {
+    return value.latest(this.#leaderAborter.signal);
+  }
+
+  close(): void {
+    this.#subscription.close();
+    this.#leaderAborter.abort();
+  }
+
+  #onLeaderChange({ nodeId, movedTo }: LeaderView): void {
+    this.#leaderAborter.abort();
+    this.#leaderAborter = new AbortController();
+    if (nodeId === "" || movedTo !== undefined) this.#leaderAborter.abort();
+  }
+
+  async #loadMembers(signal: AbortSignal): Promise<MembersView | undefined> {
+    const { memberAdmin, clock } = this.#deps;
+    return memberAdmin?.members({ deadlineMs: clock.monotonicMs() + leaderBudgetMs, signal });
+  }
+
+  #context(signal: AbortSignal): CallContext {
+    return {
+      peerHost: "",
+      origin: dashboard.name,
+      caller: dashboard,
+      requestId: "",
+      signal,
+      deadlineMs: this.#deps.clock.monotonicMs() + leaderBudgetMs,
+      callerDeadlineMs: undefined,
+    };
+  }
+}

@@ -1,0 +1,263 @@
+/**
+ * Lists for the dashboard: indices, the grid of an index (its copies, with one column per shard),
+ * recoveries, the history of copies, and reasons for unassigned copies.
+ */
+import { compareStrings } from "../../base/sorted.js";
+import { clusterHealth, indexHealth, shardHealth, whyUnassigned } from "../../state/health.js";
+import {
+  type ClusterState,
+  type IndexRecord,
+  isRelocationTarget,
+  moveKey,
+  type MoveRecord,
+  type ShardCopy,
+  type ShardRecord,
+  type UnassignedCopy,
+} from "../../state/model.js";
+import type {
+  CopyCell,
+  Health,
+  HistoryRow,
+  IndexRow,
+  MoveRow,
+  Page,
+  ShardColumn,
+  ShardGrid,
+  UnassignedGroup,
+} from "./answers.js";
+import {
+  exampleShardsMax,
+  gridShardsCount,
+  listedShardsMax,
+  movesListedMax,
+  rowsPerPageCount,
+} from "./limits.js";
+import { limits as stateLimits } from "../../state/limits.js";
+import type { ListRecoveriesResponse__Output } from "../../net/protocol/gen/quidditch/master/ListRecoveriesResponse.js";
+
+/** Selects a page by the position of its first row (`from`) and a search text (`find`). */
+export interface ListSelection {
+  readonly from: number;
+  readonly find: string;
+}
+
+/** A long computation that yields wherever other work may run. */
+type Steps<Result> = Generator<undefined, Result>;
+
+const healthRanks = { RED: 0, YELLOW: 1, GREEN: 2 } as const;
+
+export function* indexPage(
+  state: ClusterState,
+  { from, find }: ListSelection,
+): Steps<Omit<Page<IndexRow>, "nowMs">> {
+  const first = new SmallestValues<IndexRecord>(from + rowsPerPageCount, (a, b) => {
+    const rank = healthRanks[indexHealth(a).status] - healthRanks[indexHealth(b).status];
+    return rank === 0 ? compareStrings(a.name, b.name) : rank;
+  });
+  let count = 0;
+  for (const index of state.indices.values()) {
+    if (find === "" || index.name.includes(find)) {
+      count += 1;
+      first.add(index);
+    }
+    yield;
+  }
+  return { from, size: rowsPerPageCount, count, rows: first.sorted().slice(from).map(toIndexRow) };
+}
+
+/** Keeps the `countMax` smallest values, without sorting all values. */
+class SmallestValues<T> {
+  readonly #countMax: number;
+  readonly #compare: (a: T, b: T) => number;
+  #values: T[] = [];
+  /** Largest value that the last sort kept, once a sort has found `countMax` values. */
+  #largestKept: T | undefined;
+
+  constructor(countMax: number, compare: (a: T, b: T) => number) {
+    this.#countMax = countMax;
+    this.#compare = compare;
+  }
+
+  add(value: T): void {
+    if (this.#largestKept !== undefined && this.#compare(value, this.#largestKept) > 0) return;
+    this.#values.push(value);
+    if (this.#values.length >= 2 * this.#countMax) this.sorted();
+  }
+
+  sorted(): readonly T[] {
+    this.#values = this.#values.sort(this.#compare).slice(0, this.#countMax);
+    if (this.#values.length === this.#countMax) this.#largestKept = this.#values.at(-1);
+    return this.#values;
+  }
+}
+
+function toIndexRow(index: IndexRecord): IndexRow {
+  const { status, activeShards } = indexHealth(index);
+  const { numberOfShards, numberOfReplicas } = index.settings;
+  return {
+    name: index.name,
+    health: status.toLowerCase() as Health,
+    isOpen: index.state === "open",
+    shardsCount: numberOfShards,
+    activeCount: activeShards,
+    wantedCount: numberOfShards * (numberOfReplicas + 1),
+    shards: index.shards
+      .slice(0, listedShardsMax)
+      .map((shard) => shardHealth(shard).charAt(0).toLowerCase())
+      .join(""),
+  };
+}
+
+export function shardGrid(index: IndexRecord, from: number): Omit<ShardGrid, "nowMs"> {
+  return {
+    indexName: index.name,
+    from,
+    size: gridShardsCount,
+    count: index.shards.length,
+    rows: index.shards.slice(from, from + gridShardsCount).map(toShardColumn),
+  };
+}
+
+function toShardColumn(shard: ShardRecord): ShardColumn {
+  return {
+    number: shard.number,
+    health: shardHealth(shard).toLowerCase() as Health,
+    copies: shard.copies.map((copy) => toCell(copy, shard)),
+  };
+}
+
+function toCell(copy: ShardCopy, { copies }: ShardRecord): CopyCell {
+  const { role, nodeId } = copy;
+  const nodeOf = (slot: number): string => copies.find((one) => one.slot === slot)?.nodeId ?? "";
+  switch (copy.state) {
+    case "STARTED":
+      return { role, state: "started", nodeId, otherNodeId: "" };
+    case "RELOCATING":
+      return { role, state: "moving", nodeId, otherNodeId: nodeOf(copy.targetSlot) };
+    case "INITIALIZING": {
+      const otherNodeId = isRelocationTarget(copy) ? nodeOf(copy.relocatesSlot) : "";
+      return { role, state: "recovering", nodeId, otherNodeId };
+    }
+    case "UNASSIGNED":
+      return { role, state: "unassigned", nodeId, otherNodeId: "" };
+  }
+}
+
+/**
+ * Lists running recoveries, including those that are not moves. Without a report from the leader,
+ * the page has no rows, only their number.
+ */
+export function movePage(
+  report: ListRecoveriesResponse__Output | undefined,
+  state: ClusterState,
+): Omit<Page<MoveRow>, "nowMs"> {
+  const rows = (report?.recoveries ?? []).map((one): MoveRow => ({
+    indexName: one.index_name,
+    shard: one.shard_id,
+    role: one.is_primary ? "primary" : "replica",
+    fromNode: one.moves_from,
+    toNode: one.target_node,
+    sourceNode: one.source_node,
+    sinceMs: one.since_ms,
+    doneBytes: one.bytes_done ?? null,
+    totalBytes: one.bytes_total ?? null,
+  }));
+  return {
+    from: 0,
+    size: movesListedMax,
+    count: report?.recoveries_count ?? clusterHealth(state).initializingShards,
+    rows,
+  };
+}
+
+/**
+ * Returns a page of the history of copies, newest event first, limited to events whose index name
+ * or node IDs contain `find`.
+ */
+export function* historyPage(
+  state: ClusterState,
+  { from, find }: ListSelection,
+): Generator<undefined, Omit<Page<HistoryRow>, "nowMs">> {
+  const rows: HistoryRow[] = [];
+  const oldest = Math.max(1, state.lastMoveSeq - stateLimits.moveRecordsCountMax + 1);
+  let count = 0;
+  for (let seq = state.lastMoveSeq; seq >= oldest; seq -= 1) {
+    const move = state.moves.get(moveKey(seq));
+    if (move?.seq === seq && isAbout(move, find)) {
+      if (count >= from && rows.length < rowsPerPageCount) rows.push(toHistoryRow(move));
+      count += 1;
+    }
+    if (seq % 64 === 0) yield;
+  }
+  return { from, size: rowsPerPageCount, count, rows };
+}
+
+function isAbout({ indexName, fromNode, toNode }: MoveRecord, find: string): boolean {
+  return find === "" || [indexName, fromNode, toNode].some((name) => name.includes(find));
+}
+
+function toHistoryRow(move: MoveRecord): HistoryRow {
+  const { seq, atMs, indexName, shard, event, fromNode, toNode, reason, origin } = move;
+  return { seq, atMs, indexName, shard, event, fromNode, toNode, reason, origin };
+}
+
+type GroupWithoutAdvice = Omit<UnassignedGroup, "advice">;
+
+type Mutable<T> = { -readonly [K in keyof T]: T[K] };
+interface MutableGroup extends Mutable<Omit<GroupWithoutAdvice, "examples">> {
+  readonly examples: { indexName: string; shard: number }[];
+}
+
+const reasons = {
+  index_created: "the index is new",
+  index_adopted: "its index was adopted, and its node has not reported it yet",
+  replica_added: "the replica is new",
+  node_left: "its node left",
+  copy_missing: "its node lost the files",
+  allocation_failed: "it failed on its node",
+  primary_failed: "the primary that it copied from failed",
+  relocation_cancelled: "its move was cancelled",
+  allocation_cancelled: "its recovery was cancelled",
+} as const satisfies Readonly<Record<UnassignedCopy["reason"], string>>;
+
+/**
+ * Groups unassigned copies by reason, primaries first. If a lost node had 30,000 copies, the
+ * operator sees one group that names the node.
+ */
+export function* unassignedGroups(state: ClusterState): Generator<undefined, GroupWithoutAdvice[]> {
+  const groups = new Map<string, MutableGroup>();
+  for (const index of state.indices.values()) {
+    yield;
+    if (indexHealth(index).unassignedShards === 0) continue;
+    for (const { number, copies } of index.shards) {
+      for (const copy of copies) {
+        if (copy.state === "UNASSIGNED")
+          addCopy(groups, copy, { indexName: index.name, shard: number });
+      }
+    }
+  }
+  const rankOf = ({ role }: GroupWithoutAdvice): number => (role === "primary" ? 0 : 1);
+  return [...groups.values()].sort(
+    (a, b) => rankOf(a) - rankOf(b) || b.copiesCount - a.copiesCount,
+  );
+}
+
+function addCopy(
+  groups: Map<string, MutableGroup>,
+  copy: UnassignedCopy,
+  shard: { readonly indexName: string; readonly shard: number },
+): void {
+  const where = copy.reason === "node_left" && copy.nodeId !== "" ? ` (${copy.nodeId})` : "";
+  const reason = `${reasons[copy.reason]}${where}`;
+  const key = `${copy.role} ${reason}`;
+  const group = groups.get(key);
+  if (group === undefined) {
+    const { role, sinceMs } = copy;
+    const detail = whyUnassigned(copy);
+    groups.set(key, { role, reason, detail, copiesCount: 1, sinceMs, examples: [shard] });
+    return;
+  }
+  group.copiesCount += 1;
+  group.sinceMs = Math.min(group.sinceMs, copy.sinceMs);
+  if (group.examples.length < exampleShardsMax) group.examples.push(shard);
+}

@@ -1,0 +1,313 @@
+/**
+ * The overview of the dashboard: health, findings (problems of the cluster), masters and totals.
+ * The page long-polls it: each version of the overview has a tag, and a request with the current
+ * tag waits for a change, such as a new leader. All waiting requests share one overview. The file
+ * also records earlier leaders ({@link LeadersSeen}), and provides the dashboard's clock ({@link
+ * onClusterTime}).
+ */
+import type { CancelSignal } from "../../base/cancel-signal.js";
+import { MasterError } from "../../base/errors.js";
+import { sortedBy } from "../../base/sorted.js";
+import type { MembersView, MemberView } from "../../cluster/member.js";
+import type { ControlPlane, LeaderView, Subscription } from "../../cluster/control-plane.js";
+import { clusterHealth, type ClusterHealth } from "../../state/health.js";
+import type { ClusterState } from "../../state/model.js";
+import { headingOf } from "../../base/finding.js";
+import type { TimedFinding } from "../findings-report.js";
+import type { HttpDeps } from "../rest/route.js";
+import type { Leadership, Master, Overview } from "./answers.js";
+import { dataNodeRows, nodeTotals } from "./data-nodes.js";
+import type { NodeFiguresById } from "../rest/figures.js";
+import type { LeaderFigures } from "./leader-figures.js";
+import {
+  answerKeptMs,
+  kubernetesMasterSilentMs,
+  leadersKeptCount,
+  masterSilentMs,
+  overviewWaitersMax,
+  overviewWaitMs,
+  overviewLeaderWaitMs,
+} from "./limits.js";
+import type { Clock } from "../../base/clock.js";
+
+type Content = Omit<Overview, "tag" | "nowMs">;
+
+interface TaggedContent {
+  readonly tag: string;
+  readonly content: Content;
+}
+
+export class OverviewFeed {
+  readonly #deps: HttpDeps;
+  readonly #figures: LeaderFigures;
+  readonly #leaders: LeadersSeen;
+  /** Distinguishes the tags of this process from those of earlier ones. */
+  readonly #runId: string;
+  readonly #subscription: Subscription;
+  #cached:
+    { readonly text: string; readonly content: Content; readonly number: number } | undefined;
+  #building: Promise<TaggedContent> | undefined;
+  #builtAtMs = -Infinity;
+  #waitersCount = 0;
+  /** Undefined until the first findings arrive. */
+  #findings: readonly TimedFinding[] | undefined;
+  /** One callback for each waiting request, which makes it check for a change. */
+  readonly #wakers = new Set<() => void>();
+
+  constructor(deps: HttpDeps, figures: LeaderFigures, leaders: LeadersSeen) {
+    this.#deps = deps;
+    this.#figures = figures;
+    this.#leaders = leaders;
+    this.#runId = deps.newId().slice(0, 8);
+    this.#subscription = deps.controlPlane.onLeaderChange(() => {
+      this.#builtAtMs = -Infinity;
+      for (const wake of [...this.#wakers]) wake();
+    });
+  }
+
+  /** Waits for an overview whose tag differs from `tag`, but at most for `overviewWaitMs`. */
+  async after(tag: string, signal: CancelSignal): Promise<Overview> {
+    const { clock } = this.#deps;
+    const untilMs = clock.monotonicMs() + overviewWaitMs;
+    if (this.#waitersCount >= overviewWaitersMax) {
+      const text = `too many open dashboards (${String(overviewWaitersMax)}); use another master`;
+      throw new MasterError("overloaded", text);
+    }
+    this.#waitersCount += 1;
+    try {
+      for (;;) {
+        const latest = await this.#newest();
+        const mustReturn =
+          signal.aborted || this.#deps.isStopping() || clock.monotonicMs() >= untilMs;
+        if (latest.tag !== tag || mustReturn) {
+          return { tag: latest.tag, nowMs: clock.wallMs(), ...latest.content };
+        }
+        await this.#waitForNextCheck(signal);
+      }
+    } finally {
+      this.#waitersCount -= 1;
+    }
+  }
+
+  close(): void {
+    this.#subscription.close();
+    for (const wake of [...this.#wakers]) wake();
+  }
+
+  #newest(): Promise<TaggedContent> {
+    const nowMs = this.#deps.clock.monotonicMs();
+    const latest = this.#cached;
+    if (latest !== undefined && nowMs - this.#builtAtMs < answerKeptMs) {
+      return Promise.resolve(this.#tagged(latest));
+    }
+    this.#building ??= this.#build(nowMs).finally(() => {
+      this.#building = undefined;
+    });
+    return this.#building;
+  }
+
+  async #build(startedMs: number): Promise<TaggedContent> {
+    // Set before `#collect`, so that a leader change during that call can reset the time, which
+    // marks the result as stale.
+    this.#builtAtMs = startedMs;
+    const content = await this.#collect();
+    const text = JSON.stringify(content);
+    const before = this.#cached;
+    if (before?.text !== text) {
+      this.#cached = { text, content, number: (before?.number ?? 0) + 1 };
+    }
+    return this.#tagged(this.#cached ?? { content, number: 0 });
+  }
+
+  #tagged({
+    number,
+    content,
+  }: {
+    readonly number: number;
+    readonly content: Content;
+  }): TaggedContent {
+    return { tag: `${this.#runId}-${String(number)}`, content };
+  }
+
+  async #collect(): Promise<Content> {
+    const { controlPlane, memberAdmin } = this.#deps;
+    const figures = this.#figures;
+    const [members, nodes, intents] = await Promise.all([
+      this.#orLastIfLate(figures.of(figures.members), figures.members.last),
+      this.#orLastIfLate(figures.of(figures.nodes), figures.nodes.last),
+      this.#orLastIfLate(figures.of(figures.intents), figures.intents.last),
+      this.#updateFindings(),
+    ]);
+    const findings = this.#findings ?? [];
+    const { state, leader } = controlPlane.local();
+    const health = clusterHealth(state);
+    const known = memberAdmin?.known();
+    const masters = mastersOf(members?.value ?? known, leader.nodeId);
+    const reported: NodeFiguresById = nodes?.value ?? new Map();
+    const rows = dataNodeRows(state, reported, intents?.value ?? []);
+    return {
+      clusterName: state.clusterName,
+      clusterUuid: state.clusterUuid,
+      version: state.version,
+      answeredBy: known?.seenBy ?? "",
+      health: state.clusterUuid === "" ? "unknown" : healthWords[health.status],
+      heading: headingOf(findings),
+      findings,
+      leader: this.#leaders.now,
+      earlierLeaders: this.#leaders.earlier,
+      figuresAtMs: leader.nodeId === "" ? (nodes?.atMs ?? null) : null,
+      masters,
+      shards: copyCounts(state, health),
+      nodes: nodeTotals(rows, reported),
+    };
+  }
+
+  /**
+   * Requests new findings, and waits for them at most `overviewLeaderWaitMs`. The wait has no limit
+   * if there are no findings yet, or if they miss a critical problem: the cluster is red or has no
+   * leader, but the heading of the findings is not "act now".
+   */
+  async #updateFindings(): Promise<void> {
+    const update = this.#deps.findings(false).then(({ findings }) => {
+      this.#findings = findings;
+    });
+    await this.#orLastIfLate(update, undefined);
+    const { state, leader } = this.#deps.controlPlane.local();
+    const isCritical = leader.nodeId === "" || clusterHealth(state).status === "RED";
+    const isCriticalReported =
+      this.#findings !== undefined && headingOf(this.#findings) === "act now";
+    if (this.#findings === undefined || (isCritical && !isCriticalReported)) await update;
+  }
+
+  /**
+   * Returns `last` if `pending` takes longer than `overviewLeaderWaitMs`. The late value then
+   * appears in the next overview.
+   */
+  #orLastIfLate<T>(pending: Promise<T>, last: T): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const timer = this.#deps.clock.after(overviewLeaderWaitMs, () => {
+        resolve(last);
+      });
+      pending.then(resolve, reject).finally(() => {
+        timer.cancel();
+      });
+    });
+  }
+
+  async #waitForNextCheck(signal: CancelSignal): Promise<void> {
+    await new Promise<void>((resolve) => {
+      const wake = (): void => {
+        timer.cancel();
+        this.#wakers.delete(wake);
+        signal.removeEventListener("abort", wake);
+        resolve();
+      };
+      const timer = this.#deps.clock.after(answerKeptMs, wake);
+      this.#wakers.add(wake);
+      signal.addEventListener("abort", wake, { once: true });
+    });
+  }
+}
+
+const healthWords = { GREEN: "green", YELLOW: "yellow", RED: "red" } as const;
+
+function copyCounts(state: ClusterState, health: ClusterHealth): Overview["shards"] {
+  const { activeShards, unassignedShards, relocatingShards, initializingShards } = health;
+  // `initializingShards` includes the targets of moves, which are not additional copies.
+  const initializingCount = Math.max(0, initializingShards - relocatingShards);
+  return {
+    indicesCount: state.indices.size,
+    wantedCount: activeShards + unassignedShards + initializingCount,
+    activeCount: activeShards,
+    relocatingCount: relocatingShards,
+    initializingCount,
+    unassignedCount: unassignedShards,
+  };
+}
+
+function mastersOf(view: MembersView | undefined, leaderId: string): Master[] {
+  if (view === undefined) return [];
+  const silentMs = view.home === "kubernetes" ? kubernetesMasterSilentMs : masterSilentMs;
+  // `seenBy` is absent in the member list that comes from the leader.
+  const isOwnView = view.seenBy !== undefined;
+  return sortedBy(view.members, ({ nodeId }) => nodeId).map((member) => {
+    const isLeader = leaderId === "" ? false : member.nodeId === leaderId;
+    return {
+      nodeId: member.nodeId,
+      memberId: member.memberId,
+      address: member.peerAddress === "" ? member.grpcAddress : member.peerAddress,
+      role: isLeader ? "leader" : roleOf(member),
+      appliedPosition: member.appliedLogIndex,
+      lagEntriesCount: member.lagEntriesCount,
+      // Only the leader tracks contact, so if the view is this master's own instead of the
+      // leader's, no member is shown as silent.
+      silentSeconds: isLeader || isOwnView ? 0 : silentSecondsOf(member, silentMs),
+      disk: diskOf(member),
+    };
+  });
+}
+
+function roleOf({ spare, suffrage }: MemberView): Master["role"] {
+  return spare === true ? "spare" : suffrage;
+}
+
+function silentSecondsOf({ lastContactMs }: MemberView, silentMs: number): number | null {
+  if (lastContactMs === undefined) return null;
+  return lastContactMs < silentMs ? 0 : Math.round(lastContactMs / 1_000);
+}
+
+/** The current and earlier leaders, as this master has seen them since it started. */
+export class LeadersSeen {
+  readonly #clock: Clock;
+  readonly #subscription: Subscription;
+  /** Newest first. Never empty. */
+  #history: readonly Leadership[];
+
+  constructor(controlPlane: ControlPlane, clock: Clock) {
+    this.#clock = clock;
+    const { nodeId, electedAtMs } = controlPlane.leader();
+    this.#history = [{ nodeId, sinceMs: electedAtMs === 0 ? clock.wallMs() : electedAtMs }];
+    this.#subscription = controlPlane.onLeaderChange((leader) => {
+      this.#record(leader);
+    });
+  }
+
+  get now(): Leadership {
+    return this.#history[0] ?? { nodeId: "", sinceMs: 0 };
+  }
+
+  get earlier(): readonly Leadership[] {
+    return this.#history.slice(1);
+  }
+
+  close(): void {
+    this.#subscription.close();
+  }
+
+  #record({ nodeId }: LeaderView): void {
+    if (nodeId === this.now.nodeId) return;
+    const next = { nodeId, sinceMs: this.#clock.wallMs() };
+    this.#history = [next, ...this.#history].slice(0, leadersKeptCount + 1);
+  }
+}
+
+function diskOf({ diskLow, diskCritical }: MemberView): Master["disk"] {
+  if (diskCritical === true) return "full";
+  if (diskLow === undefined) return "unknown";
+  return diskLow ? "low" : "room";
+}
+
+/**
+ * Returns `deps` with a wall clock that shows the cluster time: the clock of the timestamps in the
+ * state, which never goes back. After a jump of the system clock, the two can differ by hours, and
+ * ages would be wrong or negative. Durations still use the monotonic clock.
+ */
+export function onClusterTime<Deps extends HttpDeps>(deps: Deps): Deps {
+  const { clock, controlPlane } = deps;
+  const ofCluster: Clock = {
+    wallMs: () => Math.floor(controlPlane.nowMs()),
+    monotonicMs: () => clock.monotonicMs(),
+    after: (delayMs, callback) => clock.after(delayMs, callback),
+  };
+  return { ...deps, clock: ofCluster };
+}

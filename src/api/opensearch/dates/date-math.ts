@@ -1,0 +1,133 @@
+/** Resolves date math in index names. For example, `<logs-{now/d-1d}>` is yesterday's index. */
+import { MasterError } from "../../../base/errors.js";
+import {
+  alternativesOf,
+  dateFormatProblem,
+  epochUnitsMs,
+  patternOf,
+} from "../../../state/date-formats.js";
+import { type PatternPart, patternParts } from "../../../state/date-patterns.js";
+import { dateMathLengthMax } from "../../limits.js";
+import { parseDate } from "./date-parsing.js";
+import { printDate } from "./date-printing.js";
+import { RestError } from "../../rest/errors.js";
+import { type TimeZone, timeZoneOf } from "./time-zones.js";
+import { type DateUnit, remainder, ZonedTime } from "./zoned-time.js";
+
+const defaultFormat = "uuuu.MM.dd";
+/** OpenSearch reads the count of a step as a 32-bit integer. */
+const stepCountMax = 2 ** 31 - 1;
+
+/**
+ * Resolves the names in a list that have the form `<...>`. As in OpenSearch, exclusions cannot
+ * contain date math.
+ *
+ * @throws RestError `parse_exception`, or MasterError for an invalid format or time zone
+ */
+export function resolveNames(expression: string, nowMs: number): string {
+  if (!expression.includes("<")) return expression;
+  let length = 0;
+  const names = expression.split(",").map((name) => {
+    const [, template] = /^<(.*)>$/.exec(name) ?? [];
+    if (template === undefined) return name;
+    if (template === "") throw rejection("[<>] contains no name; write <logs-{now/d}>");
+    length += name.length;
+    if (length > dateMathLengthMax) {
+      const max = String(dateMathLengthMax);
+      throw rejection(`the date math is too long; use at most ${max} characters`);
+    }
+    return resolveTemplate(template, nowMs);
+  });
+  return names.join(",");
+}
+
+/**
+ * Replaces each `{date math{format|time zone}}` by the formatted date. Literal braces in the name
+ * are written as `\{` and `\}`.
+ */
+function resolveTemplate(template: string, nowMs: number): string {
+  return template.replace(
+    /\\(.?)|\{([^{}]*)(\{([^{}]*)\})?\}|[{}]/g,
+    (part: string, ...groups: (string | undefined)[]) => {
+      const [escaped, math, formatPart, formatAndZone = defaultFormat] = groups;
+      if (escaped !== undefined) return escaped;
+      if (math === undefined || (formatPart !== undefined && formatAndZone === "")) {
+        throw rejection(
+          `[<${template}>] contains an invalid [${part}]; ` +
+            "write {now/d{yyyy.MM.dd}}, and \\{ or \\} for a brace in the name",
+        );
+      }
+      const [formatText = "", ...zoneId] = formatAndZone.split("|");
+      const zone = timeZoneOf(zoneId.join("|") || "UTC");
+      const format = formatOf(formatText);
+      const [start, steps] = math.startsWith("now")
+        ? [ZonedTime.at(nowMs, zone), math.slice("now".length)]
+        : fixedStartOf(math, format, zone);
+      const time = afterSteps(start, steps, math);
+      return "parts" in format ? printDate(time, format.parts) : epochText(time, format.unitMs);
+    },
+  );
+}
+
+type DateFormat = { readonly parts: readonly PatternPart[] } | { readonly unitMs: number };
+
+function formatOf(text: string): DateFormat {
+  const [problem] = dateFormatProblem(text) ?? [];
+  if (problem !== undefined) {
+    throw new MasterError("invalid_argument", `${problem}; use a format such as [yyyy.MM.dd]`);
+  }
+  const name = alternativesOf(text)[0]?.trim() ?? "";
+  const unitMs = epochUnitsMs.get(name);
+  return unitMs === undefined ? { parts: patternParts(patternOf(name)) } : { unitMs };
+}
+
+function epochText({ epochMs }: ZonedTime, unitMs: number): string {
+  const fraction = String(remainder(epochMs, unitMs) / unitMs).slice("0".length);
+  return `${String(Math.floor(epochMs / unitMs))}${fraction}`;
+}
+
+/** Splits date math such as `2024.01.15||+1d` into its date and its steps. */
+function fixedStartOf(math: string, format: DateFormat, zone: TimeZone): [ZonedTime, string] {
+  const [text = "", ...steps] = math.split("||");
+  const start = timeOf(text, format, zone);
+  if (start !== undefined) return [start, steps.join("||")];
+  const reason = `failed to parse date field [${text}]`;
+  const cause = { type: "date_time_parse_exception", reason };
+  const causedBy = { type: "illegal_argument_exception", reason, caused_by: cause };
+  throw invalidMath(math, text === "" ? {} : { caused_by: causedBy });
+}
+
+function timeOf(text: string, format: DateFormat, zone: TimeZone): ZonedTime | undefined {
+  if ("unitMs" in format) {
+    return /^-?\d+$/.test(text) ? ZonedTime.at(Number(text) * format.unitMs, zone) : undefined;
+  }
+  const date = text === "" ? undefined : parseDate(text, format.parts);
+  if (date === undefined) return undefined;
+  if (date.offsetMs === undefined) return ZonedTime.atLocal(date.localMs, zone);
+  return ZonedTime.at(date.localMs - date.offsetMs, zone);
+}
+
+/** Applies steps such as `-1d` (subtract a day) and `/M` (round down to the month) in order. */
+function afterSteps(start: ZonedTime, steps: string, math: string): ZonedTime {
+  let time = start;
+  for (const [, sign, digits, letter] of steps.matchAll(/([-+/])(\d+)?([yMwdhHms])|./gs)) {
+    const count = Number(digits ?? 1);
+    if (letter === undefined || count > stepCountMax || (sign === "/" && count !== 1)) {
+      throw invalidMath(math);
+    }
+    const unit = (letter === "H" ? "h" : letter) as DateUnit;
+    time = sign === "/" ? time.roundedDown(unit) : time.plus(sign === "-" ? -count : count, unit);
+  }
+  return time;
+}
+
+function invalidMath(math: string, details: RestError["details"] = {}): RestError {
+  const text =
+    `invalid date math [${math}]; use [now] or a date in the format of the name with [||], ` +
+    "and then steps such as [-1d] and [/M]";
+  return new RestError(400, "parse_exception", text, details);
+}
+
+function rejection(reason: string): RestError {
+  return new RestError(400, "parse_exception", reason);
+}

@@ -1,0 +1,21 @@
+/** Tests if two index patterns can match the same name, to find templates that overlap. */
+import { globOf } from "../../../base/glob.js";
+
+export function doOverlap(one: string, other: string): boolean {
+  // Most pairs of patterns already differ in their first character.
+  if (one[0] !== other[0] && !one.startsWith("*") && !other.startsWith("*")) return false;
+  if (!one.includes("*")) return globOf(other)(one);
+  if (!other.includes("*")) return globOf(one)(other);
+  // A name can contain the middle parts of both patterns in a row, so only their ends decide.
+  return canPrefixesMatch(one, other) && canSuffixesMatch(one, other);
+}
+
+function canPrefixesMatch(one: string, other: string): boolean {
+  const [a, b] = [one.slice(0, one.indexOf("*")), other.slice(0, other.indexOf("*"))];
+  return a.startsWith(b) || b.startsWith(a);
+}
+
+function canSuffixesMatch(one: string, other: string): boolean {
+  const [a, b] = [one.slice(one.lastIndexOf("*") + 1), other.slice(other.lastIndexOf("*") + 1)];
+  return a.endsWith(b) || b.endsWith(a);
+}

@@ -1,0 +1,159 @@
+/**
+ * Lists the recovery of each assigned shard copy, for `/_recovery` and `/_cat/recovery`. A running
+ * recovery is read from the copy's record in the cluster state. A completed one is reconstructed
+ * from the shard history (`state.moves`), whose size is limited, so the recovery disappears when
+ * newer events overwrite its records.
+ */
+import { sortedBy } from "../../../base/sorted.js";
+import {
+  type ClusterState,
+  type IndexRecord,
+  type InitializingCopy,
+  isActive,
+  type MoveEvent,
+  moveKey,
+  type MoveRecord,
+  primaryOf,
+  type RecoverySource,
+  type ShardCopy,
+  type ShardRecord,
+} from "../../../state/model.js";
+import { addressOf } from "../../../state/node-attributes.js";
+import type { ShardFiguresByIndex } from "../../rest/figures.js";
+import { recoverySources } from "./shard-routing.js";
+
+export interface RecoveryNode {
+  readonly id: string;
+  readonly host: string;
+  /** host:port. Empty if the node is not registered. */
+  readonly address: string;
+}
+
+export interface Recovery {
+  readonly index: string;
+  readonly shard: number;
+  readonly isPrimary: boolean;
+  /** OpenSearch's name for the kind of recovery source, such as `PEER`. */
+  readonly type: string;
+  readonly isDone: boolean;
+  readonly startMs: number;
+  /**
+   * 0 while the recovery is running. The shard history has an end time only for moves between
+   * nodes. For any other completed recovery, this equals `startMs`.
+   */
+  readonly stopMs: number;
+  /** Node that sends the data, or undefined if no data is copied. */
+  readonly source: RecoveryNode | undefined;
+  readonly target: RecoveryNode;
+  /** Size of the shard, if the statistics from data nodes (`figures`) include it. */
+  readonly bytes: number | undefined;
+}
+
+export interface KnownCopies {
+  readonly state: ClusterState;
+  readonly figures: ShardFiguresByIndex;
+}
+
+type RecoveryDetails = Pick<Recovery, "type" | "isPrimary" | "startMs" | "stopMs"> & {
+  /** Empty if no data is copied. */
+  readonly fromNode: string;
+};
+
+/** Yields the recoveries of an index, sorted by shard and then by target node. */
+export function* recoveriesOf(
+  { name, shards }: IndexRecord,
+  { state, figures }: KnownCopies,
+): Generator<Recovery, undefined> {
+  const nodeOf = (id: string): RecoveryNode => {
+    const node = state.nodes.get(id);
+    return { id, host: node?.bindAddr ?? "", address: node === undefined ? "" : addressOf(node) };
+  };
+  for (const shard of shards) {
+    for (const copy of sortedBy(shard.copies, ({ nodeId }) => nodeId)) {
+      if (copy.state === "UNASSIGNED") continue;
+      const isDone = isActive(copy);
+      const details = isDone ? completedRecovery(shard, copy, state) : runningRecovery(shard, copy);
+      if (details === undefined) continue;
+      const { fromNode, ...common } = details;
+      yield {
+        index: name,
+        shard: shard.number,
+        isDone,
+        source: fromNode === "" ? undefined : nodeOf(fromNode),
+        target: nodeOf(copy.nodeId),
+        bytes: figures.get(name)?.get(shard.number)?.bytes,
+        ...common,
+      };
+    }
+  }
+  return undefined;
+}
+
+function runningRecovery(shard: ShardRecord, copy: InitializingCopy): RecoveryDetails {
+  const relocated = shard.copies.find(({ slot }) => slot === copy.relocatesSlot);
+  const isPrimary = (relocated ?? copy).role === "primary";
+  const common = { isPrimary, startMs: copy.sinceMs, stopMs: 0 };
+  // In OpenSearch, a replica always recovers from its primary.
+  const isFromPeer = copy.role === "replica" || copy.source === "peer";
+  const type = isFromPeer ? recoverySources.peer : recoverySources[copy.source];
+  return { ...common, type, fromNode: isFromPeer ? (primaryOf(shard)?.nodeId ?? "") : "" };
+}
+
+/**
+ * Recovery source by the event that assigned a copy. For a replica, `completedRecovery` treats the
+ * event `assigned` as a recovery from a peer.
+ */
+const sourcesOfEvents: Partial<Readonly<Record<MoveEvent, RecoverySource>>> = {
+  assigned: "empty",
+  relocating: "peer",
+  empty_primary: "empty",
+  stale_primary: "stale",
+  resumed: "stale",
+};
+
+function completedRecovery(
+  shard: ShardRecord,
+  copy: ShardCopy,
+  state: ClusterState,
+): RecoveryDetails | undefined {
+  const moves = historyOf(shard, copy, state);
+  const start = moves.at(-1);
+  const source = start && sourcesOfEvents[start.event];
+  if (start === undefined || source === undefined) return undefined;
+  const isPrimary = copy.role === "primary";
+  const roleChange = moves.findLast(({ event }) => event === "promoted" || event === "swapped");
+  const wasPrimary = roleChange === undefined ? isPrimary : roleChange.fromNode === copy.nodeId;
+  // The sender of the data is taken to be the current primary or, for a promoted replica, the
+  // primary that it replaced. A copy that was the primary from the start has no `primaryId`.
+  const primaryId = wasPrimary ? undefined : (roleChange?.fromNode ?? primaryOf(shard)?.nodeId);
+  const { event, fromNode, atMs: startMs } = start;
+  const end = moves.find((move) => move.event === "moved");
+  const common = { isPrimary, startMs, stopMs: end?.atMs ?? startMs };
+  if (event === "relocating" || (event === "assigned" && primaryId !== undefined)) {
+    return { ...common, type: recoverySources.peer, fromNode: primaryId ?? fromNode };
+  }
+  return { ...common, type: recoverySources[source], fromNode: "" };
+}
+
+/** Returns the events of a copy, including demotions, newest first, back to its assignment. */
+function historyOf(
+  shard: ShardRecord,
+  { allocationId, nodeId }: ShardCopy,
+  state: ClusterState,
+): readonly MoveRecord[] {
+  const found: MoveRecord[] = [];
+  let move = recordAt(shard.lastMoveSeq, state);
+  for (; move !== undefined; move = recordAt(move.previous, state)) {
+    const isDemotion = move.event === "swapped" && move.fromNode === nodeId;
+    if (move.allocationId !== allocationId && !isDemotion) continue;
+    found.push(move);
+    if (sourcesOfEvents[move.event] !== undefined) break;
+  }
+  return found;
+}
+
+/** Returns undefined if a newer event has overwritten the record. */
+function recordAt(seq: number, { moves }: ClusterState): MoveRecord | undefined {
+  const move = seq === 0 ? undefined : moves.get(moveKey(seq));
+  return move?.seq === seq ? move : undefined;
+}

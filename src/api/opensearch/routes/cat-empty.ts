@@ -1,0 +1,213 @@
+/**
+ * `/_cat` tables for features that masters do not have, such as tasks and snapshots, and for
+ * details that data nodes do not report, such as segments. They have all columns, but no rows.
+ */
+import { MasterError } from "../../../base/errors.js";
+import { jsonStart } from "../../../base/large-json.js";
+import {
+  listed,
+  right,
+  tableBody,
+  tableParameters,
+  tableResponse,
+  tableRoute,
+  type Column,
+  type Row,
+  type Table,
+} from "../responses/cat-table.js";
+import { RestError } from "../../rest/errors.js";
+import { selectionParameters } from "../requests/index-expressions.js";
+import { selectedIndices, selectedOpenIndices } from "../requests/index-selection.js";
+import { flagOf } from "../../rest/parameters.js";
+import { readRoute, type ApiRoute } from "../../rest/route.js";
+import { object, open, optionalBody } from "../../rest/schema.js";
+
+type EmptyTable = Pick<Table, "columns" | "defaultColumns" | "find">;
+
+/** Columns in `hidden` are only shown on request, and `check` throws if a request is invalid. */
+function emptyTable(
+  columns: readonly (string | Column<Row>)[],
+  hidden: readonly string[] = [],
+  check: (request: Parameters<Table["find"]>[0]) => unknown = () => undefined,
+): EmptyTable {
+  const names = columns.map((one) => (typeof one === "string" ? one : one.name));
+  const defaultColumns = names.map((text) => text.split(/[ :]/, 1)[0] ?? "");
+  return {
+    columns,
+    defaultColumns: defaultColumns.filter((name) => !hidden.includes(name)),
+    find: async (request) => {
+      await check(request);
+      return listed([]);
+    },
+  };
+}
+
+const segmentColumns: EmptyTable["columns"] = [
+  ...["index i idx: index name", "shard s sh: shard number"],
+  ...["prirep p pr primaryOrReplica: p for a primary, r for a replica", "ip: address of the node"],
+  ...["id: ID of the node", "segment seg: name of the segment"],
+  right("generation g gen: generation of the segment"),
+  right("docs.count dc docsCount: documents"),
+  right("docs.deleted dd docsDeleted: deleted documents"),
+  right("size si: size on disk"),
+  right("size.memory sm sizeMemory: size in memory"),
+  "committed ic isCommitted: true if the segment is on disk",
+  "searchable is isSearchable: true if the segment is searchable",
+  "version v ver: version of Lucene",
+  "compound ico isCompound: true if the segment is a compound file",
+];
+
+const taskColumns: EmptyTable["columns"] = [
+  ...["id: id of the task with the node", "action ac: kind of task", "task_id ti: ID of the task"],
+  ...["parent_task_id pti: ID of the parent task", "type ty: type of the task"],
+  ...["start_time start: start time in epoch ms", "timestamp ts hms hhmmss: start time of day"],
+  ...["running_time_ns time: duration in nanoseconds", "running_time time: duration"],
+  ...["node_id ni: ID of the node", "ip i: address of the node", "port po: port of the node"],
+  ...["node n: name of the node", "version v: version of the node"],
+  "x_opaque_id x: X-Opaque-Id header of the request",
+];
+const hiddenTaskColumns = ["id", "running_time_ns", "node_id", "port", "version", "x_opaque_id"];
+const tasks = emptyTable(taskColumns, hiddenTaskColumns);
+const detailedTasks = emptyTable(
+  [...taskColumns, "description desc: details", "resource_stats: used memory and processor time"],
+  [...hiddenTaskColumns, "resource_stats"],
+);
+
+const snapshots = emptyTable(
+  [
+    ...["id id snapshot: unique snapshot", "status s status: state of the snapshot"],
+    ...[
+      "start_epoch ste startEpoch: start time in epoch seconds",
+      "start_time sti startTime: start time",
+    ],
+    ...["end_epoch ete endEpoch: end time in epoch seconds", "end_time eti endTime: end time"],
+    right("duration dur duration: duration"),
+    right("indices i indices: number of indices"),
+    right("successful_shards ss successful_shards: complete shards"),
+    right("failed_shards fs failed_shards: failed shards"),
+    right("total_shards ts total_shards: number of shards"),
+    "reason r reason: reason for failures",
+  ],
+  ["reason"],
+  ({ part }) => {
+    const repository = part("repository");
+    if (repository === "") throw invalid("repository is missing");
+    const text = `[${repository}] missing: index snapshots are not supported`;
+    throw new RestError(404, "repository_missing_exception", text);
+  },
+);
+
+const pointInTimeSegments = emptyTable(segmentColumns, ["id"], ({ body }) => {
+  const { pit_id: given = [] } = (body ?? {}) as { readonly pit_id?: unknown };
+  const [id] = (Array.isArray(given) ? given : [given]) as readonly unknown[];
+  if (id === undefined) throw invalid("no pit ids specified");
+  throw new MasterError(
+    "invalid_argument",
+    `invalid id: ${jsonStart(id, 1_000)}; masters have no PITs`,
+  );
+});
+
+function invalid(problem: string): RestError {
+  const text = `Validation Failed: 1: ${problem};`;
+  return new RestError(400, "action_request_validation_exception", text);
+}
+
+export const catEmptyRoutes: readonly ApiRoute[] = [
+  tableRoute({
+    paths: ["/_cat/pending_tasks"],
+    summary: "Pending changes. Always empty, because changes are applied immediately",
+    ...emptyTable([
+      right("insertOrder o: task insertion order"),
+      right("timeInQueue t: time in the queue"),
+      ...["priority p: priority", "source s: cause of the change"],
+    ]),
+  }),
+  tableRoute({
+    paths: ["/_cat/plugins"],
+    summary: "Plugins. Always empty",
+    ...emptyTable(
+      [
+        ...["id: unique node id", "name n: name of the node", "component c: name of the plugin"],
+        ...["version v: version of the plugin", "description d: description of the plugin"],
+      ],
+      ["id", "description"],
+    ),
+  }),
+  tableRoute({
+    paths: ["/_cat/repositories"],
+    summary: "Snapshot repositories. Always empty",
+    ...emptyTable(["id id repoId: unique repository id", "type t type: type of the repository"]),
+  }),
+  tableRoute({
+    paths: ["/_cat/snapshots", "/_cat/snapshots/:repository"],
+    summary: "Snapshots of a repository. There are none",
+    parameters: ["ignore_unavailable", "repository"],
+    ...snapshots,
+  }),
+  readRoute({
+    paths: ["/_cat/tasks"],
+    summary: "Tasks. Always empty",
+    parameters: [
+      ...tableParameters,
+      ...["actions", "detailed", "nodes", "parent_task_id", "wait_for_completion"],
+    ],
+    response: tableResponse,
+    respond: async (request, deps) => {
+      const { parent_task_id: parentId = "" } = request.query;
+      if (parentId !== "" && !/^[^:]+:-?\d+$/.test(parentId)) {
+        const text = `malformed task id ${parentId}; use the form [node:number]`;
+        throw new MasterError("invalid_argument", text);
+      }
+      const table = flagOf(request.query, "detailed") ? detailedTasks : tasks;
+      return { body: await tableBody(table, request, deps) };
+    },
+  }),
+  tableRoute({
+    paths: ["/_cat/fielddata", "/_cat/fielddata/:fields"],
+    summary: "Memory for field data. Always empty, because data nodes do not report it",
+    parameters: ["fields"],
+    ...emptyTable([
+      ...["id: node id", "host h: host name", "ip: address", "node n: name of the node"],
+      ...["field f: name of the field", "size s: used memory"],
+    ]),
+  }),
+  tableRoute({
+    paths: ["/_cat/segments", "/_cat/segments/:index"],
+    summary: "Segments. Always empty, because data nodes do not report them",
+    parameters: ["index"],
+    ...emptyTable(segmentColumns, ["id"], selectedOpenIndices),
+  }),
+  tableRoute({
+    paths: ["/_cat/segment_replication", "/_cat/segment_replication/:index"],
+    summary: "Replication of segments. Always empty, because data nodes replicate documents",
+    parameters: [...selectionParameters, "active_only", "detailed", "index", "shards"],
+    ...emptyTable(
+      [
+        ...["shardId s: shard Id", "target_node tnode: node of the replica"],
+        ...["target_host thost: host of the replica", "checkpoints_behind cpb: checkpoint lag"],
+        ...["bytes_behind bb: lag in bytes", "current_lag clag: replication lag"],
+        ...[
+          "last_completed_lag lcl: lag of the last completed replication",
+          "rejected_requests rr: rejected requests",
+        ],
+      ],
+      [],
+      selectedIndices,
+    ),
+  }),
+  readRoute({
+    paths: ["/_cat/pit_segments"],
+    summary: "Segments of a point in time (PIT). Masters have no PITs",
+    parameters: tableParameters,
+    body: optionalBody(object({ "pit_id?": open })),
+    response: tableResponse,
+    respond: async (request, deps) => ({
+      body: await tableBody(pointInTimeSegments, request, deps),
+    }),
+  }),
+  tableRoute({
+    paths: ["/_cat/pit_segments/_all"],
+    summary: "Segments of all points in time. Always empty",
+    ...emptyTable(segmentColumns, ["id"]),
+  }),
+];

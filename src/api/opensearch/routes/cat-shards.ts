@@ -1,0 +1,180 @@
+/** `/_cat/shards`: all copies of all shards, with the sizes (`figures`) that data nodes report. */
+import {
+  type ClusterState,
+  type IndexRecord,
+  isActive,
+  isRelocationTarget,
+  type RelocatingCopy,
+  type ShardCopy,
+  type ShardRecord,
+} from "../../../state/model.js";
+import { whyUnassigned } from "../../../state/health.js";
+import { statisticColumns } from "../responses/cat-statistics.js";
+import {
+  left,
+  Quantity,
+  right,
+  tableRoute,
+  type Cell,
+  type Rows,
+  type Table,
+} from "../responses/cat-table.js";
+import { shownFigures, type CopyFigures, type KnownFigures } from "../../rest/figures.js";
+import { selectedIndices, selectedOpenIndices } from "../requests/index-selection.js";
+import type { ApiRoute, HttpDeps, ReadRequest } from "../../rest/route.js";
+import { reasonNames, recoverySources } from "../responses/shard-routing.js";
+
+interface TableContext extends KnownFigures {
+  readonly state: ClusterState;
+}
+
+interface ShardRow {
+  readonly index: IndexRecord;
+  readonly shard: ShardRecord;
+  readonly copy: ShardCopy;
+  /** Undefined if the table shows no statistics of the copy. */
+  readonly size: SizeCells | undefined;
+  readonly known: TableContext;
+}
+
+/** Document count and size of a shard, which the row of each active copy repeats. */
+interface SizeCells {
+  readonly docs: number | null;
+  readonly store: Quantity | null;
+}
+
+const unknownSize: SizeCells = { docs: null, store: null };
+
+function hasStatistics({ size }: ShardRow): boolean {
+  return size !== undefined;
+}
+
+function ifHasStats(value: Cell): (row: ShardRow) => Cell {
+  return ({ size }) => (size === undefined ? null : value);
+}
+
+export const shardsTable: Pick<Table<ShardRow>, "columns" | "defaultColumns"> = {
+  columns: [
+    left("index i idx: index name", ({ index }) => index.name),
+    left("shard s sh: shard number", ({ shard }) => shard.number),
+    left("prirep p pr primaryOrReplica: p for a primary, r for a replica", ({ copy }) => {
+      return copy.role === "primary" ? "p" : "r";
+    }),
+    left("state st: state of the copy", ({ copy }) => copy.state),
+    right("docs d dc: documents", ({ size }) => size?.docs),
+    right("store sto: size on disk", ({ size }) => size?.store),
+    left("ip: address of the node", ({ copy, known }) => {
+      return copy.state === "UNASSIGNED" ? null : ipOf(known.state, copy.nodeId);
+    }),
+    left("id: ID of the node", ({ copy }) => (copy.state === "UNASSIGNED" ? null : copy.nodeId)),
+    left("node n: name of the node", nodeCell),
+    left("sync_id sync_id: never set", () => null),
+    left("unassigned.reason ur: reason why the copy is unassigned", ({ copy }) => {
+      return copy.state === "UNASSIGNED" ? reasonNames[copy.reason] : null;
+    }),
+    left("unassigned.at ua: time when the copy became unassigned", ({ copy }) => {
+      return copy.state === "UNASSIGNED" ? new Date(copy.sinceMs).toISOString() : null;
+    }),
+    left("unassigned.for uf: time spent unassigned", ({ copy, known }) => {
+      if (copy.state !== "UNASSIGNED") return null;
+      return new Quantity("ms", Math.max(0, known.nowMs - copy.sinceMs));
+    }),
+    left("unassigned.details ud: details of why the copy is unassigned", ({ copy }) => {
+      const why = copy.state === "UNASSIGNED" ? whyUnassigned(copy) : "";
+      return why === "" ? null : why;
+    }),
+    left("recoverysource.type rs: recovery source of a new copy", sourceCell),
+    ...statisticColumns<ShardRow>(
+      [
+        ...(["completion", "fielddata", "query_cache", "flush", "get", "indexing"] as const),
+        ...(["merges", "refresh", "search", "point_in_time_of_shard", "segments"] as const),
+      ],
+      hasStatistics,
+    ),
+    // Data nodes do not report sequence numbers, so these are OpenSearch's values for an empty
+    // shard.
+    right("seq_no.max sqm maxSeqNo: highest sequence number", ifHasStats(-1)),
+    right("seq_no.local_checkpoint sql localCheckpoint: local checkpoint", ifHasStats(-1)),
+    right("seq_no.global_checkpoint sqg globalCheckpoint: global checkpoint", ifHasStats(-1)),
+    ...statisticColumns<ShardRow>(["warmer"], hasStatistics),
+    right("path.data pd dataPath: directory of the data", ifHasStats("")),
+    right("path.state ps statsPath: directory of the state", ifHasStats("")),
+    right("docs.deleted dd docsDeleted: deleted documents", ifHasStats(0)),
+  ],
+  defaultColumns: ["index", "shard", "prirep", "state", "docs", "store", "ip", "node"],
+};
+
+export const catShards: ApiRoute = tableRoute({
+  ...shardsTable,
+  paths: ["/_cat/shards", "/_cat/shards/:index"],
+  summary: "Every copy of every shard",
+  parameters: ["index", "cancel_after_time_interval"],
+  find: async (request, deps) => {
+    const all = { ...request, query: { expand_wildcards: "all" } };
+    const isAll = request.part("index") === "";
+    const indices = await (isAll
+      ? selectedIndices(all, "read")
+      : selectedOpenIndices(request, "read"));
+    return shardRows(indices, request, deps, isAll);
+  },
+});
+
+/**
+ * If the request names no index (`isAllIndices`), the rows of hidden indices have no statistics, as
+ * in OpenSearch.
+ */
+export async function shardRows(
+  indices: readonly IndexRecord[],
+  { context, view: { state } }: Pick<ReadRequest, "context" | "view">,
+  { figures, controlPlane }: HttpDeps,
+  isAllIndices = false,
+): Promise<Rows<ShardRow>> {
+  const known = { figures: await figures.shards(context), nowMs: controlPlane.nowMs(), state };
+  return function* (): Generator<ShardRow, undefined> {
+    for (const index of indices) {
+      const isHidden = isAllIndices && index.settings.custom["index.hidden"] === "true";
+      const hasSizes = index.state === "open" && !isHidden;
+      const figuresOf = shownFigures(index, known);
+      for (const shard of index.shards) {
+        const sizes = hasSizes ? sizeOf(figuresOf(shard.number)) : undefined;
+        for (const copy of shard.copies) {
+          // The target of a move appears in the row of its source.
+          if (isRelocationTarget(copy)) continue;
+          yield { index, shard, copy, size: isActive(copy) ? sizes : undefined, known };
+        }
+      }
+    }
+    return undefined;
+  };
+}
+
+function sizeOf(figures: CopyFigures | undefined): SizeCells {
+  if (figures === undefined) return unknownSize;
+  return { docs: figures.docsCount, store: new Quantity("bytes", figures.bytes) };
+}
+
+function nodeCell({ copy, shard, known: { state } }: ShardRow): string | null {
+  if (copy.state === "UNASSIGNED") return null;
+  return copy.state === "RELOCATING" ? relocationText(copy, shard, state) : copy.nodeId;
+}
+
+/** The target appears twice, because OpenSearch shows both its ID and its name. */
+function relocationText(
+  { nodeId, targetSlot }: RelocatingCopy,
+  { copies }: ShardRecord,
+  state: ClusterState,
+): string {
+  const to = copies.find(({ slot }) => slot === targetSlot)?.nodeId ?? "";
+  return `${nodeId} -> ${ipOf(state, to)} ${to} ${to}`;
+}
+
+function sourceCell({ copy, shard }: ShardRow): string | null {
+  if (isActive(copy)) return null;
+  if (copy.role === "replica") return recoverySources.peer.toLowerCase();
+  const source = shard.everStarted ? "stale" : "empty";
+  return recoverySources[copy.state === "INITIALIZING" ? copy.source : source].toLowerCase();
+}
+
+function ipOf(state: ClusterState, nodeId: string): string {
+  return state.nodes.get(nodeId)?.bindAddr ?? "";
+}

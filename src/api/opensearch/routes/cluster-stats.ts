@@ -1,0 +1,459 @@
+/**
+ * `/_cluster/stats`: totals of indices, shards, documents and nodes, from the cluster state and the
+ * statistics (`figures`) that data nodes report.
+ */
+import { ExactNumber } from "../../../base/exact-number.js";
+import { clusterHealth, indexHealth } from "../../../state/health.js";
+import { isActive, type IndexRecord } from "../../../state/model.js";
+import { RestError } from "../../rest/errors.js";
+import { indexTotals, type NodeFiguresById, type ShardFiguresByIndex } from "../../rest/figures.js";
+import { MappingStats } from "../responses/mapping-stats.js";
+import { listedNodes, selectNodes, type ListedNode } from "../responses/node-list.js";
+import { measureProcess, type ProcessStats } from "../responses/process-stats.js";
+import { durationMsOf } from "../../rest/parameters.js";
+import { readRoute, type ApiRoute, type ReadRequest } from "../../rest/route.js";
+import {
+  all,
+  count,
+  disk,
+  docs,
+  figure,
+  healthStatus,
+  listOf,
+  mapOf,
+  object,
+  open,
+  outcomeCountsSchema,
+  responseBody,
+  store,
+  text,
+} from "../../rest/schema.js";
+
+const range = object(all(figure, "min max avg"));
+
+const nodeMetrics = [
+  ...["os", "process", "jvm", "fs", "plugins"],
+  ...["network_types", "discovery_types", "packaging_types", "ingest"],
+];
+const indexMetrics = [
+  ...["shards", "docs", "store", "fielddata", "query_cache", "completion", "segments"],
+  ...["mappings", "analysis"],
+];
+
+export const clusterStatsRoutes: readonly ApiRoute[] = [
+  readRoute({
+    paths: [
+      ...["/_cluster/stats", "/_cluster/stats/nodes/:nodeId"],
+      "/_cluster/stats/:metric/nodes/:nodeId",
+      "/_cluster/stats/:metric/:index_metric/nodes/:nodeId",
+    ],
+    summary: "Totals of indices, shards, documents and nodes",
+    hasFigures: true,
+    parameters: ["metric", "index_metric", "timeout", "flat_settings"],
+    response: responseBody(
+      "ClusterStats",
+      object({
+        _nodes: outcomeCountsSchema,
+        cluster_name: text,
+        cluster_uuid: text,
+        timestamp: count,
+        "status?": healthStatus,
+        "indices?": object({
+          count,
+          "docs?": docs,
+          "store?": store,
+          "shards?": object({
+            "total?": count,
+            "primaries?": count,
+            "replication?": figure,
+            "index?": object({ shards: range, primaries: range, replication: range }),
+          }),
+        }),
+        "nodes?": object({
+          count: mapOf(count),
+          versions: listOf(text),
+          "os?": open,
+          "fs?": disk,
+        }),
+      }),
+    ),
+    respond: async (request, deps) => {
+      const { view, part, context, slicer } = request;
+      const { state } = view;
+      // `timeout` is only validated.
+      durationMsOf(request.query, "timeout");
+      const metrics = selectedMetrics(request);
+      const listed = listedNodes(view, deps);
+      const nodes = await slicer.runAll(selectNodes(listed, part("nodeId")));
+      const isAllNodes = nodes.length === listed.length;
+      const { length: total } = nodes;
+      const indices = metrics.ofIndices.size > 0 && {
+        indices: await slicer.runAll(
+          indicesBody([...state.indices.values()], {
+            figures: await deps.figures.shards(context),
+            nodeIds: isAllNodes ? undefined : new Set(nodes.map(({ id }) => id)),
+            metrics: metrics.ofIndices,
+          }),
+        ),
+      };
+      const nodesPart = metrics.ofNodes.size > 0 && {
+        nodes: nodesBody(nodes, {
+          nodeFigures: await deps.figures.nodes(context),
+          own: await measureProcess(deps),
+          version: deps.self.version,
+          metrics: metrics.ofNodes,
+        }),
+      };
+      return {
+        body: {
+          _nodes: { total, successful: total, failed: 0 },
+          cluster_name: state.clusterName,
+          cluster_uuid: state.clusterUuid,
+          timestamp: deps.clock.wallMs(),
+          ...(total > 0 && { status: clusterHealth(state).status.toLowerCase() }),
+          ...indices,
+          ...nodesPart,
+        },
+      };
+    },
+  }),
+];
+
+type Metrics = ReadonlySet<string>;
+
+function selectedMetrics({ part }: Pick<ReadRequest, "part">): {
+  readonly ofIndices: Metrics;
+  readonly ofNodes: Metrics;
+} {
+  const names = namesOf("metric", part("metric"), [...nodeMetrics, "indices"]);
+  const given = part("index_metric");
+  const hasIndices = names.delete("indices");
+  if (!hasIndices && given !== "") {
+    throw illegalArgumentError(`index metrics [${given}] require the metric [indices]`);
+  }
+  const ofIndices = hasIndices ? namesOf("index metric", given, indexMetrics) : new Set<string>();
+  return { ofIndices, ofNodes: names };
+}
+
+function namesOf(kind: string, given: string, known: readonly string[]): Set<string> {
+  const names = new Set((given || "_all").split(","));
+  if (names.has("_all")) {
+    if (names.size === 1) return new Set(known);
+    throw illegalArgumentError(
+      `[${given}] contains _all and a single ${kind}; use one or the other`,
+    );
+  }
+  const unknown = [...names].filter((name) => !known.includes(name));
+  if (unknown.length === 0) return names;
+  throw illegalArgumentError(
+    `unrecognized ${kind} [${unknown.join(", ")}]; use [_all, ${known.join(", ")}]`,
+  );
+}
+
+function illegalArgumentError(reason: string): RestError {
+  return new RestError(400, "illegal_argument_exception", reason);
+}
+
+interface MinMaxSum {
+  min: number;
+  max: number;
+  sum: number;
+}
+
+interface IndexScope {
+  readonly figures: ShardFiguresByIndex;
+  /** Counts only copies on these nodes. Undefined for all. */
+  readonly nodeIds: ReadonlySet<string> | undefined;
+  readonly metrics: Metrics;
+}
+
+function* indicesBody(
+  indices: readonly IndexRecord[],
+  { figures, nodeIds, metrics }: IndexScope,
+): Generator<undefined, object> {
+  const distributions = {
+    shards: emptyMinMaxSum(),
+    primaries: emptyMinMaxSum(),
+    replication: emptyMinMaxSum(),
+  };
+  const mappings = new MappingStats();
+  const countsMappings = metrics.has("mappings") || metrics.has("analysis");
+  let count = 0;
+  let docsCount = 0;
+  let bytes = 0;
+  for (const index of indices) {
+    if (countsMappings) mappings.add(index);
+    const counts =
+      nodeIds === undefined ? countsOnAll(index, figures) : countsOn(nodeIds, index, figures);
+    if (nodeIds === undefined || counts.shards > 0) {
+      const { shards, primaries } = counts;
+      count += 1;
+      add(distributions.shards, shards);
+      add(distributions.primaries, primaries);
+      add(distributions.replication, primaries === 0 ? 0 : (shards - primaries) / primaries);
+      docsCount += counts.docsCount;
+      bytes += counts.bytes;
+    }
+    yield;
+  }
+  const parts: Readonly<Record<string, unknown>> = {
+    shards: nodeIds?.size === 0 || indices.length === 0 ? {} : shardsBody(distributions, count),
+    docs: { count: docsCount, deleted: 0 },
+    store: { size_in_bytes: bytes, reserved_in_bytes: 0 },
+    fielddata: { memory_size_in_bytes: 0, evictions: 0 },
+    query_cache: noQueryCache,
+    completion: { size_in_bytes: 0 },
+    segments: distributions.shards.sum === 0 ? { ...noSegments, ...noTimestamp } : noSegments,
+    mappings: mappings.mappings(),
+    analysis: mappings.analysis(),
+  };
+  return { count, ...selected(parts, metrics) };
+}
+
+function selected(parts: Readonly<Record<string, unknown>>, metrics: Metrics): object {
+  return Object.fromEntries(Object.entries(parts).filter(([name]) => metrics.has(name)));
+}
+
+function shardsBody(
+  {
+    shards,
+    primaries,
+    replication,
+  }: Readonly<Record<"shards" | "primaries" | "replication", MinMaxSum>>,
+  count: number,
+): object {
+  const { sum: total } = shards;
+  return {
+    total,
+    primaries: primaries.sum,
+    replication: primaries.sum === 0 ? 0 : (total - primaries.sum) / primaries.sum,
+    index: {
+      shards: minMaxAvg(shards, count),
+      primaries: minMaxAvg(primaries, count),
+      replication: minMaxAvg(replication, count),
+    },
+  };
+}
+
+/**
+ * This and the next constants are placeholders for fields that clients expect, but whose values
+ * only data nodes know.
+ */
+const noQueryCache = {
+  memory_size_in_bytes: 0,
+  total_count: 0,
+  hit_count: 0,
+  miss_count: 0,
+  cache_size: 0,
+  cache_count: 0,
+  evictions: 0,
+};
+const noTransfer = { started_bytes: 0, succeeded_bytes: 0, failed_bytes: 0 };
+const noSegments = {
+  count: 0,
+  memory_in_bytes: 0,
+  terms_memory_in_bytes: 0,
+  stored_fields_memory_in_bytes: 0,
+  term_vectors_memory_in_bytes: 0,
+  norms_memory_in_bytes: 0,
+  points_memory_in_bytes: 0,
+  doc_values_memory_in_bytes: 0,
+  index_writer_memory_in_bytes: 0,
+  version_map_memory_in_bytes: 0,
+  fixed_bit_set_memory_in_bytes: 0,
+  max_unsafe_auto_id_timestamp: -1,
+  remote_store: {
+    upload: {
+      total_upload_size: noTransfer,
+      refresh_size_lag: { total_bytes: 0, max_bytes: 0 },
+      max_refresh_time_lag_in_millis: 0,
+      total_time_spent_in_millis: 0,
+      pressure: { total_rejections: 0 },
+    },
+    download: { total_download_size: noTransfer, total_time_spent_in_millis: 0 },
+  },
+  segment_replication: { max_bytes_behind: 0, total_bytes_behind: 0, max_replication_lag: 0 },
+  file_sizes: {},
+};
+/** OpenSearch reports the minimum 64-bit integer if there are no active copies. */
+const noTimestamp = {
+  max_unsafe_auto_id_timestamp: new ExactNumber("-9223372036854775808"),
+};
+
+/** As in OpenSearch, `shards` and `primaries` count only active copies. */
+interface IndexCounts {
+  readonly shards: number;
+  readonly primaries: number;
+  readonly docsCount: number;
+  readonly bytes: number;
+}
+
+function countsOnAll(index: IndexRecord, figures: ShardFiguresByIndex): IndexCounts {
+  const { activeShards, activePrimaryShards } = indexHealth(index);
+  const totals = indexTotals(index, figures);
+  return {
+    shards: activeShards,
+    primaries: activePrimaryShards,
+    docsCount: totals?.primaries.docsCount ?? 0,
+    bytes: totals?.total.bytes ?? 0,
+  };
+}
+
+function countsOn(
+  nodeIds: ReadonlySet<string>,
+  { name, shards }: IndexRecord,
+  figures: ShardFiguresByIndex,
+): IndexCounts {
+  const counts = { shards: 0, primaries: 0, docsCount: 0, bytes: 0 };
+  for (const { number, copies } of shards) {
+    for (const copy of copies) {
+      if (!isActive(copy) || !nodeIds.has(copy.nodeId)) continue;
+      const { docsCount = 0, bytes = 0 } = figures.get(name)?.get(number) ?? {};
+      const isPrimary = copy.role === "primary";
+      counts.shards += 1;
+      counts.primaries += Number(isPrimary);
+      counts.docsCount += isPrimary ? docsCount : 0;
+      counts.bytes += bytes;
+    }
+  }
+  return counts;
+}
+
+function emptyMinMaxSum(): MinMaxSum {
+  return { min: Infinity, max: 0, sum: 0 };
+}
+
+function add(distribution: MinMaxSum, value: number): void {
+  distribution.min = Math.min(distribution.min, value);
+  distribution.max = Math.max(distribution.max, value);
+  distribution.sum += value;
+}
+
+function minMaxAvg({ min, max, sum }: MinMaxSum, count: number): object {
+  return count === 0 ? { min: 0, max: 0, avg: 0 } : { min, max, avg: sum / count };
+}
+
+interface NodeScope {
+  readonly nodeFigures: NodeFiguresById;
+  readonly own: ProcessStats;
+  readonly version: string;
+  readonly metrics: Metrics;
+}
+
+/** Process statistics cover only this master, because other nodes do not report them. */
+function nodesBody(nodes: readonly ListedNode[], known: NodeScope): object {
+  const { length: total } = nodes;
+  const countWithRole = (role: string): number =>
+    nodes.filter(({ roles }) => roles.includes(role)).length;
+  const versions = nodes.flatMap(({ record, isSelf }) =>
+    record === undefined ? (isSelf ? [known.version] : []) : [record.attributes.version],
+  );
+  const masters = countWithRole("master");
+  return {
+    count: {
+      total,
+      cluster_manager: masters,
+      coordinating_only: nodes.filter(({ roles }) => roles.length === 0).length,
+      data: countWithRole("data"),
+      ingest: countWithRole("ingest"),
+      master: masters,
+      remote_cluster_client: 0,
+      search: 0,
+      warm: 0,
+    },
+    versions: [...new Set(versions)].sort(),
+    ...selected(
+      {
+        ...(total === 0 ? noProcess : processBody(known.own, total)),
+        fs: diskBody(nodes, known.nodeFigures),
+        plugins: [],
+        network_types: { transport_types: {}, http_types: {} },
+        discovery_types: {},
+        packaging_types: total === 0 ? [] : [{ type: "unknown", count: total }],
+        ingest: { number_of_pipelines: 0, processor_stats: {} },
+      },
+      known.metrics,
+    ),
+  };
+}
+
+const noMemory = {
+  total_in_bytes: 0,
+  free_in_bytes: 0,
+  used_in_bytes: 0,
+  free_percent: 0,
+  used_percent: 0,
+};
+const noProcess = {
+  os: {
+    available_processors: 0,
+    allocated_processors: 0,
+    names: [],
+    pretty_names: [],
+    mem: noMemory,
+  },
+  process: { cpu: { percent: 0 }, open_file_descriptors: { min: 0, max: 0, avg: 0 } },
+  jvm: {
+    max_uptime_in_millis: 0,
+    versions: [],
+    mem: { heap_used_in_bytes: 0, heap_max_in_bytes: 0 },
+    threads: 0,
+  },
+};
+
+function processBody(own: ProcessStats, nodesCount: number): object {
+  const { processorsCount, memory, files, heap } = own;
+  const { openCount } = files;
+  return {
+    os: {
+      available_processors: processorsCount,
+      allocated_processors: processorsCount,
+      names: [{ name: "Linux", count: nodesCount }],
+      pretty_names: [{ pretty_name: "Linux", count: nodesCount }],
+      mem: {
+        total_in_bytes: memory.totalBytes,
+        free_in_bytes: memory.freeBytes,
+        used_in_bytes: memory.totalBytes - memory.freeBytes,
+        free_percent: 100 - memory.usedPercent,
+        used_percent: memory.usedPercent,
+      },
+    },
+    process: {
+      cpu: { percent: own.cpuPercent },
+      open_file_descriptors: { min: openCount, max: openCount, avg: openCount },
+    },
+    jvm: {
+      max_uptime_in_millis: own.uptimeMs,
+      // There is no JVM, but clients read the first entry.
+      versions: [
+        {
+          version: process.versions.node,
+          vm_name: "none",
+          vm_version: process.versions.node,
+          vm_vendor: "none",
+          bundled_jdk: false,
+          using_bundled_jdk: false,
+          count: nodesCount,
+        },
+      ],
+      mem: { heap_used_in_bytes: heap.usedBytes, heap_max_in_bytes: heap.maxBytes },
+      threads: 0,
+    },
+  };
+}
+
+function diskBody(nodes: readonly ListedNode[], figures: NodeFiguresById): object {
+  let total = 0;
+  let free = 0;
+  for (const { id } of nodes) {
+    const { disk_total_bytes: size = 0, disk_used_bytes: used = 0 } = figures.get(id) ?? {};
+    total += size;
+    free += size - used;
+  }
+  return {
+    total_in_bytes: total,
+    free_in_bytes: free,
+    available_in_bytes: free,
+    cache_reserved_in_bytes: 0,
+  };
+}

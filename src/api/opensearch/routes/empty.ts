@@ -1,0 +1,147 @@
+/**
+ * Routes of OpenSearch features that masters do not have, such as snapshots and task queues.
+ * Clients call them anyway, so the responses are empty.
+ */
+import { RestError } from "../../rest/errors.js";
+import { selectionParameters } from "../requests/index-expressions.js";
+import { plainNames } from "../requests/index-selection.js";
+import { readRoute, type ApiRoute } from "../../rest/route.js";
+import {
+  flag,
+  listOf,
+  mapOf,
+  object,
+  open,
+  outcomeCountsSchema,
+  responseBody,
+  text,
+} from "../../rest/schema.js";
+
+const noPendingTasks = "Pending changes. Always empty, because changes are applied immediately";
+
+export const emptyRoutes: readonly ApiRoute[] = [
+  readRoute({
+    paths: ["/_cluster/pending_tasks"],
+    summary: noPendingTasks,
+    parameters: [],
+    response: responseBody("PendingTasks", object({ tasks: listOf(open) })),
+    respond: () => ({ body: { tasks: [] } }),
+  }),
+  readRoute({
+    paths: ["/_snapshot", "/_snapshot/:repository"],
+    summary: "Snapshot repositories. There are none",
+    parameters: [],
+    response: responseBody("Repositories", mapOf(open)),
+    respond: ({ part }) => {
+      const repository = part("repository");
+      if (repository === "" || repository === "_all") return { body: {} };
+      throw repositoryMissing(repository);
+    },
+  }),
+  readRoute({
+    paths: ["/_snapshot/:repository/:snapshot"],
+    summary: "A snapshot. There are none",
+    parameters: ["ignore_unavailable", "verbose"],
+    response: responseBody("Snapshots", mapOf(open)),
+    respond: ({ part }) => {
+      throw repositoryMissing(part("repository"));
+    },
+  }),
+  readRoute({
+    paths: ["/_snapshot/_status", "/_snapshot/:repository/_status"],
+    summary: "Running snapshots. Always empty",
+    parameters: ["ignore_unavailable"],
+    response: responseBody("SnapshotStatus", object({ snapshots: listOf(open) })),
+    respond: () => ({ body: { snapshots: [] } }),
+  }),
+  readRoute({
+    paths: ["/_snapshot/:repository/:snapshot/_status"],
+    summary: "A snapshot. There are none",
+    parameters: ["ignore_unavailable"],
+    response: responseBody("SnapshotStatus", object({ snapshots: listOf(open) })),
+    respond: ({ part }) => {
+      throw repositoryMissing(part("repository"));
+    },
+  }),
+  readRoute({
+    paths: ["/_data_stream", "/_data_stream/:name"],
+    summary: "Data streams. Always empty",
+    parameters: ["expand_wildcards"],
+    response: responseBody("DataStreams", object({ data_streams: listOf(open) })),
+    respond: ({ part }) => {
+      rejectStreams(part("name"));
+      return { body: { data_streams: [] } };
+    },
+  }),
+  readRoute({
+    paths: ["/_data_stream/_stats", "/_data_stream/:name/_stats"],
+    summary: "Statistics of data streams. Always empty",
+    parameters: selectionParameters,
+    hasFigures: true,
+    response: responseBody(
+      "DataStreamStats",
+      object({ _shards: outcomeCountsSchema, data_streams: listOf(open) }),
+    ),
+    respond: ({ part }) => {
+      rejectStreams(part("name"));
+      const counts = { data_stream_count: 0, backing_indices: 0, total_store_size_bytes: 0 };
+      const shards = { total: 0, successful: 0, failed: 0 };
+      return { body: { _shards: shards, ...counts, data_streams: [] } };
+    },
+  }),
+  readRoute({
+    paths: ["/_remote/info"],
+    summary: "Remote clusters. Always empty",
+    parameters: [],
+    response: responseBody("RemoteClusters", mapOf(open)),
+    respond: () => ({ body: {} }),
+  }),
+  readRoute({
+    paths: ["/_ingest/pipeline", "/_ingest/pipeline/:id"],
+    summary: "Ingest pipelines. Masters have none: coordination nodes manage them",
+    parameters: [],
+    status: 404,
+    response: responseBody("Pipelines", mapOf(open)),
+    respond: () => ({ body: {} }),
+  }),
+  readRoute({
+    paths: ["/_search/pipeline", "/_search/pipeline/:id"],
+    summary: "Search pipelines. There are none",
+    parameters: [],
+    status: 404,
+    response: responseBody("Pipelines", mapOf(open)),
+    respond: () => ({ body: {} }),
+  }),
+  readRoute({
+    paths: ["/_scripts/:id"],
+    summary: "A stored script. There are none",
+    parameters: [],
+    status: 404,
+    response: responseBody("StoredScript", object({ _id: text, found: flag })),
+    respond: ({ part }) => ({ body: { _id: part("id"), found: false } }),
+  }),
+  readRoute({
+    paths: ["/_script_language"],
+    summary: "Script languages. There are none",
+    parameters: [],
+    response: responseBody(
+      "ScriptLanguages",
+      object({ types_allowed: listOf(text), language_contexts: listOf(open) }),
+    ),
+    respond: () => ({ body: { types_allowed: ["inline", "stored"], language_contexts: [] } }),
+  }),
+];
+
+function repositoryMissing(repository: string): RestError {
+  const [first = ""] = repository.split(",");
+  return new RestError(404, "repository_missing_exception", `[${first}] missing`);
+}
+
+/** There are no data streams, so any name that is not a pattern is missing. @throws RestError */
+function rejectStreams(expression: string): void {
+  const [name] = plainNames(expression);
+  if (name === undefined) return;
+  const resource = { "resource.type": "index_or_alias", "resource.id": name };
+  const details = { index: name, index_uuid: "_na_", ...resource };
+  throw new RestError(404, "index_not_found_exception", `no such index [${name}]`, details);
+}

@@ -1,0 +1,71 @@
+/** `/{index}/_block`: blocks requests to indices. `PUT /{index}/_settings` removes the block. */
+import { MasterError } from "../../../base/errors.js";
+import { RestError } from "../../rest/errors.js";
+import { selectionParameters } from "../requests/index-expressions.js";
+import {
+  changeEach,
+  requireExplicitIndexNames,
+  selectedIndices,
+  withDefaultWildcards,
+} from "../requests/index-selection.js";
+import { changeRoute, type ApiRoute, type ChangeRequest, type HttpDeps } from "../../rest/route.js";
+import { flag, listOf, object, responseBody, text } from "../../rest/schema.js";
+import { unchangedSettings } from "./index-settings.js";
+
+const blocks = ["delete", "metadata", "read", "read_only", "write"] as const;
+
+export const indexBlockRoutes: readonly ApiRoute[] = [
+  changeRoute({
+    methods: ["PUT"],
+    paths: ["/:index/_block/:block"],
+    operation: "UpdateIndexSettings",
+    summary: `Block requests to indices: ${blocks.join(", ")}`,
+    parameters: selectionParameters,
+    response: responseBody(
+      "IndicesBlocked",
+      object({
+        acknowledged: flag,
+        shards_acknowledged: flag,
+        indices: listOf(object({ name: text, blocked: flag })),
+      }),
+    ),
+    respond: addBlock,
+  }),
+];
+
+async function addBlock(change: ChangeRequest, deps: HttpDeps): Promise<unknown> {
+  const key = `index.blocks.${blockOf(change.part("block"))}`;
+  const view = await change.read();
+  requireExplicitIndexNames(change.part("index"), view.state);
+  const selected = await selectedIndices(
+    withDefaultWildcards({ ...change, view }, "open"),
+    "write",
+  );
+  const indices = selected.filter(({ settings }) => settings.custom[key] !== "true");
+  const warnings = new Set<string>();
+  await changeEach(indices, deps.clock, async ({ name, uuid }) => {
+    const settings = { ...unchangedSettings, custom: { [key]: "true" } };
+    const request = { index_name: name, expected_index_uuid: uuid, settings };
+    const answer = await deps.api.call("UpdateIndexSettings", request, change.context);
+    for (const one of answer.warnings) warnings.add(one);
+  });
+  change.warn([...warnings]);
+  return {
+    acknowledged: true,
+    shards_acknowledged: indices.length > 0,
+    indices: indices.map(({ name }) => ({ name, blocked: true })),
+  };
+}
+
+function blockOf(name: string): (typeof blocks)[number] {
+  const found = blocks.find((one) => one === name);
+  if (found !== undefined) return found;
+  if (name === "read_only_allow_delete") {
+    const text =
+      `Validation Failed: 1: ${name} block is for internal use only; masters set it while a disk ` +
+      "is too full;";
+    throw new RestError(400, "action_request_validation_exception", text);
+  }
+  const text = `No block found with name ${name}; use one of [${blocks.join(", ")}]`;
+  throw new MasterError("invalid_argument", text);
+}

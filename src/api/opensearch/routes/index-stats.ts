@@ -1,0 +1,212 @@
+/**
+ * `/_stats` and `/_segments`: statistics (`figures`) of indices and their copies, as data nodes
+ * report them.
+ */
+import { indexHealth } from "../../../state/health.js";
+import type { IndexRecord } from "../../../state/model.js";
+import { joinedMembers } from "../responses/joined-members.js";
+import { RestError } from "../../rest/errors.js";
+import {
+  indexTotals,
+  type CopyFigures,
+  type IndexTotals,
+  type ShardFiguresByIndex,
+} from "../../rest/figures.js";
+import { selectionParameters } from "../requests/index-expressions.js";
+import { selectedIndices } from "../requests/index-selection.js";
+import {
+  hasFields,
+  indexMetrics,
+  IndexStatistics,
+  routingOf,
+  activeCopiesByNode,
+} from "../responses/index-statistics.js";
+import { LazyJson, type Member, type Step } from "../../rest/lazy-json.js";
+import { selectMetrics } from "../requests/metric-selection.js";
+import { choiceOf, flagOf, type Query } from "../../rest/parameters.js";
+import { readRoute, type ApiRoute, type ReadRequest } from "../../rest/route.js";
+import {
+  count,
+  docs,
+  listOf,
+  mapOf,
+  object,
+  open,
+  outcomeCountsSchema,
+  responseBody,
+  store,
+  text,
+} from "../../rest/schema.js";
+
+const none: CopyFigures = { docsCount: 0, bytes: 0 };
+const noTotals: IndexTotals = { primaries: none, total: none };
+const usage = object({ "docs?": docs, "store?": store });
+
+export const indexStatsRoutes: readonly ApiRoute[] = [
+  readRoute({
+    paths: ["/_stats", "/_stats/:metric", "/:index/_stats", "/:index/_stats/:metric"],
+    summary: "Documents and sizes of indices",
+    hasFigures: true,
+    parameters: [
+      ...selectionParameters,
+      ...["level", "fields", "groups", "types", "completion_fields", "fielddata_fields"],
+      ...["include_segment_file_sizes", "include_unloaded_segments", "forbid_closed_indices"],
+    ],
+    response: responseBody(
+      "IndexStats",
+      object({
+        _shards: outcomeCountsSchema,
+        _all: object({ primaries: usage, total: usage }),
+        "indices?": mapOf(object({ uuid: text, primaries: usage, total: usage, "shards?": open })),
+      }),
+    ),
+    respond: async (request, { figures }) => {
+      const { query, slicer } = request;
+      const level = choiceOf(query, "level", ["cluster", "indices", "shards"]) ?? "indices";
+      const metrics = selectMetrics(request.part("metric"), indexMetrics);
+      const options = { hasCopies: true, hasFields: hasFields(query) };
+      const statistics = new IndexStatistics(metrics, options);
+      const indices = await selectIndicesForStats(request);
+      const shardFigures = await figures.shards(request.context);
+      const sum = await slicer.runAll(sumOf(indices, shardFigures));
+      const toBody = (of: CopyFigures): LazyJson => new LazyJson("{}", statistics.ofIndex(of));
+      const ofAll = (of: CopyFigures): LazyJson =>
+        sum.activeCount === 0 ? new LazyJson("{}", []) : toBody(of);
+      const members: Member[] = [
+        ["_shards", shardsSummary(sum)],
+        [
+          "_all",
+          new LazyJson(
+            "{}",
+            Object.entries({ primaries: ofAll(sum.primaries), total: ofAll(sum.total) }),
+          ),
+        ],
+      ];
+      if (level !== "cluster") {
+        const bodies = indexBodies(indices, (index) => {
+          const { primaries, total } = indexTotals(index, shardFigures) ?? noTotals;
+          return [
+            ["uuid", index.uuid],
+            ["primaries", toBody(primaries)],
+            ["total", toBody(total)],
+            ...(level === "shards" ? [shardsOf(index, shardFigures, statistics)] : []),
+          ];
+        });
+        members.push(["indices", new LazyJson("{}", bodies)]);
+      }
+      return { body: new LazyJson("{}", members) };
+    },
+  }),
+  readRoute({
+    paths: ["/_segments", "/:index/_segments"],
+    summary: "Copies of indices. Data nodes do not report their segments",
+    hasFigures: true,
+    parameters: [...selectionParameters, "verbose"],
+    response: responseBody(
+      "Segments",
+      object({
+        _shards: outcomeCountsSchema,
+        indices: mapOf(object({ shards: mapOf(listOf(object({ num_search_segments: count }))) })),
+      }),
+    ),
+    respond: async (request) => {
+      const indices = await selectIndicesForStats(request);
+      const sum = await request.slicer.runAll(sumOf(indices, new Map()));
+      const bodies = indexBodies(indices, (index) => [["shards", segmentsOf(index)]]);
+      const members: Member[] = [
+        ["_shards", shardsSummary(sum)],
+        ["indices", new LazyJson("{}", bodies)],
+      ];
+      return { body: new LazyJson("{}", members) };
+    },
+  }),
+];
+
+/**
+ * By default, patterns match only open indices. A selected closed index fails the request, unless
+ * the request sets `ignore_unavailable` or `forbid_closed_indices=false`.
+ */
+async function selectIndicesForStats(request: ReadRequest): Promise<readonly IndexRecord[]> {
+  const query: Query = { expand_wildcards: "open", ...request.query };
+  const indices = await selectedIndices({ ...request, query }, "read");
+  if (query["forbid_closed_indices"] === "false") return indices;
+  const closed = indices.find(({ state }) => state === "closed");
+  if (closed === undefined) return indices;
+  if (flagOf(query, "ignore_unavailable")) return indices.filter(({ state }) => state === "open");
+  const details = { index: closed.name, index_uuid: closed.uuid };
+  throw new RestError(400, "index_closed_exception", "closed", details);
+}
+
+interface Sum extends IndexTotals {
+  /** Number of copies that the indices should have. */
+  readonly copiesCount: number;
+  readonly activeCount: number;
+}
+
+function* sumOf(
+  indices: readonly IndexRecord[],
+  shardFigures: ShardFiguresByIndex,
+): Generator<undefined, Sum> {
+  let sum: Sum = { ...noTotals, copiesCount: 0, activeCount: 0 };
+  for (const index of indices) {
+    const { primaries, total } = indexTotals(index, shardFigures) ?? noTotals;
+    const { numberOfShards, numberOfReplicas } = index.settings;
+    sum = {
+      primaries: added(sum.primaries, primaries),
+      total: added(sum.total, total),
+      copiesCount: sum.copiesCount + numberOfShards * (numberOfReplicas + 1),
+      activeCount: sum.activeCount + indexHealth(index).activeShards,
+    };
+    yield;
+  }
+  return sum;
+}
+
+function added(one: CopyFigures, other: CopyFigures): CopyFigures {
+  return { docsCount: one.docsCount + other.docsCount, bytes: one.bytes + other.bytes };
+}
+
+function shardsSummary({ copiesCount, activeCount }: Sum): object {
+  return { total: copiesCount, successful: activeCount, failed: 0 };
+}
+
+function* indexBodies(
+  indices: readonly IndexRecord[],
+  toMembers: (index: IndexRecord) => readonly Step[],
+): Generator<Step, undefined> {
+  for (const index of indices) {
+    const hasActiveCopies = indexHealth(index).activeShards > 0;
+    yield hasActiveCopies ? [index.name, new LazyJson("{}", toMembers(index))] : undefined;
+  }
+  return undefined;
+}
+
+function shardsOf(
+  { name, shards }: IndexRecord,
+  shardFigures: ShardFiguresByIndex,
+  statistics: IndexStatistics,
+): Member {
+  const ofIndex = shardFigures.get(name);
+  function* members(): Generator<Step, undefined> {
+    for (const shard of shards) {
+      const copies = statistics.ofShard(shard, ofIndex?.get(shard.number) ?? none);
+      if (copies.length === 0) yield undefined;
+      else yield* joinedMembers([[String(shard.number), new LazyJson("[]", copies)]]);
+    }
+    return undefined;
+  }
+  return ["shards", new LazyJson("{}", members())];
+}
+
+function segmentsOf({ shards }: IndexRecord): object {
+  const unknown = { num_committed_segments: 0, num_search_segments: 0, segments: {} };
+  return Object.fromEntries(
+    shards.flatMap((shard) => {
+      const bodies = activeCopiesByNode(shard).map((copy) => ({
+        routing: routingOf(copy),
+        ...unknown,
+      }));
+      return bodies.length === 0 ? [] : [[String(shard.number), bodies] as const];
+    }),
+  );
+}

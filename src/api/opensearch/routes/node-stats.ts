@@ -1,0 +1,220 @@
+/**
+ * `/_nodes/stats`: load, memory and disks of nodes, and statistics of their copies, measured by
+ * this master (`own`) or reported by data nodes (`figures`).
+ */
+import { MasterError } from "../../../base/errors.js";
+import type { DataNode__Output } from "../../../net/protocol/gen/quidditch/master/DataNode.js";
+import { isActive, type ShardRecord } from "../../../state/model.js";
+import { sumsByNode, type CopyFigures, type ShardFiguresByIndex } from "../../rest/figures.js";
+import { hasFields, indexMetrics, IndexStatistics } from "../responses/index-statistics.js";
+import { joinedMembers } from "../responses/joined-members.js";
+import { LazyJson, type Member, type Step } from "../../rest/lazy-json.js";
+import { measureMachine } from "../responses/machine-stats.js";
+import { selectMetrics } from "../requests/metric-selection.js";
+import { listedNodes, selectNodes } from "../responses/node-list.js";
+import { nodeMetrics, NodeStatistics, unknownNode, type NodeMeasures } from "../responses/node-statistics.js";
+import { measureProcess } from "../responses/process-stats.js";
+import {
+  readRoute,
+  type ApiRoute,
+  type HttpDeps,
+  type ReadRequest,
+  type RouteResponse,
+} from "../../rest/route.js";
+import {
+  count,
+  disk,
+  listOf,
+  mapOf,
+  object,
+  open,
+  outcomeCountsSchema,
+  responseBody,
+  text,
+} from "../../rest/schema.js";
+import { CopiesByNode } from "../responses/shard-routing.js";
+import { headOf, nodeHead, nodesResponse } from "./nodes.js";
+
+export const nodeStatsRoutes: readonly ApiRoute[] = [
+  readRoute({
+    paths: [
+      ...["/_nodes/stats", "/_nodes/stats/:metric", "/_nodes/stats/:metric/:index_metric"],
+      ...["/_nodes/:nodeId/stats", "/_nodes/:nodeId/stats/:metric"],
+      "/_nodes/:nodeId/stats/:metric/:index_metric",
+    ],
+    summary: "Load, memory and disks of nodes",
+    hasFigures: true,
+    parameters: [
+      ...["timeout", "level", "fields", "types", "groups", "completion_fields"],
+      ...["fielddata_fields", "include_segment_file_sizes", "include_all", "top"],
+    ],
+    response: responseBody(
+      "NodesStats",
+      object({
+        _nodes: outcomeCountsSchema,
+        cluster_name: text,
+        nodes: mapOf(
+          object({
+            ...nodeHead,
+            timestamp: count,
+            "indices?": open,
+            "os?": open,
+            "process?": open,
+            "jvm?": open,
+            "fs?": object({ total: disk, data: listOf(disk) }),
+          }),
+        ),
+      }),
+    ),
+    respond: statsResponse,
+  }),
+];
+
+async function statsResponse(request: ReadRequest, deps: HttpDeps): Promise<RouteResponse> {
+  const { query, context } = request;
+  const metrics = selectMetrics(request.part("metric"), nodeMetrics);
+  const ofIndices = selectIndexMetrics(request, metrics);
+  const level = query["level"]?.toLowerCase() ?? "node";
+  const nodes = request.part("nodeId");
+  if (ofIndices !== undefined && !["node", "indices", "shards"].includes(level)) {
+    return unknownLevelResponse(request, deps, level);
+  }
+  const figures = await deps.figures.nodes(context);
+  const own: NodeMeasures = {
+    process: await measureProcess(deps),
+    machine: await measureMachine(deps.self.dataDirectory),
+    connections: await deps.connections(),
+  };
+  const indices = ofIndices && (await indicesOfNodes(request, deps, { metrics: ofIndices, level }));
+  const timestamp = deps.clock.wallMs();
+  const statistics = new NodeStatistics(metrics, timestamp);
+  return nodesResponse(request, deps, nodes, (node) => [
+    ...joinedMembers(Object.entries({ timestamp, ...headOf(node), ip: node.address })),
+    ...(indices === undefined ? [] : [indices(node.id)]),
+    ...(node.isSelf
+      ? statistics.ofSelf(own)
+      : statistics.ofOther(reportedMeasures(figures.get(node.id)))),
+  ]);
+}
+
+function selectIndexMetrics(
+  { part }: ReadRequest,
+  metrics: readonly string[],
+): readonly string[] | undefined {
+  const given = part("index_metric");
+  const isAll = metrics.length === nodeMetrics.length;
+  if (given !== "" && (isAll || !metrics.includes("indices"))) {
+    const text = `request contains index metrics [${given}]; use them only with the metric [indices]`;
+    throw new MasterError("invalid_argument", text);
+  }
+  if (!metrics.includes("indices")) return undefined;
+  return selectMetrics(given, indexMetrics, "index metric");
+}
+
+/** Reports an unknown `level` as a failure of each selected node, as OpenSearch does. */
+async function unknownLevelResponse(
+  { view, part, slicer }: ReadRequest,
+  deps: HttpDeps,
+  level: string,
+): Promise<RouteResponse> {
+  const nodes = await slicer.runAll(selectNodes(listedNodes(view, deps), part("nodeId")));
+  const failures = nodes.map(({ id }) => ({
+    type: "failed_node_exception",
+    reason: `Failed node [${id}]`,
+    node_id: id,
+    caused_by: {
+      type: "illegal_argument_exception",
+      reason: `unknown level [${level}]; use one of [node, indices, shards]`,
+    },
+  }));
+  const { length: failed } = failures;
+  const participants = { total: failed, successful: 0, failed, failures };
+  return { body: { _nodes: participants, cluster_name: view.state.clusterName, nodes: {} } };
+}
+
+function reportedMeasures(node: DataNode__Output | undefined): NodeMeasures {
+  const { disk_total_bytes: totalBytes = 0, disk_used_bytes: usedBytes = 0 } = node ?? {};
+  const freeBytes = totalBytes - usedBytes;
+  const cpuPercent = Math.round(node?.cpu_percent ?? 0);
+  return {
+    ...unknownNode,
+    process: { ...unknownNode.process, cpuPercent, disk: { totalBytes, freeBytes } },
+  };
+}
+
+const none: CopyFigures = { docsCount: 0, bytes: 0 };
+
+/**
+ * Returns a function that builds the field `indices` of a node: the totals of its copies and,
+ * depending on `level`, the statistics of each index or shard.
+ */
+async function indicesOfNodes(
+  { view: { state }, query, slicer, context }: ReadRequest,
+  deps: HttpDeps,
+  { metrics, level }: { readonly metrics: readonly string[]; readonly level: string },
+): Promise<(nodeId: string) => Member> {
+  const known = await deps.figures.shards(context);
+  const sums = await slicer.runAll(sumsByNode(state.indices.values(), known));
+  const hasCopies = state.indices.size > 0;
+  const statistics = new IndexStatistics(metrics, { hasCopies, hasFields: hasFields(query) });
+  const details = level === "node" ? undefined : await detailsOf();
+  return (nodeId) => {
+    const members = statistics.ofNode(sums.get(nodeId) ?? none);
+    return ["indices", new LazyJson("{}", [...members, ...(details?.(nodeId) ?? [])])];
+  };
+
+  async function detailsOf(): Promise<(nodeId: string) => readonly Step[]> {
+    const indices = state.indices.sortedValues();
+    const copies = await slicer.runAll(CopiesByNode.of(indices, []));
+    const positions = new Map(copies.nodeIds.map((id, position) => [id, position]));
+    return (nodeId) => {
+      const position = positions.get(nodeId);
+      const { names = [], shards = [] } = position === undefined ? {} : copies.shardsOf(position);
+      const byIndex = new Map<string, ShardRecord[]>();
+      for (const [at, shard] of shards.entries()) {
+        const name = names[at] ?? "";
+        const ofIndex = byIndex.get(name) ?? [];
+        byIndex.set(name, ofIndex);
+        ofIndex.push(shard);
+      }
+      const toBody = level === "shards" ? shardBodies : indexBody;
+      const members = [...byIndex].map(([name, ofIndex]): Member => {
+        return [name, toBody(ofIndex, { nodeId, known: known.get(name), statistics })];
+      });
+      return [[level, new LazyJson("{}", members)]];
+    };
+  }
+}
+
+interface IndexOnNode {
+  readonly nodeId: string;
+  readonly known: ReturnType<ShardFiguresByIndex["get"]>;
+  readonly statistics: IndexStatistics;
+}
+
+function indexBody(
+  shards: readonly ShardRecord[],
+  { nodeId, known, statistics }: IndexOnNode,
+): LazyJson {
+  const sum = { docsCount: 0, bytes: 0 };
+  for (const { number, copies } of shards) {
+    if (!copies.some((copy) => copy.nodeId === nodeId && isActive(copy))) continue;
+    const { docsCount, bytes } = known?.get(number) ?? none;
+    sum.docsCount += docsCount;
+    sum.bytes += bytes;
+  }
+  return new LazyJson("{}", statistics.ofNode(sum));
+}
+
+function shardBodies(
+  shards: readonly ShardRecord[],
+  { nodeId, known, statistics }: IndexOnNode,
+): LazyJson {
+  const bodies = shards.flatMap((shard) =>
+    statistics
+      .ofShard(shard, known?.get(shard.number) ?? none)
+      .filter(([id]) => id === nodeId)
+      .map(([, body]): Member => ["", new LazyJson("{}", [[String(shard.number), body]])]),
+  );
+  return new LazyJson("[]", bodies);
+}

@@ -1,0 +1,145 @@
+/** `/_resolve/index`: the indices and aliases that an expression names. */
+import { globOf } from "../../../base/glob.js";
+import { filterSteps } from "../../../base/steps.js";
+import { aliasNames, indexNamesOfAlias } from "../../../state/health.js";
+import type { ClusterState, IndexRecord } from "../../../state/model.js";
+import { resolveNames } from "../dates/date-math.js";
+import { RestError } from "../../rest/errors.js";
+import {
+  isHidden,
+  isVisibleTo,
+  expandWildcardsOf,
+  selectionParameters,
+} from "../requests/index-expressions.js";
+import { isHiddenAlias } from "../requests/index-selection.js";
+import { LazyJson, type Member, type Step } from "../../rest/lazy-json.js";
+import { readRoute, type ApiRoute } from "../../rest/route.js";
+import { listOf, object, open, responseBody, text } from "../../rest/schema.js";
+
+export const resolveIndexRoutes: readonly ApiRoute[] = [
+  readRoute({
+    paths: ["/_resolve/index/:name"],
+    summary: "Indices and aliases that match an expression",
+    parameters: selectionParameters,
+    response: responseBody(
+      "ResolvedNames",
+      object({
+        indices: listOf(object({ name: text, "aliases?": listOf(text), attributes: listOf(text) })),
+        aliases: listOf(object({ name: text, indices: listOf(text) })),
+        data_streams: listOf(open),
+      }),
+    ),
+    respond: async ({ part, query, slicer, view: { state } }, { clock }) => {
+      const allowsNone = query["allow_no_indices"] !== "false";
+      const selection = {
+        state,
+        kinds: expandWildcardsOf(query, openOnly),
+        allowsNone,
+        nowMs: clock.wallMs(),
+      };
+      const names = await slicer.runAll(selectedNames(part("name"), selection));
+      const lists: readonly Member[] = [
+        ["indices", new LazyJson("[]", listOfIndices(names, state))],
+        ["aliases", new LazyJson("[]", listOfAliases(names, state))],
+        ["data_streams", []],
+      ];
+      return { body: new LazyJson("{}", lists) };
+    },
+  }),
+];
+
+const openOnly: ReturnType<typeof expandWildcardsOf> = new Set(["open"]);
+
+interface Selection {
+  readonly state: ClusterState;
+  readonly kinds: ReturnType<typeof expandWildcardsOf>;
+  readonly allowsNone: boolean;
+  readonly nowMs: number;
+}
+
+/**
+ * Unlike other routes, this one treats `_all` as an ordinary name, and accepts a missing name
+ * unless it was given with date math.
+ */
+function* selectedNames(
+  expression: string,
+  { state, kinds, allowsNone, nowMs }: Selection,
+): Generator<undefined, readonly string[]> {
+  const expandsPatterns = kinds.has("open") || kinds.has("closed");
+  const selected = new Set<string>();
+  let isAfterPattern = false;
+  const parts = expression.split(",");
+  // Repeating a part changes nothing, and each pattern is compared with all names.
+  for (const part of parts.filter((one, at) => one !== parts[at - 1] || one.startsWith("-"))) {
+    const isExcluded = isAfterPattern && part.startsWith("-");
+    const given = isExcluded ? part.slice(1) : part;
+    const name = resolveNames(given, nowMs);
+    const isPattern = expandsPatterns && name.includes("*");
+    const names = isPattern ? yield* matching(name, { state, kinds }) : [name];
+    isAfterPattern ||= isPattern;
+    // `given` differs from `name` if it contains date math.
+    const mustExist = isPattern ? names.length === 0 && !allowsNone : given !== name;
+    if (mustExist && !exists(name, state)) throw noSuchName(name);
+    for (const one of names) {
+      if (isExcluded) selected.delete(one);
+      else selected.add(one);
+    }
+    yield;
+  }
+  return [...selected].sort();
+}
+
+function* matching(
+  pattern: string,
+  { state, kinds }: Pick<Selection, "state" | "kinds">,
+): Generator<undefined, readonly string[]> {
+  const matches = globOf(pattern);
+  const isVisible = isVisibleTo(pattern, kinds);
+  const indices = yield* filterSteps(
+    [...state.indices.values()],
+    (index) =>
+      matches(index.name) && kinds.has(index.state) && isVisible(index.name, isHidden(index)),
+  );
+  const aliases = yield* filterSteps(
+    [...aliasNames(state)],
+    (alias) => matches(alias) && isVisible(alias, isHiddenAlias(alias, state)),
+  );
+  return [...indices.map(({ name }) => name), ...aliases];
+}
+
+function exists(name: string, state: ClusterState): boolean {
+  return state.indices.has(name) || indexNamesOfAlias(state, name).length > 0;
+}
+
+function noSuchName(name: string): RestError {
+  const details = { index: name, index_uuid: "_na_" };
+  return new RestError(404, "index_not_found_exception", `no such index [${name}]`, details);
+}
+
+function* listOfIndices(
+  names: readonly string[],
+  { indices }: ClusterState,
+): Generator<Step, undefined> {
+  for (const name of names) {
+    const index = indices.get(name);
+    if (index !== undefined) yield ["", indexBody(index)];
+  }
+  return undefined;
+}
+
+function indexBody(index: IndexRecord): object {
+  const aliases = Object.keys(index.aliases).sort();
+  return {
+    name: index.name,
+    ...(aliases.length === 0 ? {} : { aliases }),
+    attributes: [...(isHidden(index) ? ["hidden"] : []), index.state],
+  };
+}
+
+function* listOfAliases(names: readonly string[], state: ClusterState): Generator<Step, undefined> {
+  for (const name of names) {
+    const indices = [...indexNamesOfAlias(state, name)].sort();
+    if (indices.length > 0 && !state.indices.has(name)) yield ["", { name, indices }];
+  }
+  return undefined;
+}

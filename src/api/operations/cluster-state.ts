@@ -1,0 +1,420 @@
+/**
+ * Handlers of GetClusterState and GetIndexMetadata. Clients call them for every search and every
+ * document, so responses are assembled from fragments, the cached encodings of single indices and
+ * nodes. A `view` is the state that a read has returned, and is `stale` if no leader has confirmed
+ * that it is the newest.
+ */
+import { MasterError } from "../../base/errors.js";
+import { compareStrings, sortedStrings } from "../../base/sorted.js";
+import type { LeaderView, ReadView } from "../../cluster/control-plane.js";
+import type { Consistency__Output } from "../../net/protocol/gen/quidditch/master/Consistency.js";
+import { messages } from "../../net/protocol/load.js";
+import type { HandlerRequest } from "../../net/protocol/methods.js";
+import {
+  answerBytesMax,
+  answerCacheBytesMax,
+  answerNearLimitPercent,
+  indexNamesPerRequestMax,
+  lastSeenStepMs,
+  pageBytesTarget,
+  pageTokenLengthMax,
+} from "../limits.js";
+import type { Reader, ReadMode } from "../read-policy.js";
+import type { CallContext } from "../call-context.js";
+import { fieldHead, type Fragments } from "./encoded-records.js";
+import { hasLongRouting } from "./encoded-routing.js";
+import {
+  indexNotFound,
+  requireText,
+  toClusterStatus,
+  toIndexMetadata,
+  toMasterNode,
+} from "./convert.js";
+import { assertDefined } from "../../base/assert.js";
+import type { Steps } from "../../base/steps.js";
+import { mappingTextSteps, mappingTreeSteps } from "../../state/mapping.js";
+import type { Clock } from "../../base/clock.js";
+import { counted } from "../../base/counted.js";
+import { clusterHealth } from "../../state/health.js";
+import type { ClusterState, IndexRecord } from "../../state/model.js";
+import { settingsInEffect } from "../../state/transient-settings.js";
+import type { NodeReports } from "../deps.js";
+import { mappingBytesSteps } from "./encoded-mappings.js";
+import { runInSlicesIfLong, Slicer } from "../slicer.js";
+
+export interface ReadDeps {
+  readonly clock: Clock;
+  readonly reader: Reader;
+  readonly answers: StateAnswers;
+  readonly fragments: Fragments;
+}
+
+export async function getClusterState(
+  request: HandlerRequest<"GetClusterState">,
+  context: CallContext,
+  deps: ReadDeps,
+): Promise<Buffer | StaleResponse> {
+  const query = queryOf(request);
+  const view = await read(request.consistency, context, deps);
+  return withStaleness(await deps.answers.answer(view, query), view);
+}
+
+export async function getIndexMetadata(
+  request: HandlerRequest<"GetIndexMetadata">,
+  context: CallContext,
+  deps: ReadDeps,
+): Promise<Buffer | StaleResponse> {
+  const name = requireText(request.index_name, "index_name");
+  const view = await read(request.consistency, context, deps);
+  const record = view.state.indices.get(name);
+  if (record === undefined) throw indexNotFound(name);
+  const index =
+    request.mapping_as_json === true
+      ? await runInSlicesIfLong(indexWithJsonMapping(record), deps.clock)
+      : await fullIndex(record, deps);
+  const rest = messages.IndexMetadataResponse.serialize({
+    cluster_version: view.state.version,
+    ...(view.stale ? { stale: true } : {}),
+  });
+  return withStaleness(Buffer.concat([index, rest]), view);
+}
+
+async function fullIndex(record: IndexRecord, { fragments, clock }: ReadDeps): Promise<Buffer> {
+  // Fills the cache that `fragments` reads.
+  if (!fragments.hasFullIndex(record)) {
+    await runInSlicesIfLong(mappingBytesSteps(record.mappings), clock);
+  }
+  return fragments.fullIndex(record);
+}
+
+function* indexWithJsonMapping(record: IndexRecord): Steps<Buffer> {
+  const { mappings } = record;
+  const text =
+    typeof mappings === "string"
+      ? mappings
+      : yield* mappingTextSteps(yield* mappingTreeSteps(mappings));
+  const metadata = toIndexMetadata(record, false);
+  const json = assertDefined(text, "a stored mapping is within the limits");
+  return messages.IndexMetadataResponse.serialize({ metadata, mapping_json: json });
+}
+
+function queryOf(request: HandlerRequest<"GetClusterState">): StateQuery {
+  const names = request.index_names;
+  if (names.length > indexNamesPerRequestMax) {
+    const text = `index_names has more than ${String(indexNamesPerRequestMax)} names: send several requests`;
+    throw new MasterError("invalid_argument", text);
+  }
+  const token = request.page_token;
+  if (token !== undefined && token.length > pageTokenLengthMax) {
+    throw new MasterError(
+      "invalid_argument",
+      "page_token is invalid: use the token of the previous page",
+    );
+  }
+  return {
+    routing: request.include_routing,
+    nodes: request.include_nodes,
+    indices: request.include_indices,
+    copies: request.include_copies ?? false,
+    names: sortedStrings(new Set(names)),
+    pageAfter: token === undefined ? undefined : pageAfterOf(token),
+  };
+}
+
+function read(
+  consistency: Consistency__Output | undefined,
+  context: CallContext,
+  deps: ReadDeps,
+): Promise<ReadView> {
+  return deps.reader.read(modeOf(consistency), context);
+}
+
+function modeOf(consistency: Consistency__Output | undefined): ReadMode {
+  switch (consistency) {
+    case undefined:
+    case "CONSISTENCY_UNSPECIFIED":
+      return "default";
+    case "CONSISTENCY_LINEARIZABLE":
+      return "linearizable";
+    case "CONSISTENCY_LOCAL":
+      return "local";
+    default:
+      throw new MasterError("invalid_argument", "consistency is unknown to this release");
+  }
+}
+
+/** An encoded response from this member's local state, which no leader has confirmed as current. */
+export class StaleResponse {
+  readonly bytes: Buffer;
+
+  constructor(bytes: Buffer) {
+    this.bytes = bytes;
+  }
+}
+
+function withStaleness(bytes: Buffer, view: ReadView): Buffer | StaleResponse {
+  return view.stale ? new StaleResponse(bytes) : bytes;
+}
+
+/** Protobuf tag of field number 6: ClusterStateResponse.routing_table. */
+const routingTableTag = 0x32;
+
+export interface StateQuery {
+  readonly routing: boolean;
+  readonly nodes: boolean;
+  readonly indices: boolean;
+  readonly copies: boolean;
+  /** Sorted, without duplicates. Empty for all indices. */
+  readonly names: readonly string[];
+  /**
+   * Name of the last index on the previous page, or "" for the first page. Undefined if the client
+   * does not support pages.
+   */
+  readonly pageAfter: string | undefined;
+}
+
+interface Deps {
+  readonly clock: Clock;
+  readonly nodeReports: Pick<NodeReports, "lastSeenMs">;
+  readonly metrics: { stateAnswer(bytes: number, nearLimit: boolean): void };
+  readonly fragments: Fragments;
+}
+
+interface CacheEntry {
+  readonly state: ClusterState;
+  readonly leader: LeaderView;
+  /**
+   * Wall clock time of the encoding in units of `lastSeenStepMs`, or 0 if the response lists no
+   * nodes. The `last_seen` times of nodes have this precision, so the entry expires when this
+   * number changes.
+   */
+  readonly step: number;
+  readonly answer: Promise<Buffer>;
+  bytes: number;
+}
+
+class BufferList {
+  readonly parts: Buffer[] = [];
+  bytes = 0;
+
+  push(part: Buffer): void {
+    this.parts.push(part);
+    this.bytes += part.length;
+  }
+}
+
+/**
+ * Encodes responses, and caches those that cover all indices until the state or the leader changes,
+ * or until the `last_seen` times of the nodes need an update. Use one instance per process.
+ */
+export class StateAnswers {
+  readonly #deps: Deps;
+  readonly #cache = new Map<number, CacheEntry>();
+  #cachedBytes = 0;
+  #sorted: { readonly state: ClusterState; readonly names: readonly string[] } | undefined;
+
+  constructor(deps: Deps) {
+    this.#deps = deps;
+  }
+
+  /**
+   * Returns an encoded ClusterStateResponse.
+   *
+   * @throws MasterError `limit_exceeded` if it is larger than the largest message that clients
+   *   accept.
+   */
+  async answer(view: ReadView, query: StateQuery): Promise<Buffer> {
+    if (query.names.length > 0 || query.pageAfter !== undefined) return this.#encode(view, query);
+    const { routing, nodes, indices, copies } = query;
+    const { state, leader, stale } = view;
+    const key =
+      (routing ? 1 : 0) + (nodes ? 2 : 0) + (indices ? 4 : 0) + (copies ? 8 : 0) + (stale ? 16 : 0);
+    const step = nodes ? Math.floor(this.#deps.clock.wallMs() / lastSeenStepMs) : 0;
+    const known = this.#cache.get(key);
+    const isCurrent = known?.state === state && known.step === step;
+    if (isCurrent && isSameLeader(known.leader, leader)) return known.answer;
+    const answer = this.#encode(view, query);
+    this.#store(key, { state, leader, step, answer, bytes: 0 });
+    return answer;
+  }
+
+  /**
+   * Caches the entry even if its encoding fails, because the next attempt with the same state would
+   * fail, too.
+   */
+  #store(key: number, entry: CacheEntry): void {
+    this.#cachedBytes -= this.#cache.get(key)?.bytes ?? 0;
+    this.#cache.delete(key);
+    this.#cache.set(key, entry);
+    entry.answer.then(
+      (bytes) => {
+        if (this.#cache.get(key) !== entry) return;
+        entry.bytes = bytes.length;
+        this.#cachedBytes += bytes.length;
+        this.#evict();
+      },
+      () => undefined,
+    );
+  }
+
+  /** Removes the oldest responses, but never the newest, because one response always fits. */
+  #evict(): void {
+    for (const [key, entry] of this.#cache) {
+      if (this.#cachedBytes <= answerCacheBytesMax) return;
+      this.#cache.delete(key);
+      this.#cachedBytes -= entry.bytes;
+    }
+  }
+
+  async #encode(view: ReadView, query: StateQuery): Promise<Buffer> {
+    const slicer = new Slicer(this.#deps.clock);
+    const lists = await this.#collect(view.state, query, slicer);
+    const answer = new BufferList();
+    answer.push(headOf(view, query, lists.nextName));
+    for (const part of lists.indices.parts) answer.push(part);
+    if (query.routing) {
+      const head = messages.RoutingTable.serialize({ version: view.state.version });
+      answer.push(fieldHead(routingTableTag, head.length + lists.routing.bytes));
+      answer.push(head);
+      for (const part of lists.routing.parts) answer.push(part);
+    }
+    if (query.nodes && isFirstPage(query)) this.#addNodes(view.state, answer);
+    const nearBytes = (answerBytesMax * answerNearLimitPercent) / 100;
+    this.#deps.metrics.stateAnswer(answer.bytes, answer.bytes >= nearBytes);
+    requireFits(answer.bytes, view.state);
+    return Buffer.concat(answer.parts, answer.bytes);
+  }
+
+  /** `nextName` is the last index of this page if another page follows, and undefined otherwise. */
+  async #collect(
+    state: ClusterState,
+    query: StateQuery,
+    slicer: Slicer,
+  ): Promise<{ indices: BufferList; routing: BufferList; nextName: string | undefined }> {
+    const indices = new BufferList();
+    const routing = new BufferList();
+    let last: string | undefined;
+    if (!query.routing && !query.indices) return { indices, routing, nextName: undefined };
+    for (const record of this.#records(state, query)) {
+      const bytes = indices.bytes + routing.bytes;
+      if (query.pageAfter === undefined) {
+        requireFits(bytes, state);
+      } else if (bytes >= pageBytesTarget) {
+        return { indices, routing, nextName: last };
+      }
+      if (query.indices) indices.push(this.#deps.fragments.listedIndex(record));
+      if (query.routing && query.copies && hasLongRouting(record)) {
+        // Fills the cache that `routing` reads.
+        await slicer.runAll(this.#deps.fragments.copiesSteps(record));
+      }
+      if (query.routing) routing.push(this.#deps.fragments.routing(record, query.copies));
+      last = record.name;
+      if (slicer.due()) await slicer.pause();
+    }
+    return { indices, routing, nextName: undefined };
+  }
+
+  /**
+   * The indices are sorted only for a page or a list of names, because clients put a response with
+   * all indices into a map, where the order does not matter.
+   */
+  *#records(state: ClusterState, query: StateQuery): Generator<IndexRecord, undefined> {
+    if (query.names.length === 0 && query.pageAfter === undefined) {
+      yield* state.indices.values();
+      return undefined;
+    }
+    const names = query.names.length > 0 ? query.names : this.#sortedNames(state);
+    const after = query.pageAfter ?? "";
+    for (let at = firstAfter(names, after); at < names.length; at += 1) {
+      const record = state.indices.get(names[at] ?? "");
+      if (record !== undefined) yield record;
+    }
+    return undefined;
+  }
+
+  #sortedNames(state: ClusterState): readonly string[] {
+    if (this.#sorted?.state.indices !== state.indices) {
+      this.#sorted = { state, names: state.indices.sortedKeys() };
+    }
+    return this.#sorted.names;
+  }
+
+  #addNodes(state: ClusterState, answer: BufferList): void {
+    for (const node of state.nodes.sortedValues()) {
+      const seenMs = this.#deps.nodeReports.lastSeenMs(node.nodeId);
+      const coarseMs =
+        seenMs === undefined ? undefined : Math.floor(seenMs / lastSeenStepMs) * lastSeenStepMs;
+      answer.push(this.#deps.fragments.listedNode(node, coarseMs));
+    }
+  }
+}
+
+function isSameLeader(a: LeaderView, b: LeaderView): boolean {
+  return a === b || (a.epoch === b.epoch && a.nodeId === b.nodeId && a.isSelf === b.isSelf);
+}
+
+/**
+ * The token contains the name of the last index and, only for debugging, the version. Each page
+ * comes from the current state. A client that needs consistent pages compares their versions, and
+ * starts again if they differ.
+ */
+function pageTokenOf(version: number, lastName: string): string {
+  return Buffer.from(`${String(version)}:${lastName}`).toString("base64url");
+}
+
+/**
+ * Returns the name of the last index on the previous page, or "" for an empty token.
+ * @throws MasterError if the token is invalid.
+ */
+export function pageAfterOf(token: string): string {
+  if (token === "") return "";
+  const match = /^\d+:(.+)$/s.exec(Buffer.from(token, "base64url").toString());
+  const name = match?.[1];
+  if (name === undefined) {
+    throw new MasterError(
+      "invalid_argument",
+      "page_token is invalid: use the token of the previous page",
+    );
+  }
+  return name;
+}
+
+function isFirstPage(query: StateQuery): boolean {
+  return query.pageAfter === undefined || query.pageAfter === "";
+}
+
+function headOf(view: ReadView, query: StateQuery, lastName: string | undefined): Buffer {
+  const { state } = view;
+  return messages.ClusterStateResponse.serialize({
+    version: state.version,
+    cluster_name: state.clusterName,
+    cluster_uuid: state.clusterUuid,
+    status: toClusterStatus(clusterHealth(state).status),
+    master_node: toMasterNode(view.leader),
+    ...(view.stale ? { stale: true } : {}),
+    ...(lastName === undefined ? {} : { next_page_token: pageTokenOf(state.version, lastName) }),
+    ...(query.indices && isFirstPage(query) ? { settings: settingsInEffect(state.settings) } : {}),
+  });
+}
+
+function requireFits(bytes: number, state: ClusterState): void {
+  if (bytes <= answerBytesMax) return;
+  throw new MasterError(
+    "limit_exceeded",
+    `the cluster state is larger than the ${String(answerBytesMax)} bytes of one answer ` +
+      `(${counted(state.indices.size, "index", "indices")}); set page_token to read it in pages, ` +
+      "or index_names to read a part of it",
+    { indices: state.indices.size, bytesMax: answerBytesMax },
+  );
+}
+
+function firstAfter(names: readonly string[], after: string): number {
+  let low = 0;
+  let high = names.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (compareStrings(names[middle] ?? "", after) <= 0) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

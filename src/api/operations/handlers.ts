@@ -1,0 +1,165 @@
+/** Maps each unary method to its handler, and runs it where the table of methods says. */
+import {
+  type HandlerRequest,
+  type HandlerResponse,
+  methodFacts,
+  type MethodWith,
+  type ResponseOf,
+  type UnaryMethod,
+} from "../../net/protocol/methods.js";
+import type { AllocationDeps } from "./allocation-deps.js";
+import type { CallContext } from "../call-context.js";
+import type { AtLeader, LeaderContext, LeaderMethod } from "./leader-calls.js";
+import { type AccessDeps, getAccess } from "./client-access.js";
+import {
+  getClusterSettings,
+  listSettingsHistory,
+  revertSettings,
+  setIndexState,
+  updateClusterSettings,
+} from "./cluster-settings.js";
+import {
+  getClusterState,
+  getIndexMetadata,
+  type ReadDeps,
+  type StaleResponse,
+} from "./cluster-state.js";
+import { adoptIndex, discardIndex } from "./dangling-indices.js";
+import { listDeletedIndices, purgeIndex, undeleteIndex } from "./deleted-indices.js";
+import { explainShard, safeToRestart } from "./explain-shard.js";
+import { createIndex, deleteIndex, updateIndexSettings } from "./indices.js";
+import {
+  listDataNodes,
+  listIndices,
+  listMoves,
+  listRecoveries,
+  listShardFigures,
+} from "./lists.js";
+import {
+  addMember,
+  finishUpgrade,
+  getUpgrade,
+  listFindings,
+  listMembers,
+  moveCluster,
+  promoteMember,
+  removeMember,
+  replaceMember,
+  reportBackup,
+  rewriteLog,
+  setLogLevel,
+  transferLeadership,
+  updateMember,
+} from "./master-admin.js";
+import { clearNodeIntent, listNodeIntents, setNodeIntent } from "./node-intents.js";
+import { type NodeDeps, nodeHeartbeat, registerNode, unregisterNode } from "./node-registration.js";
+import { removeNode } from "./node-removal.js";
+import { applyPlan, planAllocation } from "./plans.js";
+import { reroute, retryFailed } from "./reroute.js";
+import { allocateShard, rebalanceShards, reportShardFailed, reportShardStarted } from "./shards.js";
+import { createToken, listTokens, revokeToken } from "./tokens.js";
+
+export interface HandlerDeps extends AllocationDeps, NodeDeps, ReadDeps, AccessDeps {}
+
+export type LocalMethod = MethodWith<{ isLocal: true }>;
+type DepsOf<M> = M extends LocalMethod ? AllocationDeps : HandlerDeps;
+
+/** A Buffer is an encoded response. Local callers get the message as is, so it needs all fields. */
+type Result<M extends UnaryMethod> =
+  Buffer | (M extends LocalMethod ? ResponseOf<M> : HandlerResponse<M> | StaleResponse);
+
+/**
+ * Declare a handler as a function with the return type `HandlerResponse<M>`, or `ResponseOf<M>` if
+ * the method is local. The compiler accepts unknown fields in the response of a constant that has
+ * only this type.
+ */
+type Handler<M extends UnaryMethod> = (
+  request: HandlerRequest<M>,
+  context: M extends MethodWith<{ runsOn: "leader" }> ? AtLeader : CallContext,
+  deps: DepsOf<M>,
+) => Result<M> | Promise<Result<M>>;
+
+const handlers: { readonly [M in UnaryMethod]: Handler<M> } = {
+  GetClusterState: getClusterState,
+  CreateIndex: createIndex,
+  DeleteIndex: deleteIndex,
+  UpdateIndexSettings: updateIndexSettings,
+  GetIndexMetadata: getIndexMetadata,
+  AllocateShard: allocateShard,
+  RebalanceShards: rebalanceShards,
+  RegisterNode: registerNode,
+  UnregisterNode: unregisterNode,
+  NodeHeartbeat: nodeHeartbeat,
+  ReportShardStarted: reportShardStarted,
+  ReportShardFailed: reportShardFailed,
+  GetAccess: getAccess,
+  SetNodeIntent: setNodeIntent,
+  ClearNodeIntent: clearNodeIntent,
+  ListNodeIntents: listNodeIntents,
+  SafeToRestart: safeToRestart,
+  Reroute: reroute,
+  RetryFailed: retryFailed,
+  ExplainShard: explainShard,
+  PlanAllocation: planAllocation,
+  ApplyPlan: applyPlan,
+  ListMoves: listMoves,
+  GetClusterSettings: getClusterSettings,
+  UpdateClusterSettings: updateClusterSettings,
+  SetExpiringSettings: updateClusterSettings,
+  ListSettingsHistory: listSettingsHistory,
+  RevertSettings: revertSettings,
+  OpenIndex: setIndexState("open"),
+  CloseIndex: setIndexState("closed"),
+  ListDataNodes: listDataNodes,
+  ListIndices: listIndices,
+  ListShardFigures: listShardFigures,
+  RemoveNode: removeNode,
+  ListRecoveries: listRecoveries,
+  AdoptIndex: adoptIndex,
+  DiscardIndex: discardIndex,
+  ListDeletedIndices: listDeletedIndices,
+  UndeleteIndex: undeleteIndex,
+  PurgeIndex: purgeIndex,
+  ListMembers: listMembers,
+  AddMember: addMember,
+  PromoteMember: promoteMember,
+  RemoveMember: removeMember,
+  ReplaceMember: replaceMember,
+  UpdateMember: updateMember,
+  TransferLeadership: transferLeadership,
+  GetUpgrade: getUpgrade,
+  FinishUpgrade: finishUpgrade,
+  MoveCluster: moveCluster,
+  RewriteLog: rewriteLog,
+  CreateToken: createToken,
+  ListTokens: listTokens,
+  RevokeToken: revokeToken,
+  ReportBackup: reportBackup,
+  ListFindings: listFindings,
+  SetLogLevel: setLogLevel,
+};
+
+/** The caller must pass a request of the method's type. */
+export type BoundHandler = (request: object, context: CallContext) => Promise<unknown>;
+
+/** Returns a function that runs the handler on this member, or forwards the call to the leader. */
+export function bindHandler<M extends UnaryMethod>(name: M, deps: DepsOf<M>): BoundHandler {
+  const handle = handlers[name] as (request: object, context: object, deps: object) => unknown;
+  const method = name as LeaderMethod;
+  const { leaderCalls } = deps;
+  switch (methodFacts[name].runsOn) {
+    case "receiver":
+      return async (request, context) => await handle(request, context, deps);
+    case "member":
+      return (request, context) =>
+        leaderCalls.hereOrAtLeader({ method, request, context }, () =>
+          Promise.resolve(handle(request, context, deps)),
+        );
+    case "leader":
+      return async (request, context) => {
+        const serve = async (leader: LeaderContext): Promise<unknown> =>
+          await handle(request, { context, leader }, deps);
+        return await leaderCalls.run({ method, request, context, serve });
+      };
+  }
+}

@@ -1,0 +1,291 @@
+/**
+ * Handlers of Reroute and RetryFailed, with which operators move, allocate or retry single shard
+ * copies. Each command of a Reroute request becomes an `Order`, and all orders are proposed
+ * together as one state machine command, `shard.assign`.
+ */
+import {
+  OperatorOrderChecker,
+  type OrderResult,
+  type Order,
+} from "../../placement/placing/operator-orders.js";
+import { holdersOfInSync } from "../../placement/explain/remedies.js";
+import { counted } from "../../base/counted.js";
+import { MasterError } from "../../base/errors.js";
+import { sortedStrings } from "../../base/sorted.js";
+import { dryRun } from "../../state/commands.js";
+import { limits } from "../../state/limits.js";
+import type { ItemResult } from "../../state/outcome.js";
+import type { ShardAssign } from "../../state/commands/shard-assign.js";
+import type { ClusterState, IndexRecord, ShardRecord, ShardRef } from "../../state/model.js";
+import type { RerouteAnswer__Output as RerouteAnswer } from "../../net/protocol/gen/quidditch/master/RerouteAnswer.js";
+import type { RerouteCommand__Output } from "../../net/protocol/gen/quidditch/master/RerouteCommand.js";
+import type { HandlerRequest, ResponseOf } from "../../net/protocol/methods.js";
+import {
+  operatorTextLengthMax,
+  rerouteCommandsMax,
+  retryShardsPerCommandMax,
+  shardsPerRequestMax,
+} from "../limits.js";
+import { requireShard, toDecision } from "./allocation-convert.js";
+import type { AllocationDeps } from "./allocation-deps.js";
+import type { CallContext } from "../call-context.js";
+import { writeOptions } from "./indices.js";
+import type { AtLeader } from "./leader-calls.js";
+import { requireCount, requireText } from "./convert.js";
+import { Slicer } from "../slicer.js";
+
+/** Executes the commands only if all are accepted and this is not a dry run. */
+export async function reroute(
+  request: HandlerRequest<"Reroute">,
+  { context, leader }: AtLeader,
+  deps: AllocationDeps,
+): Promise<ResponseOf<"Reroute">> {
+  const orders = toOrders(request.commands);
+  const checker = new OperatorOrderChecker(leader.view, leader.leaderStats, deps.newId);
+  const checked = orders.map((order) => checker.judge(order));
+  const command = commandOf(checked, request);
+  const outcomes = dryRunOutcomes(checked, command, leader.view.state, deps);
+  const isAccepted = outcomes.every((outcome) => outcome.ok);
+  const { nowMs } = leader.leaderStats;
+  const wallMs = deps.controlPlane.nowMs();
+  const toAnswer = (one: OrderResult, outcome: Outcome | undefined): RerouteAnswer =>
+    answerOf(one, outcome, {
+      nowMs,
+      losses: dataLossWarnings(one.order, leader.view.state, wallMs),
+    });
+  if (request.dry_run || !isAccepted) {
+    return {
+      answers: checked.map((one, position) => toAnswer(one, outcomes[position])),
+      is_accepted: isAccepted,
+      dry_run: request.dry_run,
+      cluster_version: leader.view.state.version,
+    };
+  }
+  const { version, items } = await deps.writer.write(command, writeOptions(context));
+  const logFields = { reason: command.reason, orders: orders.length, origin: context.origin };
+  deps.log.info({ event: "copies-ordered", ...logFields }, "manual reroute accepted");
+  return {
+    answers: checked.map((one, position) => toAnswer(one, items[position])),
+    is_accepted: items.every((item) => item.ok),
+    dry_run: false,
+    cluster_version: version,
+  };
+}
+
+/** Retries failed copies immediately: those of the named shards or, without names, all. */
+export async function retryFailed(
+  request: HandlerRequest<"RetryFailed">,
+  context: CallContext,
+  deps: AllocationDeps,
+): Promise<ResponseOf<"RetryFailed">> {
+  if (request.shards.length > shardsPerRequestMax) {
+    const text = `shards has ${counted(request.shards.length, "entry", "entries")}, the limit is`;
+    throw new MasterError("invalid_argument", `${text} ${String(shardsPerRequestMax)}`);
+  }
+  const { state } = await deps.reader.read("linearizable", writeOptions(context));
+  const failed =
+    request.shards.length === 0
+      ? await allFailed(state, deps)
+      : request.shards.flatMap(({ index_name: indexName, shard_id: shard }) => {
+          const found = requireShard(state.indices, { indexName, shard });
+          return hasFailed(found.shard) ? [refOf(found.index, found.shard)] : [];
+        });
+  let version = state.version;
+  for (let from = 0; from < failed.length; from += retryShardsPerCommandMax) {
+    const shards = failed.slice(from, from + retryShardsPerCommandMax);
+    const committed = await deps.writer.write(
+      { kind: "shard.retry", shards },
+      writeOptions(context),
+    );
+    ({ version } = committed);
+  }
+  const logFields = { shards: failed.length, origin: context.origin };
+  deps.log.info({ event: "failed-copies-retried", ...logFields }, "retrying failed shard copies");
+  return { shards_count: failed.length, cluster_version: version };
+}
+
+/**
+ * Applies `command` to a copy of the state, and returns one outcome for each order. An order that
+ * the placement rules have rejected is not part of `command`, and its outcome is that rejection.
+ */
+function dryRunOutcomes(
+  checked: readonly OrderResult[],
+  command: ShardAssign,
+  state: ClusterState,
+  deps: Pick<AllocationDeps, "newId" | "controlPlane">,
+): readonly Outcome[] {
+  const nowMs = Math.max(0, Math.round(deps.controlPlane.nowMs()));
+  const { epoch } = deps.controlPlane.leader();
+  const { result } = dryRun(state, command, { nowMs, uuid: deps.newId(), epoch });
+  const items: readonly ItemResult[] = result.ok ? result.items : [];
+  let position = 0;
+  return checked.map((one) => {
+    if (one.assignment === undefined) return { ok: false, message: one.text };
+    if (!result.ok) return result;
+    const item = items[position];
+    position += 1;
+    return item ?? { ok: false, message: "the result of this command is unknown" };
+  });
+}
+
+type Outcome = { readonly ok: true } | { readonly ok: false; readonly message: string };
+
+function commandOf(
+  checked: readonly OrderResult[],
+  request: HandlerRequest<"Reroute">,
+): ShardAssign {
+  const { owner, reason } = request;
+  return {
+    kind: "shard.assign",
+    // Epoch 0 marks a command from an operator, which is valid under any leader.
+    epoch: 0,
+    reason: reason === "" ? "ordered by hand" : requireShort(reason, "reason"),
+    plan: "",
+    origin: originOf(owner),
+    assignments: checked.flatMap(({ assignment }) =>
+      assignment === undefined ? [] : [assignment],
+    ),
+  };
+}
+
+export function originOf(owner: string): string {
+  const origin = owner === "" ? "operator" : `operator ${requireShort(owner, "owner")}`;
+  return origin.slice(0, limits.originLengthMax).replace(/\p{Surrogate}$/u, "");
+}
+
+function requireShort(text: string, field: string): string {
+  if (text.length <= operatorTextLengthMax) return text;
+  const most = String(operatorTextLengthMax);
+  throw new MasterError("invalid_argument", `${field} is longer than ${most} characters`, {
+    field,
+  });
+}
+
+/**
+ * Returns a warning for each in-sync (complete) copy that forcing a stale or empty primary would
+ * discard, although the node of that copy can still return.
+ */
+function dataLossWarnings(order: Order, state: ClusterState, wallMs: number): readonly string[] {
+  if (order.kind !== "stalePrimary" && order.kind !== "emptyPrimary") return [];
+  const shard = state.indices.get(order.indexName)?.shards[order.shard];
+  if (shard === undefined) return [];
+  // Includes unregistered nodes, because a node that shut down gracefully can return too.
+  const holders = holdersOfInSync({ shard }).filter((nodeId) => nodeId !== order.nodeId);
+  return shard.copies.flatMap((copy) => {
+    if (copy.state !== "UNASSIGNED" || !holders.includes(copy.nodeId)) return [];
+    const gone = ageText(Math.max(0, wallMs - copy.sinceMs));
+    return [
+      `node [${copy.nodeId}] has a complete copy and can return: it has been gone for ${gone}`,
+    ];
+  });
+}
+
+function ageText(ms: number): string {
+  const units = [
+    [86_400_000, "days"],
+    [3_600_000, "h"],
+    [60_000, "min"],
+  ] as const;
+  const [size, unit] = units.find(([one]) => ms >= 2 * one) ?? [1_000, "s"];
+  return `${String(Math.round(ms / size))} ${unit}`;
+}
+
+function answerOf(
+  checked: OrderResult,
+  outcome: Outcome | undefined,
+  { nowMs, losses }: { readonly nowMs: number; readonly losses: readonly string[] },
+): RerouteAnswer {
+  const { order, answers, text, fromNode, toNode } = checked;
+  const isAccepted = outcome?.ok === true;
+  const warned = [...losses, text].filter((part) => part !== "").join("; ");
+  const why = outcome === undefined || outcome.ok ? warned : outcome.message;
+  return {
+    is_accepted: isAccepted,
+    text: why,
+    decisions: answers.map(({ decider, decision }) => toDecision(decision, nowMs, decider)),
+    shard: { index_name: order.indexName, shard_id: order.shard },
+    from_node: fromNode,
+    to_node: toNode,
+  };
+}
+
+function toOrders(commands: readonly RerouteCommand__Output[]): Order[] {
+  if (commands.length === 0) {
+    throw new MasterError("invalid_argument", "commands is empty", { field: "commands" });
+  }
+  if (commands.length > rerouteCommandsMax) {
+    const most = String(rerouteCommandsMax);
+    const text = `commands has ${counted(commands.length, "entry", "entries")}, the limit is ${most}`;
+    throw new MasterError("invalid_argument", text, { field: "commands" });
+  }
+  return commands.map((command, position) => {
+    const order = toOrder(command);
+    if (order !== undefined) return order;
+    const text = `commands[${String(position)}] is unknown to this release`;
+    throw new MasterError("invalid_argument", text, { field: "commands" });
+  });
+}
+
+function toOrder(command: RerouteCommand__Output): Order | undefined {
+  const { move, cancel, allocate_replica: replica, swap_primary: swap } = command;
+  const { allocate_stale_primary: stale, allocate_empty_primary: empty } = command;
+  if (move) {
+    const fromNode = requireText(move.from_node, "from_node");
+    return {
+      kind: "move",
+      ...shardOf(move),
+      fromNode,
+      toNode: requireText(move.to_node, "to_node"),
+    };
+  }
+  if (cancel) return { kind: "cancel", ...shardOf(cancel), nodeId: nodeOf(cancel) };
+  if (replica) return { kind: "allocateReplica", ...shardOf(replica), nodeId: nodeOf(replica) };
+  if (swap) return { kind: "swapPrimary", ...shardOf(swap), nodeId: swap.node_id };
+  const primary = stale ?? empty;
+  if (!primary) return undefined;
+  return {
+    kind: stale ? "stalePrimary" : "emptyPrimary",
+    ...shardOf(primary),
+    nodeId: nodeOf(primary),
+    acceptDataLoss: primary.accept_data_loss,
+    replacesActive: primary.replaces_active,
+  };
+}
+
+function shardOf(named: { readonly index_name: string; readonly shard_id: number }): {
+  readonly indexName: string;
+  readonly shard: number;
+} {
+  return {
+    indexName: requireText(named.index_name, "index_name"),
+    shard: requireCount(named.shard_id, "shard_id"),
+  };
+}
+
+function nodeOf(named: { readonly node_id: string }): string {
+  return requireText(named.node_id, "node_id");
+}
+
+async function allFailed(
+  state: ClusterState,
+  deps: Pick<AllocationDeps, "clock">,
+): Promise<ShardRef[]> {
+  const slicer = new Slicer(deps.clock);
+  const found: ShardRef[] = [];
+  for (const name of sortedStrings(state.indices.keys())) {
+    const index = state.indices.get(name);
+    for (const shard of index?.shards ?? []) {
+      if (index !== undefined && hasFailed(shard)) found.push(refOf(index, shard));
+    }
+    if (slicer.due()) await slicer.pause();
+  }
+  return found;
+}
+
+function hasFailed(shard: ShardRecord): boolean {
+  return shard.copies.some((copy) => copy.state === "UNASSIGNED" && copy.failedAttempts > 0);
+}
+
+function refOf(index: IndexRecord, shard: ShardRecord): ShardRef {
+  return { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
+}

@@ -1,0 +1,280 @@
+/**
+ * Statistics ("figures") for the HTTP routes: disk usage of data nodes, sizes of shards and
+ * progress of recoveries. Data nodes report them only to the leader, so every member requests them
+ * from the leader and caches them for a few seconds. Without a leader, the last values stay in use.
+ */
+import { Cache } from "../../base/cache.js";
+import type { Clock } from "../../base/clock.js";
+import { type ErrorCode, MasterError } from "../../base/errors.js";
+import { clusterHealth, indexHealth } from "../../state/health.js";
+import { type ClusterState, type IndexRecord, isActive } from "../../state/model.js";
+import { type CallContext, withLimits } from "../call-context.js";
+import {
+  entriesPerPageCountMax,
+  figuresKeptMs,
+  figuresWaitMs,
+  nodesPerStatsPageCount,
+} from "../limits.js";
+import type { LocalApi } from "../operations/local-api.js";
+import { Slicer } from "../slicer.js";
+import type { DataNode__Output } from "../../net/protocol/gen/quidditch/master/DataNode.js";
+import type { IndexFigures__Output } from "../../net/protocol/gen/quidditch/master/IndexFigures.js";
+
+interface FiguresDeps {
+  readonly api: LocalApi;
+  readonly clock: Clock;
+}
+
+export class ClusterFigures {
+  readonly #deps: FiguresDeps;
+  readonly #shards: Cache<ShardFiguresByIndex>;
+  readonly #nodes: Cache<NodeFiguresById>;
+  readonly #recoveries: Cache<RecoveredBytes>;
+
+  constructor(deps: FiguresDeps) {
+    this.#deps = deps;
+    this.#shards = new Cache(deps.clock, { ttlMs: figuresKeptMs });
+    this.#nodes = new Cache(deps.clock, { ttlMs: figuresKeptMs });
+    this.#recoveries = new Cache(deps.clock, { ttlMs: figuresKeptMs });
+  }
+
+  /** Omits shards that no data node has reported. */
+  shards(callerContext: CallContext): Promise<ShardFiguresByIndex> {
+    return this.#shards.get("", (last = new Map()) =>
+      orLastIfUnavailable(listShards(this.#deps, this.#contextOf(callerContext)), last),
+    );
+  }
+
+  nodes(callerContext: CallContext): Promise<NodeFiguresById> {
+    return this.#nodes.get("", (last = new Map()) =>
+      orLastIfUnavailable(listNodes(this.#deps, this.#contextOf(callerContext)), last),
+    );
+  }
+
+  /** Omits recoveries that no data node has reported. */
+  async recoveries(state: ClusterState, callerContext: CallContext): Promise<RecoveredBytes> {
+    if (clusterHealth(state).initializingShards === 0) return new Map();
+    return this.#recoveries.get("", (last = new Map()) =>
+      orLastIfUnavailable(listRecoveries(this.#deps, this.#contextOf(callerContext)), last),
+    );
+  }
+
+  /**
+   * Replaces the deadline and abort signal of the caller's context, because other requests wait for
+   * the same call to the leader and must not fail when this caller cancels.
+   */
+  #contextOf(callerContext: CallContext): CallContext {
+    const deadlineMs = this.#deps.clock.monotonicMs() + figuresWaitMs;
+    return withLimits(callerContext, { deadlineMs, signal: new AbortController().signal });
+  }
+}
+
+/** Returns undefined if no data node has reported a shard of the index. */
+export function indexTotals(
+  index: IndexRecord,
+  figures: ShardFiguresByIndex,
+): IndexTotals | undefined {
+  return figures.get(index.name)?.totalsOf(index);
+}
+
+/**
+ * Errors after which the last statistics stay in use, for example because there is no leader or the
+ * leader runs an older release.
+ */
+const unavailableCodes: readonly ErrorCode[] = [
+  ...(["no_leader", "not_leader", "leader_lost", "deadline", "stopping"] as const),
+  ...(["overloaded", "unimplemented", "wrong_state", "cluster_moved", "falling_behind"] as const),
+];
+
+async function orLastIfUnavailable<T>(listing: Promise<T>, last: T): Promise<T> {
+  try {
+    return await listing;
+  } catch (thrown) {
+    if (thrown instanceof MasterError && unavailableCodes.includes(thrown.code)) return last;
+    throw thrown;
+  }
+}
+
+export type ShardFiguresByIndex = ReadonlyMap<string, ShardFigures>;
+
+export type NodeFiguresById = ReadonlyMap<string, DataNode__Output>;
+
+async function listShards(
+  { api, clock }: FiguresDeps,
+  context: CallContext,
+): Promise<ShardFiguresByIndex> {
+  const found = new Map<string, ShardFigures>();
+  await eachPage(clock, async (page_token) => {
+    const page = await api.call("ListShardFigures", { page_token }, context);
+    for (const index of page.indices) found.set(index.index_name, new ShardFigures(index));
+    return page.next_page_token;
+  });
+  return found;
+}
+
+/** @throws MasterError */
+export async function listNodes(
+  { api, clock }: FiguresDeps,
+  context: CallContext,
+  { withStopped = false }: { readonly withStopped?: boolean } = {},
+): Promise<NodeFiguresById> {
+  const found = new Map<string, DataNode__Output>();
+  await eachPage(clock, async (page_token) => {
+    const request = { page_size: nodesPerStatsPageCount, page_token };
+    const page = await api.call("ListDataNodes", request, context);
+    const stopped = withStopped ? page.stopped_nodes : [];
+    for (const node of [...page.nodes, ...stopped]) found.set(node.node_id, node);
+    return page.next_page_token;
+  });
+  return found;
+}
+
+/** Received bytes of running recoveries by {@link recoveryKey}. */
+export type RecoveredBytes = ReadonlyMap<string, number>;
+
+export function recoveryKey(indexName: string, shard: number, targetNode: string): string {
+  return `${indexName}/${String(shard)}/${targetNode}`;
+}
+
+async function listRecoveries({ api }: FiguresDeps, context: CallContext): Promise<RecoveredBytes> {
+  const found = new Map<string, number>();
+  const request = { page_size: entriesPerPageCountMax };
+  const { recoveries } = await api.call("ListRecoveries", request, context);
+  for (const { index_name, shard_id, target_node, bytes_done } of recoveries) {
+    if (bytes_done !== undefined) {
+      found.set(recoveryKey(index_name, shard_id, target_node), bytes_done);
+    }
+  }
+  return found;
+}
+
+/** `load` reads one page and returns the token of the next page, or "" after the last one. */
+async function eachPage(clock: Clock, load: (token: string) => Promise<string>): Promise<void> {
+  const slicer = new Slicer(clock);
+  for (let token = await load(""); token !== ""; token = await load(token)) await slicer.pause();
+}
+
+export interface CopyFigures {
+  readonly docsCount: number;
+  readonly bytes: number;
+}
+
+/** Sums the documents and bytes of the active copies on each node. */
+export function* sumsByNode(
+  indices: Iterable<IndexRecord>,
+  figures: ShardFiguresByIndex,
+): Generator<undefined, ReadonlyMap<string, CopyFigures>> {
+  const sums = new Map<string, { docsCount: number; bytes: number }>();
+  for (const { name, shards } of indices) {
+    const ofIndex = figures.get(name);
+    for (const { number, copies } of ofIndex === undefined ? [] : shards) {
+      const { docsCount = 0, bytes = 0 } = ofIndex?.get(number) ?? {};
+      for (const copy of copies) {
+        if (!isActive(copy)) continue;
+        const sum = sums.get(copy.nodeId) ?? { docsCount: 0, bytes: 0 };
+        sums.set(copy.nodeId, sum);
+        sum.docsCount += docsCount;
+        sum.bytes += bytes;
+      }
+    }
+    yield;
+  }
+  return sums;
+}
+
+export interface IndexTotals {
+  readonly primaries: CopyFigures;
+  /** The sum of all active copies. Replicas are assumed to be as large as their primary. */
+  readonly total: CopyFigures;
+}
+
+/** Document counts and sizes of the shards of one index, in a typed array to save memory. */
+class ShardFigures {
+  /** Two numbers for each shard: its document count and its bytes. NaN if not reported. */
+  readonly #pairs: Float64Array;
+  #cachedTotals: { readonly index: IndexRecord; readonly totals: IndexTotals } | undefined;
+
+  constructor({ shard_ids: ids, docs_counts: docs, sizes_bytes: sizes }: IndexFigures__Output) {
+    this.#pairs = new Float64Array(2 * (1 + Math.max(-1, ...ids))).fill(NaN);
+    for (const [at, id] of ids.entries()) {
+      this.#pairs[2 * id] = docs[at] ?? 0;
+      this.#pairs[2 * id + 1] = sizes[at] ?? 0;
+    }
+  }
+
+  get(shard: number): CopyFigures | undefined {
+    const { [2 * shard]: docsCount = NaN, [2 * shard + 1]: bytes = NaN } = this.#pairs;
+    return Number.isNaN(docsCount) ? undefined : { docsCount, bytes };
+  }
+
+  /** Returns 0 if no data node has reported the shard. */
+  bytesOf(shard: number): number {
+    const bytes = this.#pairs[2 * shard + 1] ?? 0;
+    return Number.isNaN(bytes) ? 0 : bytes;
+  }
+
+  totalsOf(index: IndexRecord): IndexTotals {
+    if (this.#cachedTotals?.index !== index) {
+      this.#cachedTotals = { index, totals: this.#sum(index) };
+    }
+    return this.#cachedTotals.totals;
+  }
+
+  #sum({ shards }: IndexRecord): IndexTotals {
+    let [primaryDocsCount, primaryBytes, docsCount, bytes] = [0, 0, 0, 0];
+    for (const { number, copies } of shards) {
+      const { [2 * number]: docs = NaN, [2 * number + 1]: size = 0 } = this.#pairs;
+      if (Number.isNaN(docs)) continue;
+      let activeCount = 0;
+      for (const copy of copies) if (isActive(copy)) activeCount += 1;
+      primaryDocsCount += docs;
+      primaryBytes += size;
+      docsCount += docs * activeCount;
+      bytes += size * activeCount;
+    }
+    return {
+      primaries: { docsCount: primaryDocsCount, bytes: primaryBytes },
+      total: { docsCount, bytes },
+    };
+  }
+}
+
+export interface KnownFigures {
+  readonly figures: ShardFiguresByIndex;
+  /** Current cluster time: the wall clock that the timestamps in the state use. */
+  readonly nowMs: number;
+}
+
+/** A new index without a report is shown as empty for this long after its creation. */
+const firstReportMs: number = 2 * figuresKeptMs;
+const emptyFigures: CopyFigures = { docsCount: 0, bytes: 0 };
+
+/**
+ * Returns undefined if the index is closed or has no active copy, as OpenSearch shows no statistics
+ * then. If no data node has reported the index, returns zeros for `firstReportMs` after its
+ * creation, and undefined later.
+ */
+export function shownTotals(index: IndexRecord, known: KnownFigures): IndexTotals | undefined {
+  if (index.state === "closed" || indexHealth(index).activeShards === 0) return undefined;
+  const totals = indexTotals(index, known.figures);
+  return (
+    totals ?? (isNew(index, known) ? { primaries: emptyFigures, total: emptyFigures } : undefined)
+  );
+}
+
+/**
+ * Returns a function that gives the statistics of a shard. For a shard without a report, it gives
+ * zeros while the index is new, and undefined later.
+ */
+export function shownFigures(
+  index: IndexRecord,
+  known: KnownFigures,
+): (shard: number) => CopyFigures | undefined {
+  const figures = known.figures.get(index.name);
+  const fallback = isNew(index, known) ? emptyFigures : undefined;
+  return (shard) => figures?.get(shard) ?? fallback;
+}
+
+function isNew({ createdAtMs }: IndexRecord, { nowMs }: KnownFigures): boolean {
+  return nowMs - createdAtMs < firstReportMs;
+}
