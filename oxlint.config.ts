@@ -10,9 +10,9 @@ const pure = [
   "src/state/**/*.ts",
   "src/raft/**/*.ts",
   "src/placement/**/*.ts",
-  "src/data-nodes/liveness.ts",
-  "src/data-nodes/shard-fate.ts",
-  "src/data-nodes/shard-reconciler.ts",
+  "src/data-nodes/health/liveness.ts",
+  "src/data-nodes/requests/shard-fate.ts",
+  "src/data-nodes/requests/shard-reconciler.ts",
 ];
 
 const bannedEverywhere = [

@@ -3,7 +3,7 @@ import type { CancelSignal } from "../base/cancel-signal.js";
 import type { Clock, TimerHandle } from "../base/clock.js";
 import type { ControlPlane, Subscription } from "../cluster/control-plane.js";
 import type { StateDelta } from "../state/changes.js";
-import type { ClusterState } from "../state/model.js";
+import type { ClusterState } from "../state/model/model.js";
 
 /**
  * `expired`: the deadline has passed. `gone`: the client has cancelled. `ended`: this member stops.

@@ -8,7 +8,7 @@ import { Gauge } from "prom-client";
 
 import { severities } from "../base/finding-kinds/section.js";
 import { clusterHealth, indexHealth, type ShardTotals } from "../state/health.js";
-import type { ClusterState, IndexRecord } from "../state/model.js";
+import type { ClusterState, IndexRecord } from "../state/model/model.js";
 import type { ShardFigures } from "../placement/view/leader-stats.js";
 import type { LossRisk } from "../placement/explain/loss-check.js";
 import type { SelfCheckFigures } from "../cluster/member.js";

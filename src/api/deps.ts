@@ -25,7 +25,7 @@ import type {
 import type { ControlPlane } from "../cluster/control-plane.js";
 import type { Controller, LeaderQueries } from "../data-nodes/controller.js";
 import type { NodeRegister } from "../state/commands/nodes.js";
-import type { ClusterState } from "../state/model.js";
+import type { ClusterState } from "../state/model/model.js";
 import type { FindingsReport } from "./findings-report.js";
 import type { RefusedNodes } from "./refused-nodes.js";
 import type { ClusterMetrics } from "./metrics.js";

@@ -327,7 +327,7 @@ export const upcomingMovesPollMs = 100;
 export const smallStateBytes: number = 16 * 1024 * 1024;
 /** Time for which a master remembers how large a state the other masters can hold. */
 export const capacitiesKeptMs = 30_000;
-/** Routine changes (state/state-growth.ts) may fill the capacity up to this percentage. */
+/** Routine changes (state/encoding/state-growth.ts) may fill the capacity up to this percentage. */
 export const routineMemoryPercent = 125;
 export const capacityTimeoutMs = 500;
 /** Share of a master's capacity from which `status` warns. */

@@ -4,9 +4,9 @@ import { compareStrings } from "../base/sorted.js";
 import type { WaitingMaster } from "../cluster/member.js";
 import type { PendingOperation__Output as PendingOperation } from "../net/protocol/gen/quidditch/master/PendingOperation.js";
 import { isEmptying } from "../placement/rules/node-selection.js";
-import { type ClusterState, intentKey, type NodeIntent } from "../state/model.js";
-import { parseRollout, recordPrefix } from "../state/rollout-record.js";
-import { isTransientMark } from "../state/transient-settings.js";
+import { type ClusterState, intentKey, type NodeIntent } from "../state/model/model.js";
+import { parseRollout, recordPrefix } from "../state/model/rollout-record.js";
+import { isTransientMark } from "../state/settings/transient-settings.js";
 
 export type { PendingOperation };
 

@@ -5,7 +5,7 @@
 import type { Clock } from "../base/clock.js";
 import { type Finding, newFinding } from "../base/finding.js";
 import { sortedStrings } from "../base/sorted.js";
-import { hasCapability, type NodeRecord } from "../state/model.js";
+import { hasCapability, type NodeRecord } from "../state/model/model.js";
 import { listed } from "./words.js";
 import type { ControlPlane } from "../cluster/control-plane.js";
 import type { AdmissionDeps } from "./admission.js";

@@ -8,7 +8,7 @@ import { MasterError } from "../base/errors.js";
 import type { Subscription } from "../cluster/control-plane.js";
 import type { MoveAdmin } from "../cluster/member.js";
 import { isPending } from "../state/backend-move.js";
-import type { Home } from "../state/model.js";
+import type { Home } from "../state/model/model.js";
 import { clusterMovedRejection } from "../state/outcome.js";
 import type { ServerDeps } from "./deps.js";
 import { retirementCheckMs, retirementIdleCheckMs, retirementWarningMs } from "./limits.js";

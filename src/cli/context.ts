@@ -1,10 +1,10 @@
 /** The context that every command receives, with helpers for output, timeouts and confirmation. */
 import type { Clock } from "../base/clock.js";
 import { FatalError, refusedExit } from "../base/errors.js";
-import type { Connection } from "./connection.js";
+import type { Connection } from "./connection/connection.js";
 import { callTimeoutDefaultMs, progressIntervalMs } from "./limits.js";
-import type { ChangeCall, MasterClient } from "./master-client.js";
-import type { Terminal } from "./terminal.js";
+import type { ChangeCall, MasterClient } from "./connection/master-client.js";
+import type { Terminal } from "./output/terminal.js";
 
 export interface RunContext {
   readonly clock: Clock;

@@ -1,7 +1,7 @@
 /** Entry point of quidditch-admin: connects run.ts to the terminal, signals and the exit status. */
 import { exitCode, FatalError } from "../base/errors.js";
 import { runCommandLine } from "./run.js";
-import { askYesNo, Screen } from "./terminal.js";
+import { askYesNo, Screen } from "./output/terminal.js";
 
 /** Exit status of a program that Ctrl-C ended, as in shells. */
 const interruptedExit = 130;

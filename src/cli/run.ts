@@ -6,10 +6,10 @@ import { assertDefined } from "../base/assert.js";
 import { exitCode, FatalError, type ExitCode } from "../base/errors.js";
 import { adminVariables, programVersion } from "../config/environment.js";
 import { systemClock } from "../host/system-clock.js";
-import { parseAdminArguments, type CommandInvocation } from "./arguments.js";
-import type { Connection } from "./connection.js";
+import { parseAdminArguments, type CommandInvocation } from "./command-line/arguments.js";
+import type { Connection } from "./connection/connection.js";
 import type { CommandContext, RunContext, Shell } from "./context.js";
-import type { Terminal } from "./terminal.js";
+import type { Terminal } from "./output/terminal.js";
 
 /** @throws FatalError with the exit status and the message for the user. */
 export async function runCommandLine(
@@ -37,11 +37,11 @@ export async function runCommand(
   const { form, json, isConfirmed, connection } = invocation;
   const needsOutputConversion = form !== "table" && form !== "json";
   const terminal = needsOutputConversion
-    ? (await import("./forms.js")).withOutputFormat(screen, form)
+    ? (await import("./output/forms.js")).withOutputFormat(screen, form)
     : screen;
   const context = { clock, terminal, json, isConfirmed, endMs: undefined };
   if (!invocation.isOnline) return invocation.run({ ...context, scriptOf });
-  const { openConnection } = await import("./connect.js");
+  const { openConnection } = await import("./connection/connect.js");
   const requested = assertDefined(connection, "the connection of an online command");
   const opened = await openConnection(requested, { clock, terminal });
   try {
@@ -60,7 +60,7 @@ async function runOnline(
 ): Promise<ExitCode> {
   const { clock, terminal } = context;
   const { endpoints, security, timeoutMs } = connection;
-  const { MasterClient } = await import("./master-client.js");
+  const { MasterClient } = await import("./connection/master-client.js");
   const client = new MasterClient(endpoints, clock, security);
   const endMs = timeoutMs === undefined ? undefined : clock.monotonicMs() + timeoutMs;
   terminal.interruptNote = "nothing was changed";
@@ -79,13 +79,13 @@ async function certificateWarningOf(
 ): Promise<string | undefined> {
   const isUnanswered = thrown instanceof FatalError && thrown.exit === exitCode.temporary;
   if (!isUnanswered || connection.security === undefined) return undefined;
-  const { unknownCaWarning } = await import("./connect.js");
+  const { unknownCaWarning } = await import("./connection/connect.js");
   return unknownCaWarning(connection, clock);
 }
 
 async function scriptOf(name: Shell | "man"): Promise<string> {
-  if (name === "man") return (await import("./help.js")).manualPage(programVersion());
-  return (await import("./completion.js")).completionScript(name);
+  if (name === "man") return (await import("./command-line/help.js")).manualPage(programVersion());
+  return (await import("./command-line/completion.js")).completionScript(name);
 }
 
 /** Empty if the user has no name, as in some containers. */

@@ -8,7 +8,7 @@ import { type CommandResult } from "../state/outcome.js";
 import type { CancelSignal } from "../base/cancel-signal.js";
 import type { PastDelta, StateDelta } from "../state/changes.js";
 import type { Command } from "../state/commands.js";
-import type { ClusterState, Home } from "../state/model.js";
+import type { ClusterState, Home } from "../state/model/model.js";
 
 export interface CallOptions {
   /**

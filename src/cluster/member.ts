@@ -4,7 +4,7 @@
  * between the two backends, backups and repair of the log. Unless a method says otherwise, every
  * member accepts them and finds the leader itself.
  */
-import type { Home } from "../state/model.js";
+import type { Home } from "../state/model/model.js";
 import type { CallOptions, ControlPlane } from "./control-plane.js";
 
 export type Suffrage = "voter" | "learner";

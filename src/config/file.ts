@@ -5,7 +5,7 @@
 import { LineCounter, isAlias, isMap, isScalar, isSeq, parseDocument } from "yaml";
 import type { Document, Pair, YAMLMap } from "yaml";
 import type { ConfigWarning } from "./model.js";
-import { ownedNamespaces } from "../state/settings-table.js";
+import { ownedNamespaces } from "../state/settings/settings-table.js";
 import { withoutJsonComments } from "./json-comments.js";
 import { nearestKey } from "../base/edit-distance.js";
 import {

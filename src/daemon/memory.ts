@@ -5,7 +5,7 @@ import { capacitiesKeptMs, capacityTimeoutMs, smallStateBytes } from "../api/lim
 import { memoryFindings } from "../api/memory-guard.js";
 import { Cache } from "../base/cache.js";
 import { MeasuredCapacity, memoryLimits, onLiveHeap } from "../host/memory-capacity.js";
-import { stateBytes } from "../state/state-size.js";
+import { stateBytes } from "../state/encoding/state-size.js";
 
 export function withMemoryLimits<Deps extends ServerDeps>(deps: Deps, link: MemberLink): Deps {
   const { self, memberAdmin, controlPlane, ownFindings, clock } = deps;

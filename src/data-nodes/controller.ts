@@ -15,13 +15,13 @@ import type {
   NodeReportedCopy,
 } from "../placement/view/leader-stats.js";
 import type { UpcomingMoves } from "../placement/explain/explain.js";
-import type { NodeAnswer } from "./data-node.js";
+import type { NodeAnswer } from "./requests/data-node.js";
 import type { ControllerDeps, ControllerOptions } from "./session.js";
 import { LeaderSession, type SessionStats } from "./leader-session.js";
 import { limits } from "./limits.js";
-import type { MovesOutlook } from "./moves-outlook.js";
-import { addressOf, tlsNameOf } from "../state/node-attributes.js";
-import { InitialScan, MissedChanges } from "./initial-scan.js";
+import type { MovesOutlook } from "./allocation/moves-outlook.js";
+import { addressOf, tlsNameOf } from "../state/nodes/node-attributes.js";
+import { InitialScan, MissedChanges } from "./allocation/initial-scan.js";
 
 export interface NodeAddress {
   readonly host: string;

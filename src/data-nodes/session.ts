@@ -9,12 +9,12 @@ import type { Clock } from "../base/clock.js";
 import type { Logger } from "../base/log.js";
 import type { Random } from "../base/random.js";
 import type { ControlPlane } from "../cluster/control-plane.js";
-import type { NodeAgenda, NodeTracker, Readiness } from "./node-tracker.js";
-import type { ChangedStats, ShardSizes } from "./leader-stats.js";
+import type { NodeAgenda, NodeTracker, Readiness } from "./health/node-tracker.js";
+import type { ChangedStats, ShardSizes } from "./health/leader-stats.js";
 import type { LeadershipFence, Proposer } from "./leadership.js";
-import type { DataNodeClient, OrderOutcome } from "./data-node-calls.js";
-import type { WorkloadTracker } from "./workload-tracker.js";
-import type { Order } from "./data-node.js";
+import type { DataNodeClient, OrderOutcome } from "./requests/data-node-calls.js";
+import type { WorkloadTracker } from "./health/workload-tracker.js";
+import type { Order } from "./requests/data-node.js";
 import type { PlannerPort } from "../placement/balancer/planner-port.js";
 
 /**

@@ -1,5 +1,5 @@
 /** Operators can change a cluster setting for a limited time. The leader proposes its expiry. */
-import { nextExpiryMs } from "../state/settings-history.js";
+import { nextExpiryMs } from "../state/settings/settings-history.js";
 import type { Session } from "./session.js";
 
 export type SettingsExpiryDeps = Pick<

@@ -1,4 +1,4 @@
-/** The largest cluster state that this process can hold, by the estimate of state/state-size.ts. */
+/** The largest cluster state that this process can hold, by the estimate of state/encoding/state-size.ts. */
 import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from "node:perf_hooks";
 import { getHeapStatistics } from "node:v8";
 

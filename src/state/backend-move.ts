@@ -23,8 +23,8 @@
  * after its timeout cannot undo a later decision.
  */
 import { firstNumberOf } from "../base/unused-numbers.js";
-import type { BackendMove } from "./backend-move-record.js";
-import { type ClusterState, type Home, homeField, homeOf } from "./model.js";
+import type { BackendMove } from "./model/backend-move-record.js";
+import { type ClusterState, type Home, homeField, homeOf } from "./model/model.js";
 import { rejection, type Rejection } from "./outcome.js";
 
 export type MoveEvent =

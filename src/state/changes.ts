@@ -3,7 +3,7 @@
  * and the allocator's indexes (`ClusterView`) are updated from these changes, so none of them
  * compares whole states.
  */
-import type { AccessToken } from "./access-token.js";
+import type { AccessToken } from "./model/access-token.js";
 import type {
   ClusterState,
   IndexRecord,
@@ -12,9 +12,9 @@ import type {
   NodeRecord,
   ShardRecord,
   Tombstone,
-} from "./model.js";
-import type { Absence } from "./node-facts.js";
-import type { Template } from "./template.js";
+} from "./model/model.js";
+import type { Absence } from "./nodes/node-facts.js";
+import type { Template } from "./model/template.js";
 
 /**
  * A change of one record. `before` is undefined if the record is new, and `after` if it is deleted.

@@ -8,11 +8,11 @@ import { assert, assertDefined } from "../base/assert.js";
 import { counted } from "../base/counted.js";
 import type { PersistentMap } from "../base/persistent-map.js";
 import { sortedNumbers } from "../base/sorted.js";
-import { isRemoved } from "./absence.js";
-import type { AccessToken } from "./access-token.js";
-import { keepDeletedMs } from "./allocation-settings.js";
+import { isRemoved } from "./model/absence.js";
+import type { AccessToken } from "./model/access-token.js";
+import { keepDeletedMs } from "./settings/allocation-settings.js";
 import type { Change } from "./changes.js";
-import type { HeldBy } from "./holdings.js";
+import type { HeldBy } from "./nodes/holdings.js";
 import { limits } from "./limits.js";
 import {
   formerPrimaries,
@@ -28,8 +28,8 @@ import {
   type ShardRecord,
   type ShardRef,
   type Tombstone,
-} from "./model.js";
-import type { Absence } from "./node-facts.js";
+} from "./model/model.js";
+import type { Absence } from "./nodes/node-facts.js";
 import {
   epochMismatch,
   indexNotFound,
@@ -40,11 +40,11 @@ import {
   type CommandResult,
   type Rejection,
 } from "./outcome.js";
-import type { SettingsHistory } from "./settings-history.js";
-import { indexSettings } from "./settings-table.js";
-import type { History } from "./shard-copies.js";
-import { sharedMappings } from "./state-size.js";
-import type { Template } from "./template.js";
+import type { SettingsHistory } from "./settings/settings-history.js";
+import { indexSettings } from "./settings/settings-table.js";
+import type { History } from "./indices/shard-copies.js";
+import { sharedMappings } from "./encoding/state-size.js";
+import type { Template } from "./model/template.js";
 import { isEnabled } from "./versions.js";
 
 /**

@@ -16,7 +16,7 @@ import {
   type ShardCopy,
   type ShardRecord,
   type UnassignedCopy,
-} from "./model.js";
+} from "./model/model.js";
 
 /**
  * Green: all copies except relocation targets are active. Yellow: some copies are not active, but

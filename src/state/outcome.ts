@@ -4,7 +4,7 @@
  * may differ between releases.
  */
 import type { ErrorCode, ErrorDetails } from "../base/errors.js";
-import type { Home, IndexRecord } from "./model.js";
+import type { Home, IndexRecord } from "./model/model.js";
 
 /** A rejected command, or a rejected item of a batch, has not changed the state. */
 export interface Rejection {

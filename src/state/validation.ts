@@ -5,7 +5,7 @@
  */
 import { counted } from "../base/counted.js";
 import { limits } from "./limits.js";
-import type { ShardRef } from "./model.js";
+import type { ShardRef } from "./model/model.js";
 import { rejection, type Rejection } from "./outcome.js";
 
 const forbiddenInIndexNames = ["\\", "/", "*", "?", '"', "<", ">", "|", " ", ",", "#", ":"];

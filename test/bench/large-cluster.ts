@@ -6,9 +6,9 @@ import { join } from "node:path";
 
 import { assert, assertDefined } from "../../src/base/assert.js";
 import { decodeMeta, encodeMeta, hashText } from "../../src/cluster/machine/machine-codec.js";
-import { hashItems, hashState } from "../../src/state/hash.js";
-import { itemsOf, stateFromItems } from "../../src/state/items.js";
-import type { ClusterState, ShardCopy, ShardRecord } from "../../src/state/model.js";
+import { hashItems, hashState } from "../../src/state/encoding/hash.js";
+import { itemsOf, stateFromItems } from "../../src/state/encoding/items.js";
+import type { ClusterState, ShardCopy, ShardRecord } from "../../src/state/model/model.js";
 import { createDisk } from "../../src/storage/disk.js";
 import { openLevel } from "../../src/storage/level-key-value.js";
 import { openStateStore, readBootId } from "../../src/storage/state-store.js";

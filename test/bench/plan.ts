@@ -16,7 +16,7 @@ import { assertDefined } from "../../src/base/assert.js";
 import { createRandom } from "../../src/base/random.js";
 import { WorkerPlanner } from "../../src/placement/threads/worker-planner.js";
 import { apply } from "../../src/state/commands.js";
-import type { ClusterState } from "../../src/state/model.js";
+import type { ClusterState } from "../../src/state/model/model.js";
 import { PlannedCluster } from "../support/placement/planned-cluster.js";
 import type { Verdict } from "./bars.js";
 import type { Run } from "./compare.js";

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { assert } from "../../src/base/assert.js";
-import type { ClusterState } from "../../src/state/model.js";
+import type { ClusterState } from "../../src/state/model/model.js";
 import { ratio, type Verdict } from "./bars.js";
 import type { Run } from "./compare.js";
 import { fillStore, largeState, type Size } from "./large-cluster.js";

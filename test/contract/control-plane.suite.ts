@@ -8,7 +8,7 @@ import { MasterError, type ErrorCode } from "../../src/base/errors.js";
 import type { LeaderView, WatchSink } from "../../src/cluster/control-plane.js";
 import type { StateDelta } from "../../src/state/changes.js";
 import type { Command } from "../../src/state/commands.js";
-import type { ClusterState } from "../../src/state/model.js";
+import type { ClusterState } from "../../src/state/model/model.js";
 import type { BudgetedPlane } from "../support/cluster/budgeted.js";
 import { indexCreate } from "../support/state/commands.js";
 

@@ -5,7 +5,7 @@
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it } from "vitest";
 
-import { parseAdminArguments } from "../../src/cli/arguments.js";
+import { parseAdminArguments } from "../../src/cli/command-line/arguments.js";
 import { noBrowser, openDashboard, startBrowser, type WatchedPage } from "./browser.js";
 import { DashboardScene } from "./dashboard-scene.js";
 

@@ -9,9 +9,9 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { openBackup } from "../../src/cluster/backup/backup-reader.js";
 import { hashText } from "../../src/cluster/machine/machine-codec.js";
-import { hashItems } from "../../src/state/hash.js";
-import type { Item } from "../../src/state/items.js";
-import type { NodeRecord } from "../../src/state/model.js";
+import { hashItems } from "../../src/state/encoding/hash.js";
+import type { Item } from "../../src/state/encoding/items.js";
+import type { NodeRecord } from "../../src/state/model/model.js";
 import { createDisk } from "../../src/storage/disk.js";
 import { runAdmin } from "../support/admin-program.js";
 import { askAdmin } from "../support/cli/ask-admin.js";

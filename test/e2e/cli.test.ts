@@ -17,8 +17,8 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 
 import { newSecret } from "../../src/security/access/tokens.js";
 import { exitCode, FatalError, unhealthyExit, refusedExit } from "../../src/base/errors.js";
-import type { Command } from "../../src/cli/command.js";
-import { commands } from "../../src/cli/commands.js";
+import type { Command } from "../../src/cli/command-line/command.js";
+import { commands } from "../../src/cli/command-line/commands.js";
 import { runCommandLine } from "../../src/cli/run.js";
 import { systemClock } from "../../src/host/system-clock.js";
 import { Admission } from "../../src/api/admission.js";

@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 
-import { MasterClient as AdminClient } from "../../src/cli/master-client.js";
+import { MasterClient as AdminClient } from "../../src/cli/connection/master-client.js";
 import { systemClock } from "../../src/host/system-clock.js";
 import { MasterClient } from "../support/master-client.js";
 import { eventually, freePorts, ManagedProcess, masterProgram } from "../support/processes.js";

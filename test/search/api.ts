@@ -5,7 +5,7 @@ import {
   type Marker,
   type NewLogPlan,
 } from "../../src/kubernetes/log/log-fences.js";
-import { homeOf } from "../../src/state/model.js";
+import { homeOf } from "../../src/state/model/model.js";
 import {
   acknowledging,
   applied,

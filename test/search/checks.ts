@@ -1,6 +1,6 @@
 /** The conditions that hold in every state of the search. */
 import { mayWrite } from "../../src/cluster/machine/machine.js";
-import { homeOf } from "../../src/state/model.js";
+import { homeOf } from "../../src/state/model/model.js";
 import { read } from "./api.js";
 import { isOpen, type Machine, otherUuid, ownUuid, type World } from "./model.js";
 

@@ -7,7 +7,7 @@ import type { EpochLeader } from "../../src/cluster/machine/machine.js";
 import type { Fence, NewLogPlan } from "../../src/kubernetes/log/log-fences.js";
 import type { ApiLogSummary } from "../../src/kubernetes/moving/move-steps.js";
 import { afterMoveEvent, cancelledMoveMs, type MoveEvent } from "../../src/state/backend-move.js";
-import { type ClusterState, homeField, homeOf } from "../../src/state/model.js";
+import { type ClusterState, homeField, homeOf } from "../../src/state/model/model.js";
 
 export const ringSize = 4;
 export const ownUuid = "own";

@@ -3,7 +3,7 @@ import { mayWrite } from "../../src/cluster/machine/machine.js";
 import { planNewLog } from "../../src/kubernetes/log/log-fences.js";
 import { rewriteProblem } from "../../src/kubernetes/log/rewrite-rules.js";
 import { moveFrom, unrecordedMoveId } from "../../src/state/backend-move.js";
-import { homeOf } from "../../src/state/model.js";
+import { homeOf } from "../../src/state/model/model.js";
 import { appending, read, sending, startingLog, surveyOf } from "./api.js";
 import {
   type Entry,

@@ -2,7 +2,7 @@
 import { planNewLog } from "../../src/kubernetes/log/log-fences.js";
 import { nextMoveStep, type ApiLogSummary } from "../../src/kubernetes/moving/move-steps.js";
 import { nextTakeoverStep } from "../../src/kubernetes/moving/takeover-steps.js";
-import type { BackendMove } from "../../src/state/backend-move-record.js";
+import type { BackendMove } from "../../src/state/model/backend-move-record.js";
 import {
   fencedFields,
   isPending,

@@ -1,5 +1,5 @@
 /** The initial states of the search, and the bounds within which it visits every state. */
-import { homeField } from "../../src/state/model.js";
+import { homeField } from "../../src/state/model/model.js";
 import { slotOf } from "./api.js";
 import { type Budget, type Machine, ownUuid, ringSize, type World } from "./model.js";
 

@@ -12,7 +12,7 @@ import {
 } from "../../src/api/opensearch/requests/index-selection.js";
 import type { ReadRequest } from "../../src/api/rest/route.js";
 import { Slicer } from "../../src/api/slicer.js";
-import type { IndexRecord } from "../../src/state/model.js";
+import type { IndexRecord } from "../../src/state/model/model.js";
 import { FakeControlPlane } from "../support/fake-control-plane.js";
 import { GrpcHarness } from "../support/api/grpc-harness.js";
 import { HttpWrites } from "../support/api/http-writes.js";

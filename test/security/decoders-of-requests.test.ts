@@ -15,7 +15,7 @@ import { mappingOf } from "../../src/api/opensearch/requests/requested-mappings.
 import { rerouteBodyOf } from "../../src/api/opensearch/routes/cluster-reroute.js";
 import { templateBodyOf } from "../../src/api/opensearch/requests/template-bodies.js";
 import { apply } from "../../src/state/commands.js";
-import { initialState } from "../../src/state/model.js";
+import { initialState } from "../../src/state/model/model.js";
 import { disordered, disorderedJson, judge } from "../support/disorder.js";
 
 const isRefusal = (thrown: unknown): boolean =>

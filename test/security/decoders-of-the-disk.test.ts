@@ -16,7 +16,7 @@ import { decodeBatch, encodeBatch } from "../../src/kubernetes/log/log-ring.js";
 import { pagesOf, textsOf } from "../../src/kubernetes/log/snapshots.js";
 import { encodeMembershipChange } from "../../src/raft/membership.js";
 import { encodeCommand } from "../../src/state/commands.js";
-import { hashState } from "../../src/state/hash.js";
+import { hashState } from "../../src/state/encoding/hash.js";
 import {
   UntrustedStoreError,
   ItemReading,

@@ -3,9 +3,9 @@
  * real clusters. That model shares no code with the product's state machine, unlike the reference.
  */
 import type { Command } from "../../src/state/commands.js";
-import { needsWholeMapping } from "../../src/state/mapping-source.js";
+import { needsWholeMapping } from "../../src/state/mappings/mapping-source.js";
 import type { CommandResult } from "../../src/state/outcome.js";
-import type { ClusterState, IndexRecord } from "../../src/state/model.js";
+import type { ClusterState, IndexRecord } from "../../src/state/model/model.js";
 import {
   indexCatalogueModel as model,
   type IndexInput,

@@ -7,9 +7,9 @@
 import { assertDefined } from "../../src/base/assert.js";
 import type { ErrorCode } from "../../src/base/errors.js";
 import type { Proposed, ReadView } from "../../src/cluster/control-plane.js";
-import { hashState } from "../../src/state/hash.js";
+import { hashState } from "../../src/state/encoding/hash.js";
 import { hashText } from "../../src/cluster/machine/machine-codec.js";
-import type { ClusterState } from "../../src/state/model.js";
+import type { ClusterState } from "../../src/state/model/model.js";
 import type { Reference } from "./reference.js";
 import type { Coverage, Findings } from "./violation.js";
 

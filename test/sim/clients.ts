@@ -7,7 +7,7 @@ import type { ControlPlane } from "../../src/cluster/control-plane.js";
 import { budgetedPlane, type BudgetedPlane } from "../support/cluster/budgeted.js";
 import { readRetryMs } from "../../src/cluster/limits.js";
 import type { Command } from "../../src/state/commands.js";
-import { withMappingSource } from "../../src/state/mapping-source.js";
+import { withMappingSource } from "../../src/state/mappings/mapping-source.js";
 import { indexCreate, keywordFields, tokenSet } from "../support/state/commands.js";
 import { markSetting } from "./catalogue-checker.js";
 import type { ClientChecker } from "./client-checker.js";

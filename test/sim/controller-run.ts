@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 
 import { pause } from "../../src/host/pause.js";
-import type { ClusterState } from "../../src/state/model.js";
+import type { ClusterState } from "../../src/state/model/model.js";
 import { DevNodeCluster } from "../support/devnode/dev-node-cluster.js";
 import type { Outcome } from "./mode.js";
 import type { Traps } from "./replication/node-events.js";

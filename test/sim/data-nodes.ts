@@ -2,8 +2,8 @@
  * All simulated data nodes: reference nodes, and nodes that behave like the Go node. Checks that in
  * each term of a shard, only one copy is appointed as primary, and only one acts as primary.
  */
-import type { CallResult, DataNodeClient } from "../../src/data-nodes/data-node-calls.js";
-import type { NodeAnswer } from "../../src/data-nodes/data-node.js";
+import type { CallResult, DataNodeClient } from "../../src/data-nodes/requests/data-node-calls.js";
+import type { NodeAnswer } from "../../src/data-nodes/requests/data-node.js";
 import type { StoredDocument } from "../../src/devnode/document-log.js";
 import { createNetworkDataNodeClient } from "../support/data-nodes/network-data-node-client.js";
 import type { NetworkCall } from "../support/devnode/node-network.js";

@@ -3,7 +3,7 @@
  * the primary of the committed state, and does not wait until that has started.
  */
 import type { Clock } from "../../src/base/clock.js";
-import { primaryOf, type ShardCopy, type ShardRecord } from "../../src/state/model.js";
+import { primaryOf, type ShardCopy, type ShardRecord } from "../../src/state/model/model.js";
 import type { Reference, ShardChange } from "./reference.js";
 import type { ShardPlace } from "./shard-place.js";
 import type { Coverage } from "./violation.js";

@@ -8,7 +8,7 @@ import type {
   CallLimits,
   CallResult,
   DataNodeClient,
-} from "../../src/data-nodes/data-node-calls.js";
+} from "../../src/data-nodes/requests/data-node-calls.js";
 import { FakeDataNode } from "../support/data-nodes/fake-data-node.js";
 import { nodeRegister } from "../support/state/commands.js";
 import type { EventLoop } from "./event-loop.js";

@@ -4,7 +4,7 @@
  * copies. After the adoption, its documents count as acknowledged.
  */
 import type { ShardRecord } from "../../src/node-library/copies/ordered-copy.js";
-import type { NodeRecord } from "../../src/state/model.js";
+import type { NodeRecord } from "../../src/state/model/model.js";
 import type { AdoptIndexRequest } from "../../src/net/protocol/gen/quidditch/master/AdoptIndexRequest.js";
 import type { DiscardIndexRequest } from "../../src/net/protocol/gen/quidditch/master/DiscardIndexRequest.js";
 import { limitedCall } from "../support/limited-call.js";

@@ -8,7 +8,7 @@ import { exitCode, MasterError } from "../../src/base/errors.js";
 import type { LogFields, Logger } from "../../src/base/log.js";
 import type { Random } from "../../src/base/random.js";
 import type { Controller } from "../../src/data-nodes/controller.js";
-import type { DataNodeClient } from "../../src/data-nodes/data-node-calls.js";
+import type { DataNodeClient } from "../../src/data-nodes/requests/data-node-calls.js";
 import { handOverWaitMs } from "../../src/cluster/limits.js";
 import type {
   MemberOptions,

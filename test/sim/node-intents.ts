@@ -4,7 +4,7 @@
  */
 import { MasterError } from "../../src/base/errors.js";
 import type { Command } from "../../src/state/commands.js";
-import type { NodeIntent, NodeIntentKind } from "../../src/state/model.js";
+import type { NodeIntent, NodeIntentKind } from "../../src/state/model/model.js";
 import type { MasterPlace } from "./place.js";
 import type { Fault } from "./plan.js";
 import type { Reference } from "./reference.js";

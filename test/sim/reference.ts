@@ -13,7 +13,7 @@ import type { Entry, MemberId, Membership } from "../../src/raft/types.js";
 import { type Command, decodeCommand } from "../../src/state/commands.js";
 import type { CommandResult } from "../../src/state/outcome.js";
 import { checkDelta, checkState } from "../support/state/invariants.js";
-import { itemDelta, type ItemDelta } from "../../src/state/items.js";
+import { itemDelta, type ItemDelta } from "../../src/state/encoding/items.js";
 import {
   type ClusterState,
   type IndexRecord,
@@ -23,7 +23,7 @@ import {
   type MoveRecord,
   primaryOf,
   type ShardRecord,
-} from "../../src/state/model.js";
+} from "../../src/state/model/model.js";
 import type { PeerAddress } from "../../src/net/peers/types.js";
 import { CatalogueChecker } from "./catalogue-checker.js";
 import type { Coverage, Findings } from "./violation.js";

@@ -5,7 +5,7 @@
 import type { Logger } from "../../src/base/log.js";
 import type { Random } from "../../src/base/random.js";
 import { createController, type Controller } from "../../src/data-nodes/controller.js";
-import type { DataNodeClient } from "../../src/data-nodes/data-node-calls.js";
+import type { DataNodeClient } from "../../src/data-nodes/requests/data-node-calls.js";
 import type { ControlPlane } from "../../src/cluster/control-plane.js";
 import { createMetrics } from "../../src/api/metrics.js";
 import { InlinePlanner } from "../support/data-nodes/inline-planner.js";

@@ -6,9 +6,9 @@ import {
   type Command,
   type FlagName,
   type GroupName,
-} from "../../src/cli/command.js";
-import { commandsOf, groups } from "../../src/cli/commands.js";
-import { helpText } from "../../src/cli/help.js";
+} from "../../src/cli/command-line/command.js";
+import { commandsOf, groups } from "../../src/cli/command-line/commands.js";
+import { helpText } from "../../src/cli/command-line/help.js";
 import { markdownOf, tableOf, withGeneratedPart } from "./markdown.js";
 
 const connectionFlags: readonly FlagName[] = [

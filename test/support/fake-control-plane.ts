@@ -20,7 +20,7 @@ import { apply, type Command } from "../../src/state/commands.js";
 import type { StateDelta } from "../../src/state/changes.js";
 import type { CommandResult } from "../../src/state/outcome.js";
 import type { Applied } from "../../src/state/draft.js";
-import type { ClusterState } from "../../src/state/model.js";
+import type { ClusterState } from "../../src/state/model/model.js";
 import { StateFixture } from "./state/state-fixture.js";
 
 export class FakeControlPlane implements ControlPlane {

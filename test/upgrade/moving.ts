@@ -5,7 +5,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import type { Home } from "../../src/state/model.js";
+import type { Home } from "../../src/state/model/model.js";
 import { runAdmin } from "../support/admin-program.js";
 import { noApiServer, RealServer } from "../support/kubernetes/real-server.js";
 import { RejectingProxy } from "../support/kubernetes/rejecting-proxy.js";

@@ -4,11 +4,11 @@
  * operators, such as a drain).
  */
 import { sortedBy } from "../../base/sorted.js";
-import { allExpectedBack, asNodeRecord } from "../../state/absence.js";
-import { allocationSettings, type AllocationSettings } from "../../state/allocation-settings.js";
-import type { ClusterState, NodeRecord } from "../../state/model.js";
-import { addressOf } from "../../state/node-attributes.js";
-import { watermarkBytes } from "../../state/setting-values.js";
+import { allExpectedBack, asNodeRecord } from "../../state/model/absence.js";
+import { allocationSettings, type AllocationSettings } from "../../state/settings/allocation-settings.js";
+import type { ClusterState, NodeRecord } from "../../state/model/model.js";
+import { addressOf } from "../../state/nodes/node-attributes.js";
+import { watermarkBytes } from "../../state/settings/setting-values.js";
 import type { NodeIntentStatus__Output } from "../../net/protocol/gen/quidditch/master/NodeIntentStatus.js";
 import type { DataNode__Output } from "../../net/protocol/gen/quidditch/master/DataNode.js";
 import type { NodeFiguresById } from "../rest/figures.js";

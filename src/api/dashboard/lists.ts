@@ -13,7 +13,7 @@ import {
   type ShardCopy,
   type ShardRecord,
   type UnassignedCopy,
-} from "../../state/model.js";
+} from "../../state/model/model.js";
 import type {
   CopyCell,
   Health,

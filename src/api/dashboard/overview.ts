@@ -11,7 +11,7 @@ import { sortedBy } from "../../base/sorted.js";
 import type { MembersView, MemberView } from "../../cluster/member.js";
 import type { ControlPlane, LeaderView, Subscription } from "../../cluster/control-plane.js";
 import { clusterHealth, type ClusterHealth } from "../../state/health.js";
-import type { ClusterState } from "../../state/model.js";
+import type { ClusterState } from "../../state/model/model.js";
 import { headingOf } from "../../base/finding.js";
 import type { TimedFinding } from "../findings-report.js";
 import type { HttpDeps } from "../rest/route.js";

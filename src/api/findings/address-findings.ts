@@ -1,7 +1,7 @@
 /** The finding for data nodes whose new address Go coordination nodes do not know. */
 import { type Finding, newFinding } from "../../base/finding.js";
-import { delaysEndMs, isRecent } from "../../state/coordination-nodes.js";
-import { addressOf } from "../../state/node-attributes.js";
+import { delaysEndMs, isRecent } from "../../state/nodes/coordination-nodes.js";
+import { addressOf } from "../../state/nodes/node-attributes.js";
 import type { ClusterFacts } from "./facts.js";
 import { listed } from "../words.js";
 

@@ -18,7 +18,7 @@ import { protectionFindings } from "./protection-findings.js";
 import { counted } from "../words.js";
 import { durationText } from "../../base/text.js";
 import { timeText } from "./time-text.js";
-import type { ClusterState } from "../../state/model.js";
+import type { ClusterState } from "../../state/model/model.js";
 
 export function clusterFindings(facts: ClusterFacts): Finding[] {
   const { state, movedTo } = facts;

@@ -7,8 +7,8 @@
 import { type Finding, newFinding } from "../../base/finding.js";
 import { compareStrings } from "../../base/sorted.js";
 import { durationText } from "../../base/text.js";
-import { allocationSettings } from "../../state/allocation-settings.js";
-import { clusterSettings } from "../../state/settings-table.js";
+import { allocationSettings } from "../../state/settings/allocation-settings.js";
+import { clusterSettings } from "../../state/settings/settings-table.js";
 import type { ClusterFacts } from "./facts.js";
 import type { Cause, CauseGroup, MissingOfIndex, OtherIndices } from "./missing-copies.js";
 import { counted, listed } from "../words.js";

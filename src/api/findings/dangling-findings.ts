@@ -4,7 +4,7 @@
  */
 import { type Finding, newFinding } from "../../base/finding.js";
 import { indexNamesOfAlias } from "../../state/health.js";
-import type { ClusterState } from "../../state/model.js";
+import type { ClusterState } from "../../state/model/model.js";
 import type { ClusterFacts, DanglingShards, UnusedCopy } from "./facts.js";
 import { counted, listed } from "../words.js";
 

@@ -5,7 +5,7 @@
 import type { Finding } from "../../base/finding.js";
 import type { WaitingMaster } from "../../cluster/member.js";
 import type { DiskFigures, NodeConnectionProblem } from "../../placement/view/leader-stats.js";
-import type { ClusterState, Home } from "../../state/model.js";
+import type { ClusterState, Home } from "../../state/model/model.js";
 import type { LossResult } from "./loss-risks.js";
 import type { CauseGroup } from "./missing-copies.js";
 import type { ShardAdvice } from "./shard-advice.js";
@@ -122,7 +122,7 @@ export interface ClusterFacts {
    */
   readonly advice: ReadonlyMap<CauseGroup, ShardAdvice>;
   /**
-   * If many data nodes were lost at once (see state/mass-loss.ts), the time until which the copies
+   * If many data nodes were lost at once (see state/nodes/mass-loss.ts), the time until which the copies
    * of each node wait for its return, on the clock of `nowMs`. Known to the leader only.
    */
   readonly massLossEndsMs?: ReadonlyMap<string, number>;

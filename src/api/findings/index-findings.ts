@@ -1,9 +1,9 @@
 /** Findings about whole indices: write blocks of the leader, and purges before their time. */
 import { type Finding, newFinding } from "../../base/finding.js";
-import { floodBlockSetting } from "../../state/settings-table.js";
+import { floodBlockSetting } from "../../state/settings/settings-table.js";
 import { timeText } from "./time-text.js";
-import type { ClusterState } from "../../state/model.js";
-import type { PurgeRecord } from "../../state/purge-record.js";
+import type { ClusterState } from "../../state/model/model.js";
+import type { PurgeRecord } from "../../state/model/purge-record.js";
 import { counted, listed } from "../words.js";
 
 /** As long as a deleted index is kept by default. */

@@ -6,8 +6,8 @@ import type { FindingKind } from "../../base/finding-kinds.js";
 import { type Finding, newFinding } from "../../base/finding.js";
 import { durationText } from "../../base/text.js";
 import { isEmptying } from "../../placement/rules/node-selection.js";
-import { isRemoved } from "../../state/absence.js";
-import type { NodeIntent, NodeIntentKind } from "../../state/model.js";
+import { isRemoved } from "../../state/model/absence.js";
+import type { NodeIntent, NodeIntentKind } from "../../state/model/model.js";
 import type { ClusterFacts } from "./facts.js";
 import { counted } from "../words.js";
 

@@ -8,8 +8,8 @@ import { historyDaysMax, type Usage } from "../../placement/explain/growth.js";
 import type { Loss, LossReport, LossRisk } from "../../placement/explain/loss-check.js";
 import type { ClusterView } from "../../placement/view/cluster-view.js";
 import type { LeaderStats } from "../../placement/view/leader-stats.js";
-import type { ClusterState } from "../../state/model.js";
-import { labelOf } from "../../state/node-attributes.js";
+import type { ClusterState } from "../../state/model/model.js";
+import { labelOf } from "../../state/nodes/node-attributes.js";
 import type { ServerDeps } from "../deps.js";
 import { counted, listed } from "../words.js";
 

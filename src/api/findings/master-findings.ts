@@ -14,7 +14,7 @@ import type { ClusterFacts, MasterFacts } from "./facts.js";
 import { refusalKind } from "../refused-nodes.js";
 import { counted, listed } from "../words.js";
 import type { ServerDeps } from "../deps.js";
-import { replaceLostMastersAfterMs } from "../../state/allocation-settings.js";
+import { replaceLostMastersAfterMs } from "../../state/settings/allocation-settings.js";
 import { certificateLeftMsMin } from "../limits.js";
 
 /** Under load, it is normal for a follower to be up to this many log entries behind. */

@@ -7,9 +7,9 @@ import {
   allocationSettings,
   indexAllocationSettings,
   type AllocationSettings,
-} from "../../state/allocation-settings.js";
+} from "../../state/settings/allocation-settings.js";
 import { clusterHealth, indexHealth, shardHealth } from "../../state/health.js";
-import { canWaitLonger, isUnassignedByNodeLoss } from "../../state/mass-loss.js";
+import { canWaitLonger, isUnassignedByNodeLoss } from "../../state/nodes/mass-loss.js";
 import {
   isActive,
   isRelocationTarget,
@@ -20,7 +20,7 @@ import {
   type ShardCopy,
   type ShardRecord,
   type UnassignedCopy,
-} from "../../state/model.js";
+} from "../../state/model/model.js";
 
 /**
  * `node_lost`: the copy was on a node that is not healthy or has left the cluster. `recovering`:
@@ -81,7 +81,7 @@ export interface CauseGroup {
   sinceMs: number;
   /**
    * Number of copies that would wait longer for their node, instead of being rebuilt, if many nodes
-   * were lost at once (see state/mass-loss.ts).
+   * were lost at once (see state/nodes/mass-loss.ts).
    */
   canWaitCount: number;
   /** Error that was reported for one of the unassigned copies, or empty. */

@@ -11,7 +11,7 @@ import { isPlaceholderId, type MembersView, type MemberView } from "../../cluste
 import type { LeaderView, Subscription } from "../../cluster/control-plane.js";
 import { immovableCopies } from "../../placement/explain/drain-progress.js";
 import { isEmptying } from "../../placement/rules/node-selection.js";
-import { type ClusterState, homeOf } from "../../state/model.js";
+import { type ClusterState, homeOf } from "../../state/model/model.js";
 import { clusterMovedRejection } from "../../state/outcome.js";
 import type { ServerDeps } from "../deps.js";
 import { Slicer } from "../slicer.js";

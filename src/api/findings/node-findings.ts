@@ -7,16 +7,16 @@ import { durationText } from "../../base/text.js";
 import { timeText } from "./time-text.js";
 import type { FindingKind } from "../../base/finding-kinds.js";
 import { type Finding, newFinding } from "../../base/finding.js";
-import { allocationSettings } from "../../state/allocation-settings.js";
-import { massLossDelayMs } from "../../state/mass-loss.js";
+import { allocationSettings } from "../../state/settings/allocation-settings.js";
+import { massLossDelayMs } from "../../state/nodes/mass-loss.js";
 import {
   type ClusterState,
   intentKey,
   type NodeIntent,
   type NodeRecord,
-} from "../../state/model.js";
-import { type Watermark, watermarkBytes } from "../../state/setting-values.js";
-import { clusterSettings } from "../../state/settings-table.js";
+} from "../../state/model/model.js";
+import { type Watermark, watermarkBytes } from "../../state/settings/setting-values.js";
+import { clusterSettings } from "../../state/settings/settings-table.js";
 import { isEnabled } from "../../state/versions.js";
 import { addressFindings } from "./address-findings.js";
 import { consequencesOf, explainCommand, isAnyUnusable } from "./copy-findings.js";

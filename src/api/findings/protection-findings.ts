@@ -1,9 +1,9 @@
 /** Findings about a read-only cluster, and about protective settings that have no effect yet. */
 import { type Finding, newFinding } from "../../base/finding.js";
-import type { ClusterState } from "../../state/model.js";
-import { changeBlock, unenforcedKeys } from "../../state/protections.js";
-import { replicaRangeOf } from "../../state/replica-expansion.js";
-import { indexSettings } from "../../state/settings-table.js";
+import type { ClusterState } from "../../state/model/model.js";
+import { changeBlock, unenforcedKeys } from "../../state/settings/protections.js";
+import { replicaRangeOf } from "../../state/indices/replica-expansion.js";
+import { indexSettings } from "../../state/settings/settings-table.js";
 import { isEnabled } from "../../state/versions.js";
 import { listed } from "../words.js";
 

@@ -11,7 +11,7 @@ import {
   isRelocationTarget,
   type NodeRecord,
   type ShardRecord,
-} from "../../state/model.js";
+} from "../../state/model/model.js";
 import type { ClusterStateChange } from "../../net/protocol/gen/quidditch/master/ClusterStateChange.js";
 import type { _quidditch_master_ClusterStateEvent_EventType__Output as EventType } from "../../net/protocol/gen/quidditch/master/ClusterStateEvent.js";
 import { messages } from "../../net/protocol/load.js";
@@ -24,16 +24,16 @@ import {
 import { mappingBytes, mappingBytesMin } from "../operations/encoded-mappings.js";
 import { fieldHead } from "../operations/encoded-records.js";
 import { routingTableSteps } from "../operations/encoded-routing.js";
-import { bytesOfMappings } from "../../state/shared-mappings.js";
+import { bytesOfMappings } from "../../state/mappings/shared-mappings.js";
 import { toIndexMetadata, toNodeInfo, toShardRouting } from "../operations/convert.js";
 import { isJsonObject } from "../../base/canonical-json.js";
 import { parseJson } from "../../base/exact-number.js";
 import { sortedStrings } from "../../base/sorted.js";
 import type { Steps } from "../../base/steps.js";
 import { optionsOf } from "../../state/commands/aliases.js";
-import { clusterDefaults } from "../../state/allocation-settings.js";
-import type { Template } from "../../state/template.js";
-import { settingsInEffect } from "../../state/transient-settings.js";
+import { clusterDefaults } from "../../state/settings/allocation-settings.js";
+import type { Template } from "../../state/model/template.js";
+import { settingsInEffect } from "../../state/settings/transient-settings.js";
 import { flatSettingsOf } from "../operations/flat-settings.js";
 
 /** A piece with a large mapping is encoded again when it is sent, so that it needs no memory. */

@@ -18,7 +18,7 @@ import type {
   NodeIntent,
   NodeIntentKind,
   ShardRecord,
-} from "../../state/model.js";
+} from "../../state/model/model.js";
 import type { AdvisedChange__Output as AdvisedChange } from "../../net/protocol/gen/quidditch/master/AdvisedChange.js";
 import type { AllocationAdvice__Output as AllocationAdvice } from "../../net/protocol/gen/quidditch/master/AllocationAdvice.js";
 import type { AllocationDecision__Output as AllocationDecision } from "../../net/protocol/gen/quidditch/master/AllocationDecision.js";

@@ -6,24 +6,24 @@
 import { MasterError } from "../../base/errors.js";
 import { ownValue } from "../../base/own-value.js";
 import { sortedStrings } from "../../base/sorted.js";
-import { clusterDefaults, isClusterSetting } from "../../state/allocation-settings.js";
+import { clusterDefaults, isClusterSetting } from "../../state/settings/allocation-settings.js";
 import { limits as stateLimits } from "../../state/limits.js";
-import type { ClusterState, IndexState } from "../../state/model.js";
+import type { ClusterState, IndexState } from "../../state/model/model.js";
 import type { ClusterSetting__Output as ClusterSetting } from "../../net/protocol/gen/quidditch/master/ClusterSetting.js";
 import type { SettingChange__Output } from "../../net/protocol/gen/quidditch/master/SettingChange.js";
 import type { HandlerRequest, HandlerResponse, ResponseOf } from "../../net/protocol/methods.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import type { CallContext } from "../call-context.js";
-import { checkClusterSettings } from "../../state/requested-settings.js";
+import { checkClusterSettings } from "../../state/settings/requested-settings.js";
 import {
   isHiddenEntry,
   overridingTransient,
   settingsInEffect,
-} from "../../state/transient-settings.js";
-import type { Author } from "../../state/settings-history.js";
-import { recordPrefix } from "../../state/rollout-record.js";
+} from "../../state/settings/transient-settings.js";
+import type { Author } from "../../state/settings/settings-history.js";
+import { recordPrefix } from "../../state/model/rollout-record.js";
 import { isEnabled, upgradeNeeded } from "../../state/versions.js";
-import { isExclusionKey } from "../../state/voting-exclusions.js";
+import { isExclusionKey } from "../../state/settings/voting-exclusions.js";
 import { excludedNodeWarnings, writeOptions } from "./indices.js";
 import { requireText, toPrecondition } from "./convert.js";
 import { runInSlicesIfLong } from "../slicer.js";

@@ -32,12 +32,12 @@ import {
 } from "./convert.js";
 import { assertDefined } from "../../base/assert.js";
 import type { Steps } from "../../base/steps.js";
-import { mappingTextSteps, mappingTreeSteps } from "../../state/mapping.js";
+import { mappingTextSteps, mappingTreeSteps } from "../../state/mappings/mapping.js";
 import type { Clock } from "../../base/clock.js";
 import { counted } from "../../base/counted.js";
 import { clusterHealth } from "../../state/health.js";
-import type { ClusterState, IndexRecord } from "../../state/model.js";
-import { settingsInEffect } from "../../state/transient-settings.js";
+import type { ClusterState, IndexRecord } from "../../state/model/model.js";
+import { settingsInEffect } from "../../state/settings/transient-settings.js";
 import type { NodeReports } from "../deps.js";
 import { mappingBytesSteps } from "./encoded-mappings.js";
 import { runInSlicesIfLong, Slicer } from "../slicer.js";

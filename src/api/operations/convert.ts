@@ -15,10 +15,10 @@ import {
   primaryOf,
   type ShardCopy,
   type ShardRecord,
-} from "../../state/model.js";
-import type { NodeAttributes } from "../../state/node-facts.js";
+} from "../../state/model/model.js";
+import type { NodeAttributes } from "../../state/nodes/node-facts.js";
 import { type HealthStatus, whyUnassigned } from "../../state/health.js";
-import { toFieldMappings } from "../../state/mapping.js";
+import { toFieldMappings } from "../../state/mappings/mapping.js";
 import type { LeaderView } from "../../cluster/control-plane.js";
 import type { ClusterStatus__Output } from "../../net/protocol/gen/quidditch/master/ClusterStatus.js";
 import type { AliasOptions as AliasOptionsMessage } from "../../net/protocol/gen/quidditch/master/AliasOptions.js";
@@ -36,7 +36,7 @@ import type { ReportedStats } from "../../placement/view/leader-stats.js";
 import { MasterError } from "../../base/errors.js";
 import { entriesOf, objectSteps } from "../../base/large-json.js";
 import type { Steps } from "../../base/steps.js";
-import type { RequestedSettings } from "../../state/requested-settings.js";
+import type { RequestedSettings } from "../../state/settings/requested-settings.js";
 import type { IndexPrecondition } from "../../state/draft.js";
 import type { FieldMapping__Output } from "../../net/protocol/gen/quidditch/master/FieldMapping.js";
 import type { IndexSettings__Output } from "../../net/protocol/gen/quidditch/master/IndexSettings.js";

@@ -13,13 +13,13 @@ import type {
   StrayShard,
 } from "../../state/commands/adoption.js";
 import { type Command, dryRun } from "../../state/commands.js";
-import { newIndexSettings } from "../../state/requested-settings.js";
+import { newIndexSettings } from "../../state/settings/requested-settings.js";
 import {
   type ClusterState,
   type DanglingShard,
   hasCapability,
   type NodeRecord,
-} from "../../state/model.js";
+} from "../../state/model/model.js";
 import { upgradeNeeded } from "../../state/versions.js";
 import type { HandlerRequest, ResponseOf } from "../../net/protocol/methods.js";
 import { firstReportRetryMs, firstReportWaitMs } from "../limits.js";
@@ -33,7 +33,7 @@ import { shardKey } from "../../placement/view/cluster-view.js";
 import type { NodeReportedCopy } from "../../placement/view/leader-stats.js";
 import { counted } from "../../base/counted.js";
 import { compareStrings } from "../../base/sorted.js";
-import { asNodeRecord } from "../../state/absence.js";
+import { asNodeRecord } from "../../state/model/absence.js";
 import { limits } from "../../state/limits.js";
 import type { LeaderQueries } from "../../data-nodes/controller.js";
 import { runInSlicesIfLong } from "../slicer.js";

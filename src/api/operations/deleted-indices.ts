@@ -10,10 +10,10 @@ import {
   restorableIndex,
   countUnavailableShards,
 } from "../../placement/explain/last-copies.js";
-import { keepDeletedMs } from "../../state/allocation-settings.js";
+import { keepDeletedMs } from "../../state/settings/allocation-settings.js";
 import { laterIndexOf } from "../../state/commands/deleted-indices.js";
-import type { ClusterState } from "../../state/model.js";
-import { deletionBlock } from "../../state/protections.js";
+import type { ClusterState } from "../../state/model/model.js";
+import { deletionBlock } from "../../state/settings/protections.js";
 import { isEnabled, upgradeNeeded } from "../../state/versions.js";
 import type { HandlerRequest, HandlerResponse, ResponseOf } from "../../net/protocol/methods.js";
 import { awaitState } from "../await-state.js";

@@ -7,8 +7,8 @@ import { entriesOf, keysOf, setMember } from "../../base/large-json.js";
 import { lastResult } from "../../base/last-result.js";
 import { runToEnd, type Steps } from "../../base/steps.js";
 import { messages } from "../../net/protocol/load.js";
-import { fieldsTreeOf, propertiesOf, toFields, typeOf } from "../../state/mapping.js";
-import type { Mappings } from "../../state/model.js";
+import { fieldsTreeOf, propertiesOf, toFields, typeOf } from "../../state/mappings/mapping.js";
+import type { Mappings } from "../../state/model/model.js";
 import { keptMappingsCount } from "../limits.js";
 
 /** The last used comes first. */

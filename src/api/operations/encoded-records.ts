@@ -3,7 +3,7 @@
  * and caches the bytes with each record. Records are immutable, so after a change only the changed
  * record is encoded again.
  */
-import type { IndexRecord, NodeRecord } from "../../state/model.js";
+import type { IndexRecord, NodeRecord } from "../../state/model/model.js";
 import { messages } from "../../net/protocol/load.js";
 import { primaryLocationOf, type RoutingState, toIndexMetadata, toNodeInfo } from "./convert.js";
 import { assert } from "../../base/assert.js";

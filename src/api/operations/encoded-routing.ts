@@ -1,7 +1,7 @@
 /** Encodes all copies of an index in steps, because one index can have tens of thousands. */
 import type { Steps } from "../../base/steps.js";
 import { messages } from "../../net/protocol/load.js";
-import type { IndexRecord } from "../../state/model.js";
+import type { IndexRecord } from "../../state/model/model.js";
 import { toIndexRouting } from "./convert.js";
 
 /** About 1 ms of encoding. */

@@ -33,7 +33,7 @@ import type { AllocationDeps } from "./allocation-deps.js";
 import type { AtLeader } from "./leader-calls.js";
 import { requireCount } from "./convert.js";
 import { Slicer } from "../slicer.js";
-import type { ClusterState } from "../../state/model.js";
+import type { ClusterState } from "../../state/model/model.js";
 import type { UnservedCopy__Output as UnservedCopy } from "../../net/protocol/gen/quidditch/master/UnservedCopy.js";
 
 interface ExplainDeps extends Pick<AllocationDeps, "clock"> {

@@ -11,14 +11,14 @@ import {
   type IndexRecord,
   isActive,
   type NodeRecord,
-} from "../../state/model.js";
+} from "../../state/model/model.js";
 import type { IndexSettings__Output } from "../../net/protocol/gen/quidditch/master/IndexSettings.js";
 import {
   changedIndexSettings,
   hasReplicas,
   newIndexSettings,
   requireShardCount,
-} from "../../state/requested-settings.js";
+} from "../../state/settings/requested-settings.js";
 import type { HandlerRequest, HandlerResponse, ResponseOf } from "../../net/protocol/methods.js";
 import type { ServerDeps } from "../deps.js";
 import { activeShardsWaitMaxMs, barredNodesShownCount, longValidationMs } from "../limits.js";
@@ -33,15 +33,15 @@ import type { CallContext } from "../call-context.js";
 import { type Command, requireValid } from "../../state/commands.js";
 import type { IndexSettingsPatch } from "../../state/commands/indices.js";
 import type { Rollover } from "../../state/commands/rollover.js";
-import { needsWholeMapping, withMappingSource } from "../../state/mapping-source.js";
+import { needsWholeMapping, withMappingSource } from "../../state/mappings/mapping-source.js";
 import type { ItemResult, Rejection } from "../../state/outcome.js";
 import {
   hasEligibleNode,
   newIndexWarnings,
   replicaWarnings,
   requireNodeWithoutOldFiles,
-} from "../../state/index-outlook.js";
-import { type RequestedIndex, withTemplates } from "../../state/apply-templates.js";
+} from "../../state/indices/index-outlook.js";
+import { type RequestedIndex, withTemplates } from "../../state/indices/apply-templates.js";
 import {
   requireCount,
   requireText,
@@ -56,7 +56,7 @@ import type { ControlPlane } from "../../cluster/control-plane.js";
 import type { ClusterMetrics } from "../metrics.js";
 import { nextIteration, prioritizeWrite, runInSlicesIfLong } from "../slicer.js";
 import type { StateDelta } from "../../state/changes.js";
-import { allocationSettings, indexAllocationSettings } from "../../state/allocation-settings.js";
+import { allocationSettings, indexAllocationSettings } from "../../state/settings/allocation-settings.js";
 import { type AwaitLimits, awaitState } from "../await-state.js";
 
 export interface WriteDeps extends ServerDeps {

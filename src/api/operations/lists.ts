@@ -8,7 +8,7 @@ import type { NodeFigures, ShardFigures } from "../../placement/view/leader-stat
 import { causesOfHighWorkload } from "../../placement/rules/workload.js";
 import { MasterError } from "../../base/errors.js";
 import { sortedBy, sortedStrings } from "../../base/sorted.js";
-import { allExpectedBack, asNodeRecord } from "../../state/absence.js";
+import { allExpectedBack, asNodeRecord } from "../../state/model/absence.js";
 import { limits as stateLimits } from "../../state/limits.js";
 import {
   type ClusterState,
@@ -18,8 +18,8 @@ import {
   type NodeRecord,
   primaryOf,
   type ShardRecord,
-} from "../../state/model.js";
-import { addressOf } from "../../state/node-attributes.js";
+} from "../../state/model/model.js";
+import { addressOf } from "../../state/nodes/node-attributes.js";
 import type { DataNode } from "../../net/protocol/gen/quidditch/master/DataNode.js";
 import { wire } from "../../net/protocol/load.js";
 import type { HandlerRequest, HandlerResponse, ResponseOf } from "../../net/protocol/methods.js";

@@ -13,7 +13,7 @@ import { MasterError } from "../../base/errors.js";
 import { sortedBy } from "../../base/sorted.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
 import type { NodeIntentSet } from "../../state/commands/node-intents.js";
-import { type ClusterState, intentKey, type NodeIntent } from "../../state/model.js";
+import { type ClusterState, intentKey, type NodeIntent } from "../../state/model/model.js";
 import type { DrainProgress__Output as DrainProgress } from "../../net/protocol/gen/quidditch/master/DrainProgress.js";
 import type { LeavingCopy__Output as LeavingCopyMessage } from "../../net/protocol/gen/quidditch/master/LeavingCopy.js";
 import type { NodeIntentStatus__Output as NodeIntentStatus } from "../../net/protocol/gen/quidditch/master/NodeIntentStatus.js";

@@ -1,7 +1,7 @@
 /** Handler of RemoveNode, with which an operator declares that a node will not return. */
 import { MasterError } from "../../base/errors.js";
 import type { Command } from "../../state/commands.js";
-import type { ClusterState, NodeRecord } from "../../state/model.js";
+import type { ClusterState, NodeRecord } from "../../state/model/model.js";
 import { isEnabled } from "../../state/versions.js";
 import type { ClusterView } from "../../placement/view/cluster-view.js";
 import type { HandlerRequest, HandlerResponse } from "../../net/protocol/methods.js";

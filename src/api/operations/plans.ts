@@ -14,7 +14,7 @@ import { type Command, requireValid } from "../../state/commands.js";
 import { limits } from "../../state/limits.js";
 import { textProblem } from "../../state/validation.js";
 import type { ItemResult } from "../../state/outcome.js";
-import { type ClusterState, intentKey } from "../../state/model.js";
+import { type ClusterState, intentKey } from "../../state/model/model.js";
 import type { AllocationPlan } from "../../net/protocol/gen/quidditch/master/AllocationPlan.js";
 import type { Hypothetical__Output } from "../../net/protocol/gen/quidditch/master/Hypothetical.js";
 import type { RerouteAnswer } from "../../net/protocol/gen/quidditch/master/RerouteAnswer.js";
@@ -26,12 +26,12 @@ import { authorOf } from "./cluster-settings.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import { originOf } from "./reroute.js";
 import type { CallContext } from "../call-context.js";
-import { checkClusterSettings, checkWhatIfSettings } from "../../state/requested-settings.js";
+import { checkClusterSettings, checkWhatIfSettings } from "../../state/settings/requested-settings.js";
 import { writeOptions } from "./indices.js";
 import type { AtLeader, LeaderContext } from "./leader-calls.js";
 import { requireCount, requireText } from "./convert.js";
 import { sortedStrings } from "../../base/sorted.js";
-import { indexFields, indexSettings } from "../../state/settings-table.js";
+import { indexFields, indexSettings } from "../../state/settings/settings-table.js";
 import type { LastingChange } from "../../net/protocol/gen/quidditch/master/LastingChange.js";
 
 export async function planAllocation(

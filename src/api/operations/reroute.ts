@@ -16,7 +16,7 @@ import { dryRun } from "../../state/commands.js";
 import { limits } from "../../state/limits.js";
 import type { ItemResult } from "../../state/outcome.js";
 import type { ShardAssign } from "../../state/commands/shard-assign.js";
-import type { ClusterState, IndexRecord, ShardRecord, ShardRef } from "../../state/model.js";
+import type { ClusterState, IndexRecord, ShardRecord, ShardRef } from "../../state/model/model.js";
 import type { RerouteAnswer__Output as RerouteAnswer } from "../../net/protocol/gen/quidditch/master/RerouteAnswer.js";
 import type { RerouteCommand__Output } from "../../net/protocol/gen/quidditch/master/RerouteCommand.js";
 import type { HandlerRequest, ResponseOf } from "../../net/protocol/methods.js";

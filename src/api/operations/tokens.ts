@@ -5,7 +5,7 @@
 import { type AccessRole, accessRoles } from "../../base/access-role.js";
 import { hashOfSecret, newSecret } from "../../security/access/tokens.js";
 import { MasterError } from "../../base/errors.js";
-import type { AccessToken } from "../../state/access-token.js";
+import type { AccessToken } from "../../state/model/access-token.js";
 import { limits } from "../../state/limits.js";
 import type { AccessToken as TokenMessage } from "../../net/protocol/gen/quidditch/master/AccessToken.js";
 import type { HandlerRequest, HandlerResponse } from "../../net/protocol/methods.js";

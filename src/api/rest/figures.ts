@@ -7,7 +7,7 @@ import { Cache } from "../../base/cache.js";
 import type { Clock } from "../../base/clock.js";
 import { type ErrorCode, MasterError } from "../../base/errors.js";
 import { clusterHealth, indexHealth } from "../../state/health.js";
-import { type ClusterState, type IndexRecord, isActive } from "../../state/model.js";
+import { type ClusterState, type IndexRecord, isActive } from "../../state/model/model.js";
 import { type CallContext, withLimits } from "../call-context.js";
 import {
   entriesPerPageCountMax,

@@ -4,8 +4,8 @@
  */
 import { MasterError } from "../../base/errors.js";
 import { decodeMeta, hashText, itemPages, type MachineMeta } from "../machine/machine-codec.js";
-import { ItemSum } from "../../state/hash.js";
-import type { Item } from "../../state/items.js";
+import { ItemSum } from "../../state/encoding/hash.js";
+import type { Item } from "../../state/encoding/items.js";
 import type { Disk } from "../../storage/disk.js";
 import { readSnapshot } from "../../storage/snapshot/snapshot-reader.js";
 import { closeReading } from "../../storage/snapshot/snapshot-store.js";

@@ -6,17 +6,17 @@
  * treating the directory as empty. A backup can also be restored as a test copy, which has another
  * UUID, no other masters and no data nodes.
  */
-import { newShard } from "../../state/shard-copies.js";
+import { newShard } from "../../state/indices/shard-copies.js";
 import { join } from "node:path";
 
 import { MasterError } from "../../base/errors.js";
 import { PersistentMap } from "../../base/persistent-map.js";
 import { encodeMeta, hashText, itemLines } from "../machine/machine-codec.js";
 import { foundingDirectory } from "../machine/member-directory.js";
-import { hashState } from "../../state/hash.js";
-import { stateFromItems, type Item } from "../../state/items.js";
+import { hashState } from "../../state/encoding/hash.js";
+import { stateFromItems, type Item } from "../../state/encoding/items.js";
 import { settledAt } from "../../state/backend-move.js";
-import type { ClusterState } from "../../state/model.js";
+import type { ClusterState } from "../../state/model/model.js";
 import { dataPaths, writeFormation, writeIdentity } from "../../storage/data-directory.js";
 import type { Disk } from "../../storage/disk.js";
 import { restoreReason } from "../../storage/set-aside.js";

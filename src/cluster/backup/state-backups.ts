@@ -16,7 +16,7 @@ import type {
 import { encodeMeta, itemLines, metaOf } from "../machine/machine-codec.js";
 import { hashed, type MachineState } from "../machine/machine.js";
 import type { CallOptions, ControlPlane } from "../control-plane.js";
-import type { ClusterState } from "../../state/model.js";
+import type { ClusterState } from "../../state/model/model.js";
 import { addFacts, type BackupMaster } from "./backup-reader.js";
 
 export interface BackupSources {

@@ -1,21 +1,21 @@
 /**
  * Encodes the state machine for the state store, snapshots and backups. {@link MachineMeta}, which
  * includes the directory (list of members), is one JSON text; the items of the state (key-value
- * pairs, see state/items.ts) are lines of JSON. Everything read back is checked field by field and
+ * pairs, see state/encoding/items.ts) are lines of JSON. Everything read back is checked field by field and
  * against the hash of the state.
  */
-import { type ClusterState, initialState } from "../../state/model.js";
+import { type ClusterState, initialState } from "../../state/model/model.js";
 import { hash as digest } from "node:crypto";
 
 import type { MemberId, Membership } from "../../raft/types.js";
-import { hashState, ItemSum, type StateHash } from "../../state/hash.js";
+import { hashState, ItemSum, type StateHash } from "../../state/encoding/hash.js";
 import {
   type DecodedState,
   type Item,
   itemsOf,
   lazyItemsOf,
   StateParts,
-} from "../../state/items.js";
+} from "../../state/encoding/items.js";
 import type { PeerAddress } from "../../net/peers/types.js";
 import {
   type Directory,
@@ -39,7 +39,7 @@ import {
   snapshotChunkBytes,
 } from "../limits.js";
 import { indexHealth } from "../../state/health.js";
-import { Holdings } from "../../state/holdings.js";
+import { Holdings } from "../../state/nodes/holdings.js";
 
 /** The stored form of a machine state, without the items of the cluster state. */
 export interface MachineMeta {

@@ -11,9 +11,9 @@ import { assert } from "../../base/assert.js";
 import { exitCode, FatalError, MasterError } from "../../base/errors.js";
 import type { Entry, MemberId } from "../../raft/types.js";
 import type { StateDelta } from "../../state/changes.js";
-import type { StateHash, TextHash } from "../../state/hash.js";
-import { Holdings } from "../../state/holdings.js";
-import { type ClusterState, type Home, homeOf, type WithHome } from "../../state/model.js";
+import type { StateHash, TextHash } from "../../state/encoding/hash.js";
+import { Holdings } from "../../state/nodes/holdings.js";
+import { type ClusterState, type Home, homeOf, type WithHome } from "../../state/model/model.js";
 import type { ProposalTag } from "../../net/peers/types.js";
 import {
   CommandBytes,
@@ -51,7 +51,7 @@ export interface MachineState {
   readonly term: number;
   readonly cluster: ClusterState;
   /**
-   * Hash over all items (key-value pairs, see state/items.ts) of `cluster`. A getter computes it on
+   * Hash over all items (key-value pairs, see state/encoding/items.ts) of `cluster`. A getter computes it on
    * demand.
    */
   readonly hash: string;

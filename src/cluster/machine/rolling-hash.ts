@@ -8,10 +8,10 @@
  */
 import { assertDefined } from "../../base/assert.js";
 import { type PastDelta, pastOf, type StateDelta } from "../../state/changes.js";
-import { ItemSum, type StateHash, type TextHash } from "../../state/hash.js";
-import { ChangedItems } from "../../state/items.js";
-import { isLong, textSteps, type ValueText } from "../../state/long-texts.js";
-import { encodedLength } from "../../state/state-size.js";
+import { ItemSum, type StateHash, type TextHash } from "../../state/encoding/hash.js";
+import { ChangedItems } from "../../state/encoding/items.js";
+import { isLong, textSteps, type ValueText } from "../../state/encoding/long-texts.js";
+import { encodedLength } from "../../state/encoding/state-size.js";
 import {
   hashedItemLength,
   hashSliceLength,

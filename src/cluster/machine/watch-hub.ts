@@ -6,9 +6,9 @@
  */
 import { assert } from "../../base/assert.js";
 import { pastOf, type PastDelta, type StateDelta } from "../../state/changes.js";
-import type { ClusterState, IndexRecord } from "../../state/model.js";
-import { bytesOfMappings, bytesOfText } from "../../state/shared-mappings.js";
-import { bytesOfMetadata, entryBytes } from "../../state/state-size.js";
+import type { ClusterState, IndexRecord } from "../../state/model/model.js";
+import { bytesOfMappings, bytesOfText } from "../../state/mappings/shared-mappings.js";
+import { bytesOfMetadata, entryBytes } from "../../state/encoding/state-size.js";
 import type { ResumingSink, Subscription } from "../control-plane.js";
 import { historyBytesMax, historyVersionsMax } from "../limits.js";
 

@@ -10,7 +10,7 @@ import type { WalOptions } from "../../storage/wal/engine.js";
 import type { OpenedWal, WalStats } from "../../storage/wal/wal.js";
 import type { GrpcTransportDeps, GrpcTransportOptions } from "../../net/peers/transport.js";
 import type { PeerAddress, PeerHandlers, Transport } from "../../net/peers/types.js";
-import type { ClusterState } from "../../state/model.js";
+import type { ClusterState } from "../../state/model/model.js";
 import type { MachineState } from "../machine/machine.js";
 
 /**

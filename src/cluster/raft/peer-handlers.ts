@@ -7,7 +7,7 @@ import type {
   ProbeAnswer,
   Transport,
 } from "../../net/peers/types.js";
-import type { ClusterState } from "../../state/model.js";
+import type { ClusterState } from "../../state/model/model.js";
 import { featureVersionMax } from "../../state/versions.js";
 import { currentMembers } from "../machine/member-directory.js";
 import type { MemberOptions, OpenDeps } from "./member-options.js";

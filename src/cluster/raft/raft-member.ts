@@ -9,7 +9,7 @@
  * cluster was revived or restored without it (superseded) heals without a restart.
  */
 import { StateBackups } from "../backup/state-backups.js";
-import { initialState } from "../../state/model.js";
+import { initialState } from "../../state/model/model.js";
 import { acquireProcessLock, type ProcessLock } from "../../storage/process-lock.js";
 import {
   dataPaths,

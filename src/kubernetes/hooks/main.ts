@@ -5,8 +5,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 
 import { exitCode, FatalError, MasterError } from "../../base/errors.js";
-import { openCredentials } from "../../cli/connect.js";
-import { MasterClient } from "../../cli/master-client.js";
+import { openCredentials } from "../../cli/connection/connect.js";
+import { MasterClient } from "../../cli/connection/master-client.js";
 import { adminVariables, kubernetesService, programVersion } from "../../config/environment.js";
 import { pause } from "../../host/pause.js";
 import { systemClock as clock } from "../../host/system-clock.js";

@@ -1,5 +1,5 @@
 /** The calls that the hooks of the chart send to the masters. */
-import type { MasterClient } from "../../cli/master-client.js";
+import type { MasterClient } from "../../cli/connection/master-client.js";
 import type { DataNode__Output as DataNode } from "../../net/protocol/gen/quidditch/master/DataNode.js";
 import type { DrainProgress__Output as Progress } from "../../net/protocol/gen/quidditch/master/DrainProgress.js";
 import type { NodeIntent__Output as Intent } from "../../net/protocol/gen/quidditch/master/NodeIntent.js";

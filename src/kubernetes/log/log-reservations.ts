@@ -8,7 +8,7 @@
  * need no reservation, because all objects exist.
  */
 import { MasterError } from "../../base/errors.js";
-import type { ClusterState } from "../../state/model.js";
+import type { ClusterState } from "../../state/model/model.js";
 import { isEnabled } from "../../state/versions.js";
 import type { LogRing, NextObject } from "./log-ring.js";
 

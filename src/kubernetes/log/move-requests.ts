@@ -5,7 +5,7 @@ import type { ControlPlane, ProposeOptions } from "../../cluster/control-plane.j
 import type { MoveView } from "../../cluster/member.js";
 import { moveCancelledText, unrecordedMoveId } from "../../state/backend-move.js";
 import type { Command } from "../../state/commands.js";
-import type { BackendMove } from "../../state/backend-move-record.js";
+import type { BackendMove } from "../../state/model/backend-move-record.js";
 import { moveProposeMs } from "../limits.js";
 
 /** The Job of the chart starts the masters when it gets this progress. */

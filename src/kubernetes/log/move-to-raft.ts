@@ -14,8 +14,8 @@ import {
   type MoveEvent,
   unrecordedMoveId,
 } from "../../state/backend-move.js";
-import type { BackendMove } from "../../state/backend-move-record.js";
-import { homeOf, type Home } from "../../state/model.js";
+import type { BackendMove } from "../../state/model/backend-move-record.js";
+import { homeOf, type Home } from "../../state/model/model.js";
 import { isEnabled } from "../../state/versions.js";
 import type { AdministerOptions, MoveAdmin, MoveOptions, MoveView } from "../../cluster/member.js";
 import type { MachineState } from "../../cluster/machine/machine.js";

@@ -7,7 +7,7 @@
 import { ownValue } from "../../base/own-value.js";
 import type { EpochLeader } from "../../cluster/machine/machine.js";
 import { isPending, moveFrom, unrecordedMoveId } from "../../state/backend-move.js";
-import { type ClusterState, homeOf } from "../../state/model.js";
+import { type ClusterState, homeOf } from "../../state/model/model.js";
 
 export interface RaftMark {
   readonly clusterUuid: string;

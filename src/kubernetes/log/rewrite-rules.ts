@@ -1,5 +1,5 @@
 /** Decides whether `cluster rewrite` may start a new log from the state of one master. Pure. */
-import { type ClusterState, homeOf } from "../../state/model.js";
+import { type ClusterState, homeOf } from "../../state/model/model.js";
 import { rejection, type Rejection } from "../../state/outcome.js";
 import type { EpochLeader } from "../../cluster/machine/machine.js";
 import type { RecordedBatch } from "./lease-records.js";

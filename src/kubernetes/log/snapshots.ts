@@ -9,7 +9,7 @@ import { pause } from "../../host/pause.js";
 import { MasterError } from "../../base/errors.js";
 import { customGroup, customPath } from "../client/paths.js";
 import type { KubeApi, KubeMetadata, KubeResponse } from "../client/types.js";
-import { type Item, itemsOf } from "../../state/items.js";
+import { type Item, itemsOf } from "../../state/encoding/items.js";
 import { hashed, type Machine, type MachineState } from "../../cluster/machine/machine.js";
 import {
   buildMachineState,
@@ -33,7 +33,7 @@ import {
   unpackedBytesMax,
 } from "../limits.js";
 import { failure } from "./log-ring.js";
-import type { ClusterState } from "../../state/model.js";
+import type { ClusterState } from "../../state/model/model.js";
 import type { Logger } from "../../base/log.js";
 import { Backoff, retryAfterMsOf } from "../client/retry-after.js";
 

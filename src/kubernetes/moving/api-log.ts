@@ -44,7 +44,7 @@ import {
 } from "../../cluster/machine/machine.js";
 import { emptyMachineState, hashText, pauseBy } from "../../cluster/machine/machine-codec.js";
 import { unrecordedMoveId } from "../../state/backend-move.js";
-import type { ClusterState } from "../../state/model.js";
+import type { ClusterState } from "../../state/model/model.js";
 import { featureVersionMax } from "../../state/versions.js";
 import { LogCopy } from "./log-copy.js";
 import { type ApiLogSummary, unreadOf } from "./move-steps.js";

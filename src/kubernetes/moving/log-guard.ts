@@ -5,7 +5,7 @@
  */
 import type { TimerHandle } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
-import type { BackendMove } from "../../state/backend-move-record.js";
+import type { BackendMove } from "../../state/model/backend-move-record.js";
 import { leaseRetryMs, unguardedChecksCount } from "../limits.js";
 import { markOf, type RaftMark } from "../log/raft-mark.js";
 import type { MoveRunnerDeps } from "./move-runner.js";

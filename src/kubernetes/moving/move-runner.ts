@@ -14,7 +14,7 @@ import {
   type MoveEvent,
   unrecordedMoveId,
 } from "../../state/backend-move.js";
-import type { BackendMove } from "../../state/backend-move-record.js";
+import type { BackendMove } from "../../state/model/backend-move-record.js";
 import { Backoff } from "../client/retry-after.js";
 import {
   copyIntervalMs,

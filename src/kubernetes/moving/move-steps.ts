@@ -21,8 +21,8 @@
  * Then a deposed leader has read the log before its successor wrote to it, and its own write fails.
  */
 import { unrecordedMoveId } from "../../state/backend-move.js";
-import type { BackendMove } from "../../state/backend-move-record.js";
-import { type ClusterState, homeOf } from "../../state/model.js";
+import type { BackendMove } from "../../state/model/backend-move-record.js";
+import { type ClusterState, homeOf } from "../../state/model/model.js";
 import type { EpochLeader } from "../../cluster/machine/machine.js";
 import { type LogSurvey, masterBeyond, reportedBy } from "../log/log-fences.js";
 import { markedVersion } from "../log/raft-mark.js";

@@ -10,8 +10,8 @@ import {
   type MoveEvent,
   unrecordedMoveId,
 } from "../../state/backend-move.js";
-import type { BackendMove } from "../../state/backend-move-record.js";
-import { type Home, homeOf } from "../../state/model.js";
+import type { BackendMove } from "../../state/model/backend-move-record.js";
+import { type Home, homeOf } from "../../state/model/model.js";
 import { isEnabled, upgradeNeeded } from "../../state/versions.js";
 import { Budget } from "../../cluster/machine/budget.js";
 import type {

@@ -2,7 +2,7 @@
  * The next step of a Raft master that waits to take over a cluster from the Kubernetes API, as a
  * pure function of the log that it has read to its end.
  */
-import { type ClusterState, homeOf } from "../../state/model.js";
+import { type ClusterState, homeOf } from "../../state/model/model.js";
 import type { EpochLeader } from "../../cluster/machine/machine.js";
 
 /**

@@ -10,9 +10,9 @@ import type { ControlPlane, Subscription } from "../../cluster/control-plane.js"
 import { RetryAfterApi, retryAfterMsOf } from "../client/retry-after.js";
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import { customPath, type CustomResource } from "../client/paths.js";
-import { asNodeRecord, expectedBack } from "../../state/absence.js";
+import { asNodeRecord, expectedBack } from "../../state/model/absence.js";
 import { type Change, isBookkeeping, type StateDelta } from "../../state/changes.js";
-import type { ShardRecord } from "../../state/model.js";
+import type { ShardRecord } from "../../state/model/model.js";
 import { clusterStatusOf, nodeSpecOf, nodeStatusOf, ViewReconciler } from "./views.js";
 import { IndexClaims, type IndexObject, isView } from "./index-object.js";
 import { type Admit, IndexReconciler } from "./index-reconciler.js";

@@ -8,27 +8,27 @@ import {
   newIndexSettings,
   type RequestedFields,
   requireShardCount,
-} from "../../state/requested-settings.js";
+} from "../../state/settings/requested-settings.js";
 import {
   type IndexCreate,
   type IndexSettingsPatch,
   type IndexSettingsUpdate,
 } from "../../state/commands/indices.js";
-import { mappingText, mergeMappings, toFieldMappings, toMappingTree } from "../../state/mapping.js";
-import { parseMapping } from "../../state/requested-mapping.js";
-import { withTemplates } from "../../state/apply-templates.js";
+import { mappingText, mergeMappings, toFieldMappings, toMappingTree } from "../../state/mappings/mapping.js";
+import { parseMapping } from "../../state/mappings/requested-mapping.js";
+import { withTemplates } from "../../state/indices/apply-templates.js";
 import { requireValid } from "../../state/commands.js";
 import { isJsonObject } from "../../base/canonical-json.js";
 import { MasterError } from "../../base/errors.js";
 import { runToEnd } from "../../base/steps.js";
-import { requireNodeWithoutOldFiles } from "../../state/index-outlook.js";
+import { requireNodeWithoutOldFiles } from "../../state/indices/index-outlook.js";
 import type {
   ClusterState,
   FieldMapping,
   IndexRecord,
   IndexSettings,
   Mappings,
-} from "../../state/model.js";
+} from "../../state/model/model.js";
 import { indexNameOf, type IndexObject, type IndexSpec } from "./index-object.js";
 import { limits } from "../../state/limits.js";
 import type { Condition, Fields } from "./kube-object.js";

@@ -2,11 +2,11 @@
  * Builds the `status` of a QuidditchIndex: the state of its index, and the result for its `spec`.
  */
 import { indexHealth, whyUnassigned } from "../../state/health.js";
-import { replicaWarnings } from "../../state/index-outlook.js";
+import { replicaWarnings } from "../../state/indices/index-outlook.js";
 import { assert } from "../../base/assert.js";
 import { counted } from "../../base/counted.js";
 import { sortedStrings } from "../../base/sorted.js";
-import { isActive, primaryOf, type ClusterState, type IndexRecord } from "../../state/model.js";
+import { isActive, primaryOf, type ClusterState, type IndexRecord } from "../../state/model/model.js";
 import { conditionsOf, type Finding } from "./kube-object.js";
 import type { IndexObject, IndexObjectState, IndexStatus, ListedCopy } from "./index-object.js";
 import { limits } from "./limits.js";

@@ -16,7 +16,7 @@ import {
 import type { ObjectMirror } from "./object-mirror.js";
 import type { LeaderView } from "../../cluster/control-plane.js";
 import { clusterHealth } from "../../state/health.js";
-import { type ClusterState, intentKey, type NodeRecord } from "../../state/model.js";
+import { type ClusterState, intentKey, type NodeRecord } from "../../state/model/model.js";
 import { limits } from "./limits.js";
 
 export interface ViewContent {

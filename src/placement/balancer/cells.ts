@@ -13,7 +13,7 @@ import {
   isRelocationTarget,
   type ShardCopy,
   type ShardRecord,
-} from "../../state/model.js";
+} from "../../state/model/model.js";
 import type { FeedItem } from "./planner-port.js";
 
 /**

@@ -10,15 +10,15 @@ import {
   allocationSettings,
   type AllocationSettings,
   indexAllocationSettings,
-} from "../../state/allocation-settings.js";
+} from "../../state/settings/allocation-settings.js";
 import {
   hasCapability,
   type IndexRecord,
   initialState,
   type NodeRecord,
-} from "../../state/model.js";
-import { labelOf } from "../../state/node-attributes.js";
-import { newShard } from "../../state/shard-copies.js";
+} from "../../state/model/model.js";
+import { labelOf } from "../../state/nodes/node-attributes.js";
+import { newShard } from "../../state/indices/shard-copies.js";
 import { checkedDisk, diskRoom, excessBytes } from "../rules/capacity.js";
 import { isAllocationEnabled, isRebalanceEnabled } from "../rules/copy.js";
 import { yes } from "../rules/decision.js";

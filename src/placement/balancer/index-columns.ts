@@ -4,7 +4,7 @@
  * (see cells.ts).
  */
 import { assert } from "../../base/assert.js";
-import type { IndexSettings, MoveRecord } from "../../state/model.js";
+import type { IndexSettings, MoveRecord } from "../../state/model/model.js";
 import { limits } from "../limits.js";
 import type { ShardWorkload } from "../view/leader-stats.js";
 import {

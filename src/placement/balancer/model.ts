@@ -5,7 +5,7 @@
  */
 import { assert, assertDefined } from "../../base/assert.js";
 import { PersistentMap } from "../../base/persistent-map.js";
-import type { NodeIntent, NodeRecord, Tombstone } from "../../state/model.js";
+import type { NodeIntent, NodeRecord, Tombstone } from "../../state/model/model.js";
 import { separatesIndices } from "../rules/node-state.js";
 import {
   cellBits,

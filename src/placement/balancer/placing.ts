@@ -121,7 +121,7 @@ function waitsOrReturns(
 
 /**
  * Returns true if the copy may wait longer after the loss of many nodes at once, which requires two
- * assigned copies of its shard and a `delayed_timeout` above 0 (as in state/mass-loss.ts). A copy
+ * assigned copies of its shard and a `delayed_timeout` above 0 (as in state/nodes/mass-loss.ts). A copy
  * that this plan has placed counts as assigned.
  */
 function canWaitLonger(index: IndexColumns, at: number): boolean {

@@ -14,7 +14,7 @@ import type {
   NodeRecord,
   ShardRecord,
   Tombstone,
-} from "../../state/model.js";
+} from "../../state/model/model.js";
 import type {
   DiskFigures,
   NodeHeat,

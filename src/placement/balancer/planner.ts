@@ -286,7 +286,7 @@ export interface NumberedResult {
 }
 
 /**
- * Serves the requests of the allocator (data-nodes/allocator.ts) with one planner. Changes during a
+ * Serves the requests of the allocator (data-nodes/allocation/allocator.ts) with one planner. Changes during a
  * search are applied after it, so that frequent changes do not prevent plans. The caller continues
  * the search with `slice`, and gets the plan so far with `interim`.
  */

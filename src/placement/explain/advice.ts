@@ -20,7 +20,7 @@ import { nextStep, type NextStep, type ShardQuery } from "./explain.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { Loads } from "../view/loads.js";
 import { holdersOfInSync } from "./remedies.js";
-import { primaryOf, type ShardCopy } from "../../state/model.js";
+import { primaryOf, type ShardCopy } from "../../state/model/model.js";
 
 export type Advice =
   | { readonly kind: "nothing_to_do"; readonly slot: number; readonly text: string }

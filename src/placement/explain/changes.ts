@@ -4,14 +4,14 @@
  */
 import { assertNever } from "../../base/assert.js";
 import type { Command } from "../../state/commands.js";
-import { engineKindField, engineText } from "../../state/engine-kind.js";
+import { engineKindField, engineText } from "../../state/nodes/engine-kind.js";
 import type {
   ClusterState,
   IndexRecord,
   NodeIntentKind,
   NodeRecord,
   ShardRecord,
-} from "../../state/model.js";
+} from "../../state/model/model.js";
 import { bytesText } from "../rules/capacity.js";
 import type { Simulation } from "./simulation.js";
 

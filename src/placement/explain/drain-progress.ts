@@ -4,8 +4,8 @@
  * had ended.
  */
 import { compareStrings } from "../../base/sorted.js";
-import { isRunning } from "../../state/absence.js";
-import { isActive, primaryOf, type CopyRole, type NodeIntent } from "../../state/model.js";
+import { isRunning } from "../../state/model/absence.js";
+import { isActive, primaryOf, type CopyRole, type NodeIntent } from "../../state/model/model.js";
 import { type Advice, adviseInSteps } from "./advice.js";
 import type { CopyQuestion, DeciderCode, Decision, NodeQuestion } from "../rules/decision.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";

@@ -5,7 +5,7 @@
  * that improve the balance come from the current plan of the leader.
  */
 import { compareStrings } from "../../base/sorted.js";
-import { primaryOf, type ShardCopy, type ShardRecord } from "../../state/model.js";
+import { primaryOf, type ShardCopy, type ShardRecord } from "../../state/model/model.js";
 import { shardKey, type ClusterView, type IndexAndShard } from "../view/cluster-view.js";
 import {
   allAnswers,

@@ -4,7 +4,7 @@
  * including a hypothetical new node. If a set of changes is not enough, the search adds changes for
  * the remaining rejections.
  */
-import { hasCapability, isActive } from "../../state/model.js";
+import { hasCapability, isActive } from "../../state/model/model.js";
 import { type Change, changeKey, freeNodeId, suppose } from "./changes.js";
 import { allAnswers, copyAnswers, decideRemain } from "../rules/decider.js";
 import type { CopyQuestion, CopyRef, Decision, NodeQuestion } from "../rules/decision.js";

@@ -3,8 +3,8 @@
  * loss-check.ts can warn before capacity runs out. It compares only the means of whole days, so
  * daily cycles do not count as growth.
  */
-import { allocationSettings } from "../../state/allocation-settings.js";
-import { isRelocationTarget, primaryOf, type ShardRecord } from "../../state/model.js";
+import { allocationSettings } from "../../state/settings/allocation-settings.js";
+import { isRelocationTarget, primaryOf, type ShardRecord } from "../../state/model/model.js";
 import { diskRoom } from "../rules/capacity.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import type { DiskFigures, LeaderStats } from "../view/leader-stats.js";

@@ -2,7 +2,7 @@
  * Reads the history of shard copies, such as their moves, for the API. The state numbers the
  * records consecutively (`seq`), keeps a limited number of them, and overwrites the oldest.
  */
-import type { ClusterState, MoveRecord } from "../../state/model.js";
+import type { ClusterState, MoveRecord } from "../../state/model/model.js";
 import { limits as stateLimits } from "../../state/limits.js";
 import { limits } from "../limits.js";
 

@@ -5,8 +5,8 @@
  */
 import { ownValue } from "../../base/own-value.js";
 import { compareStrings } from "../../base/sorted.js";
-import { danglingOn, isRemoved, isRunning } from "../../state/absence.js";
-import { absentCopyDetails } from "../../state/holdings.js";
+import { danglingOn, isRemoved, isRunning } from "../../state/model/absence.js";
+import { absentCopyDetails } from "../../state/nodes/holdings.js";
 import {
   type ClusterState,
   type IndexRecord,
@@ -16,7 +16,7 @@ import {
   type ShardRecord,
   type ShardRef,
   type Tombstone,
-} from "../../state/model.js";
+} from "../../state/model/model.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 

@@ -5,13 +5,13 @@
  * `quidditch-admin plan`.
  */
 import { PersistentMap } from "../../base/persistent-map.js";
-import { allocationSettings } from "../../state/allocation-settings.js";
+import { allocationSettings } from "../../state/settings/allocation-settings.js";
 import type { Change } from "../../state/changes.js";
-import { isUnassignedByNodeLoss, zoneLabels } from "../../state/mass-loss.js";
-import { isActive, type NodeRecord, primaryOf, type ShardRecord } from "../../state/model.js";
-import { engineText } from "../../state/engine-kind.js";
-import { labelOf } from "../../state/node-attributes.js";
-import { loseCopy } from "../../state/shard-copies.js";
+import { isUnassignedByNodeLoss, zoneLabels } from "../../state/nodes/mass-loss.js";
+import { isActive, type NodeRecord, primaryOf, type ShardRecord } from "../../state/model/model.js";
+import { engineText } from "../../state/nodes/engine-kind.js";
+import { labelOf } from "../../state/nodes/node-attributes.js";
+import { loseCopy } from "../../state/indices/shard-copies.js";
 import { checkedDisk, diskRoom } from "../rules/capacity.js";
 import { allAnswers, decideNode } from "../rules/decider.js";
 import { type CopyQuestion, yes } from "../rules/decision.js";

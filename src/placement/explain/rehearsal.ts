@@ -5,7 +5,7 @@
  */
 import { sortedStrings } from "../../base/sorted.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";
-import { isActive, primaryOf, type ShardCopy, type ShardRecord } from "../../state/model.js";
+import { isActive, primaryOf, type ShardCopy, type ShardRecord } from "../../state/model/model.js";
 import { shardKey, type ClusterView, type IndexAndShard } from "../view/cluster-view.js";
 import { decideRemain } from "../rules/decider.js";
 import { hypotheticalNodePrefix } from "./changes.js";

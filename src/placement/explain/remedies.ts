@@ -4,22 +4,22 @@
  * because rules affect each other.
  */
 import { ownValue } from "../../base/own-value.js";
-import { allocationSettings, indexAllocationSettings } from "../../state/allocation-settings.js";
-import { engineKindField } from "../../state/engine-kind.js";
-import { engineKindFor } from "../../state/kind-choice.js";
+import { allocationSettings, indexAllocationSettings } from "../../state/settings/allocation-settings.js";
+import { engineKindField } from "../../state/nodes/engine-kind.js";
+import { engineKindFor } from "../../state/nodes/kind-choice.js";
 import {
   type IndexRecord,
   type NodeIntent,
   type NodeIntentKind,
   type NodeRecord,
   primaryOf,
-} from "../../state/model.js";
+} from "../../state/model/model.js";
 import { type Change, hypotheticalNodePrefix } from "./changes.js";
 import type { CopyQuestion, Decision, NodeQuestion } from "../rules/decision.js";
 import { reasonOf } from "../rules/rule-table.js";
 import type { RemedyName } from "../rules/rule.js";
-import { attributeOf, labelOf } from "../../state/node-attributes.js";
-import { clusterSettings, forcePrefix, indexSettings } from "../../state/settings-table.js";
+import { attributeOf, labelOf } from "../../state/nodes/node-attributes.js";
+import { clusterSettings, forcePrefix, indexSettings } from "../../state/settings/settings-table.js";
 
 const tierSetting = indexSettings.tierPreference.key;
 

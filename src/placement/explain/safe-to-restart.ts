@@ -5,8 +5,8 @@
  */
 import { counted } from "../../base/counted.js";
 import { sortedStrings } from "../../base/sorted.js";
-import { type IndexRecord, type ShardRecord, type Tombstone } from "../../state/model.js";
-import { activePrimary } from "../../state/shard-copies.js";
+import { type IndexRecord, type ShardRecord, type Tombstone } from "../../state/model/model.js";
+import { activePrimary } from "../../state/indices/shard-copies.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import {

@@ -2,7 +2,7 @@
  * Input and result of `quidditch-admin plan` (what-if.ts): hypothetical changes of the cluster, and
  * the steps of shard copies that would follow.
  */
-import type { CopyRole } from "../../state/model.js";
+import type { CopyRole } from "../../state/model/model.js";
 import type { Decision } from "../rules/decision.js";
 import type { FeedItem, PlanRequest, PlanResult } from "../balancer/planner-port.js";
 

@@ -8,7 +8,7 @@ import { ownValue } from "../../base/own-value.js";
 import { sortedStrings } from "../../base/sorted.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";
 import { type Command, dryRun } from "../../state/commands.js";
-import type { ClusterState, NodeRecord } from "../../state/model.js";
+import type { ClusterState, NodeRecord } from "../../state/model/model.js";
 import { freeNodeId, hypotheticalNode } from "./changes.js";
 import { lostWithout } from "./last-copies.js";
 import { ClusterView, shardKey } from "../view/cluster-view.js";
@@ -20,7 +20,7 @@ import type {
   WhatIfPlan,
   WhatIfStep,
 } from "./what-if-types.js";
-import { labelOf } from "../../state/node-attributes.js";
+import { labelOf } from "../../state/nodes/node-attributes.js";
 import { type LeaderStats, noLeaderStats } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
 import { Rehearsal } from "./rehearsal.js";

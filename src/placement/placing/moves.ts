@@ -6,7 +6,7 @@
  * is no free recovery slot.
  */
 import { assert } from "../../base/assert.js";
-import { hasCapability, type NodeRecord, type ShardCopy } from "../../state/model.js";
+import { hasCapability, type NodeRecord, type ShardCopy } from "../../state/model/model.js";
 import { shardKey } from "../view/cluster-view.js";
 import { decideBalance, decideNode, decideRebalance, decideRemain } from "../rules/decider.js";
 import { decidePrimaryOn } from "../rules/coordination.js";

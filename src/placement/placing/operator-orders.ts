@@ -26,7 +26,7 @@ import {
   primaryOf,
   type ShardCopy,
   type ShardRecord,
-} from "../../state/model.js";
+} from "../../state/model/model.js";
 import { bestOf } from "./placement.js";
 
 export type Order = {

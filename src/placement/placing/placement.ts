@@ -5,7 +5,7 @@
  * inputs give equal decisions.
  */
 import { compareStrings } from "../../base/sorted.js";
-import { hasCapability, type NodeRecord } from "../../state/model.js";
+import { hasCapability, type NodeRecord } from "../../state/model/model.js";
 import { isLastResort } from "../rules/coordination.js";
 import { decideCopy, decideNode } from "../rules/decider.js";
 import { eligibleNodes } from "../rules/node-selection.js";

@@ -5,7 +5,7 @@
  * also chooses nodes for an index that is being created, and flags new shards for which no node is
  * allowed.
  */
-import { allocationSettings } from "../../state/allocation-settings.js";
+import { allocationSettings } from "../../state/settings/allocation-settings.js";
 import type { Assignment, NewCopyPlace } from "../../state/commands/shard-assign.js";
 import type { IndexCreate } from "../../state/commands/indices.js";
 import type { NoPlaceItem } from "../../state/commands/shard-reports.js";
@@ -16,7 +16,7 @@ import {
   type ShardCopy,
   type ShardRecord,
   type UnassignedCopy,
-} from "../../state/model.js";
+} from "../../state/model/model.js";
 import { isEnabled } from "../../state/versions.js";
 import { type ClusterView, shardKey, type IndexAndShard } from "../view/cluster-view.js";
 import { decideRetry } from "../rules/copy.js";
@@ -28,7 +28,7 @@ import type { LeaderStats } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
 import { Loads, type Placement } from "../view/loads.js";
 import { anyRecovery, anyCapacity, type Parking } from "../view/pending-shards.js";
-import { initializingReplicas, newShard } from "../../state/shard-copies.js";
+import { initializingReplicas, newShard } from "../../state/indices/shard-copies.js";
 
 export interface PlanScope {
   readonly view: ClusterView;

@@ -8,9 +8,9 @@ import {
   allocationSettings,
   indexAllocationSettings,
   type AllocationSettings,
-} from "../../state/allocation-settings.js";
-import { watermarkBytes } from "../../state/setting-values.js";
-import { clusterSettings, indexSettings } from "../../state/settings-table.js";
+} from "../../state/settings/allocation-settings.js";
+import { watermarkBytes } from "../../state/settings/setting-values.js";
+import { clusterSettings, indexSettings } from "../../state/settings/settings-table.js";
 import { limits } from "../limits.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import type { DiskFigures, LeaderStats, NodeHeat } from "../view/leader-stats.js";

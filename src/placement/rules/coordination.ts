@@ -1,8 +1,8 @@
 /**
  * Keeps primaries off a node that Go coordination nodes may not reach yet
- * (state/coordination-nodes.ts). Replicas and promotions after a loss do not pass through this rule.
+ * (state/nodes/coordination-nodes.ts). Replicas and promotions after a loss do not pass through this rule.
  */
-import { clusterSettings } from "../../state/settings-table.js";
+import { clusterSettings } from "../../state/settings/settings-table.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { type CopyQuestion, type NodeQuestion, type SoftDecision, yes } from "./decision.js";
 

@@ -3,21 +3,21 @@
  * now, and whether a started copy may be moved to balance the cluster.
  */
 import { counted } from "../../base/counted.js";
-import { isRemoved, isRunning } from "../../state/absence.js";
+import { isRemoved, isRunning } from "../../state/model/absence.js";
 import {
   allocationSettings,
   indexAllocationSettings,
   type AllocationSettings,
-} from "../../state/allocation-settings.js";
-import { canWaitLonger, massLossDelayMs } from "../../state/mass-loss.js";
+} from "../../state/settings/allocation-settings.js";
+import { canWaitLonger, massLossDelayMs } from "../../state/nodes/mass-loss.js";
 import {
   isActive,
   isRelocationTarget,
   primaryOf,
   type CopyRole,
   type UnassignedCopy,
-} from "../../state/model.js";
-import { clusterSettings, indexSettings } from "../../state/settings-table.js";
+} from "../../state/model/model.js";
+import { clusterSettings, indexSettings } from "../../state/settings/settings-table.js";
 import { limits } from "../limits.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import type { Loads } from "../view/loads.js";
@@ -120,7 +120,7 @@ export function retryDelayMs(failedAttempts: number, allocationId: string): numb
 /**
  * A replica whose node left waits for that node to return, because a restart is faster than
  * building a new copy. The normal delay (`delayed_timeout`) starts again after a change of leader,
- * but the longer delay after the loss of many nodes at once (state/mass-loss.ts) does not. If an
+ * but the longer delay after the loss of many nodes at once (state/nodes/mass-loss.ts) does not. If an
  * operator announced a restart of the node, the replica waits until the announcement expires or is
  * cancelled. Each of these waits ends early when the node has returned and reported its shards.
  */

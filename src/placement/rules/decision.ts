@@ -2,7 +2,7 @@
  * Inputs (questions) and results (decisions) of the placement rules, which decide whether a shard
  * copy may be placed on a node, stay there, or move.
  */
-import type { IndexRecord, NodeRecord, ShardCopy, ShardRecord } from "../../state/model.js";
+import type { IndexRecord, NodeRecord, ShardCopy, ShardRecord } from "../../state/model/model.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import type { Loads } from "../view/loads.js";

@@ -8,24 +8,24 @@ import {
   allocationSettings,
   indexAllocationSettings,
   type NodeFilters,
-} from "../../state/allocation-settings.js";
-import { engineText, isBoundToKind, otherKindText } from "../../state/engine-kind.js";
-import { engineKindFor } from "../../state/kind-choice.js";
+} from "../../state/settings/allocation-settings.js";
+import { engineText, isBoundToKind, otherKindText } from "../../state/nodes/engine-kind.js";
+import { engineKindFor } from "../../state/nodes/kind-choice.js";
 import type {
   ClusterState,
   IndexRecord,
   IndexSettings,
   NodeIntent,
   NodeRecord,
-} from "../../state/model.js";
-import { filterObjection, labelOf } from "../../state/node-attributes.js";
-import { clusterSettings } from "../../state/settings-table.js";
+} from "../../state/model/model.js";
+import { filterObjection, labelOf } from "../../state/nodes/node-attributes.js";
+import { clusterSettings } from "../../state/settings/settings-table.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import { yes, type Decision, type IndexNodeQuestion } from "./decision.js";
 
 export const awarenessSetting: string = clusterSettings.awarenessAttributes.key;
 
-/** All copies of an index stay on one kind of node (state/engine-kind.ts). */
+/** All copies of an index stay on one kind of node (state/nodes/engine-kind.ts). */
 export function decideEngineKind({ view, index, node }: IndexNodeQuestion): Decision {
   const engineKind = engineKindFor(view.state, index);
   if (node.engineKind === engineKind) return yes;

@@ -9,8 +9,8 @@ import {
   type NodeIntent,
   type NodeIntentKind,
   type NodeRecord,
-} from "../../state/model.js";
-import type { NodeAttributes } from "../../state/node-facts.js";
+} from "../../state/model/model.js";
+import type { NodeAttributes } from "../../state/nodes/node-facts.js";
 import type { ClusterView } from "../view/cluster-view.js";
 import { yes, type DeciderCode, type Decision, type NodeQuestion } from "./decision.js";
 import { isEmptying } from "./node-selection.js";

@@ -2,7 +2,7 @@
 import {
   clusterSettings as cluster,
   indexSettings as ofIndex,
-} from "../../state/settings-table.js";
+} from "../../state/settings/settings-table.js";
 import {
   decideAllowRebalance,
   decideDelayed,

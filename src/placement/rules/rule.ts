@@ -1,5 +1,5 @@
 /** The facts that each placement rule must state in rule-table.ts. */
-import type { OwnedSetting } from "../../state/settings-table.js";
+import type { OwnedSetting } from "../../state/settings/settings-table.js";
 import type { CopyQuestion, Decision, NodeQuestion, SoftDecision } from "./decision.js";
 
 /** The deciders that OpenSearch lists for a node, in its order. */

@@ -3,10 +3,10 @@
  * node gets most of an index.
  */
 import { counted } from "../../base/counted.js";
-import { allocationSettings } from "../../state/allocation-settings.js";
-import type { IndexSettings } from "../../state/model.js";
-import { labelOf } from "../../state/node-attributes.js";
-import { clusterSettings, forcePrefix } from "../../state/settings-table.js";
+import { allocationSettings } from "../../state/settings/allocation-settings.js";
+import type { IndexSettings } from "../../state/model/model.js";
+import { labelOf } from "../../state/nodes/node-attributes.js";
+import { clusterSettings, forcePrefix } from "../../state/settings/settings-table.js";
 import { yes, type Decision, type NodeQuestion } from "./decision.js";
 import { awarenessSetting, decideLabels, eligibleNodes } from "./node-selection.js";
 

@@ -4,9 +4,9 @@
  * expired.
  */
 import { counted } from "../../base/counted.js";
-import { allocationSettings } from "../../state/allocation-settings.js";
-import { hasCapability, primaryOf, type ShardRecord } from "../../state/model.js";
-import { clusterSettings } from "../../state/settings-table.js";
+import { allocationSettings } from "../../state/settings/allocation-settings.js";
+import { hasCapability, primaryOf, type ShardRecord } from "../../state/model/model.js";
+import { clusterSettings } from "../../state/settings/settings-table.js";
 import { yes, type CopyQuestion, type NodeQuestion, type SoftDecision } from "./decision.js";
 
 const incomingSetting = clusterSettings.nodeIncomingRecoveries.key;

@@ -7,7 +7,7 @@ import {
   moveKey,
   type NodeRecord,
   type ShardRecord,
-} from "../../state/model.js";
+} from "../../state/model/model.js";
 import { limits } from "../limits.js";
 import type { CopyWorkload, NodeWorkload, Workloads } from "../view/leader-stats.js";
 import type { Loads } from "../view/loads.js";

@@ -9,9 +9,9 @@ import type { Steps } from "../../base/steps.js";
 import type { DesiredMove, PlanRequest, PlanResult } from "../balancer/planner-port.js";
 import type { PackedItem } from "../balancer/cells.js";
 import type { NumberedResult } from "../balancer/planner.js";
-import { type Item, placementItemsOf, stateFromItems } from "../../state/items.js";
-import { textSteps } from "../../state/long-texts.js";
-import type { ClusterState } from "../../state/model.js";
+import { type Item, placementItemsOf, stateFromItems } from "../../state/encoding/items.js";
+import { textSteps } from "../../state/encoding/long-texts.js";
+import type { ClusterState } from "../../state/model/model.js";
 import { ClusterView, shardKey } from "../view/cluster-view.js";
 import {
   type DiskFigures,

@@ -11,7 +11,7 @@ import type { LossReport } from "../explain/loss-check.js";
 import { encodePlacement } from "./messages.js";
 import type { Hypothetical, WhatIfAnswer } from "../explain/what-if-types.js";
 import { MasterError } from "../../base/errors.js";
-import type { ClusterState } from "../../state/model.js";
+import type { ClusterState } from "../../state/model/model.js";
 import { threadProgram } from "../../host/thread-program.js";
 import type { LongQuestion, WhatIfMessage } from "./what-if-worker.js";
 

@@ -19,7 +19,7 @@ import {
   type ShardRecord,
   type Tombstone,
   type UnassignedCopy,
-} from "../../state/model.js";
+} from "../../state/model/model.js";
 import { indexIntents, type IntentIndex } from "./intent-index.js";
 import { type LoadOrder, LoadOrders } from "./load-order.js";
 import { LostNodes } from "./lost-nodes.js";

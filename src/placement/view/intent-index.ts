@@ -1,5 +1,5 @@
 /** Finds the intents of a node without a scan of all intents. */
-import type { NodeIntent } from "../../state/model.js";
+import type { NodeIntent } from "../../state/model/model.js";
 
 /**
  * Lookup tables for intents: requests of operators for a node, such as a drain. They are rebuilt

@@ -2,7 +2,7 @@
  * Statistics that the leader collects from data nodes, such as disk usage and workloads. Placement
  * uses them, but they are not part of the replicated state.
  */
-import type { ShardRef } from "../../state/model.js";
+import type { ShardRef } from "../../state/model/model.js";
 
 export interface DiskFigures {
   readonly totalBytes: number;

@@ -5,7 +5,7 @@
  */
 import { assert } from "../../base/assert.js";
 import { compareStrings } from "../../base/sorted.js";
-import type { NodeRecord } from "../../state/model.js";
+import type { NodeRecord } from "../../state/model/model.js";
 import { limits } from "../limits.js";
 
 /**

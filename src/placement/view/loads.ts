@@ -5,7 +5,7 @@
  * allocator chooses between allowed nodes.
  */
 import { assert } from "../../base/assert.js";
-import { hasCapability, type NodeRecord, primaryOf } from "../../state/model.js";
+import { hasCapability, type NodeRecord, primaryOf } from "../../state/model/model.js";
 import type { ClusterView, NodeLoad } from "./cluster-view.js";
 import type { LeaderStats } from "./leader-stats.js";
 import type { LoadOrder } from "./load-order.js";

@@ -1,6 +1,6 @@
 /**
  * Tracks the lost data nodes that unassigned shard copies wait for before the allocator rebuilds
- * them elsewhere. After a mass loss (many nodes or a whole zone at once, see state/mass-loss.ts),
+ * them elsewhere. After a mass loss (many nodes or a whole zone at once, see state/nodes/mass-loss.ts),
  * copies wait longer.
  */
 import {
@@ -10,13 +10,13 @@ import {
   massLossDelayMs,
   type NodeLoss,
   recordedLoss,
-} from "../../state/mass-loss.js";
+} from "../../state/nodes/mass-loss.js";
 import {
   type ClusterState,
   intentKey,
   type NodeRecord,
   type UnassignedCopy,
-} from "../../state/model.js";
+} from "../../state/model/model.js";
 import { limits } from "../limits.js";
 
 /**

@@ -7,8 +7,8 @@ import { hash, randomBytes, timingSafeEqual } from "node:crypto";
 
 import type { Clock } from "../../base/clock.js";
 import { PersistentMap } from "../../base/persistent-map.js";
-import type { AccessToken } from "../../state/access-token.js";
-import type { ClusterState } from "../../state/model.js";
+import type { AccessToken } from "../../state/model/access-token.js";
+import type { ClusterState } from "../../state/model/model.js";
 import type { Caller } from "./callers.js";
 
 export type TokenVerdict =

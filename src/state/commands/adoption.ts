@@ -6,9 +6,9 @@ import { assertDefined } from "../../base/assert.js";
 import { counted } from "../../base/counted.js";
 import { ownValue } from "../../base/own-value.js";
 import { sortedNumbers } from "../../base/sorted.js";
-import { list, natural, object, string, type Codec } from "../codec.js";
+import { list, natural, object, string, type Codec } from "../encoding/codec.js";
 import { findLiveDataNode, noShard, shardRejection, sortedRecord, type Draft } from "../draft.js";
-import { engineKindField, otherKindText, type WithEngineKind } from "../engine-kind.js";
+import { engineKindField, otherKindText, type WithEngineKind } from "../nodes/engine-kind.js";
 import { limits } from "../limits.js";
 import {
   formerPrimaries,
@@ -18,7 +18,7 @@ import {
   type IndexState,
   type ShardRecord,
   type Tombstone,
-} from "../model.js";
+} from "../model/model.js";
 import {
   done,
   nodeNotFound,
@@ -27,8 +27,8 @@ import {
   type CommandResult,
   type Rejection,
 } from "../outcome.js";
-import { changeBlock, deletionBlock } from "../protections.js";
-import { copyInSlot, withCopy, withSuperseded } from "../shard-copies.js";
+import { changeBlock, deletionBlock } from "../settings/protections.js";
+import { copyInSlot, withCopy, withSuperseded } from "../indices/shard-copies.js";
 import {
   allocationIdProblem,
   firstOf,

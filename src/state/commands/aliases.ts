@@ -4,7 +4,7 @@
  */
 import { counted } from "../../base/counted.js";
 import type { Steps } from "../../base/steps.js";
-import { boolean, list, object, oneOf, optional, string, union, type Codec } from "../codec.js";
+import { boolean, list, object, oneOf, optional, string, union, type Codec } from "../encoding/codec.js";
 import { deleteBlock, sortedRecord, type Draft } from "../draft.js";
 import { indexNamesOfAlias } from "../health.js";
 import { limits } from "../limits.js";
@@ -13,7 +13,7 @@ import {
   type AliasOptions,
   type ClusterState,
   type IndexRecord,
-} from "../model.js";
+} from "../model/model.js";
 import {
   done,
   indexNotFound,
@@ -22,7 +22,7 @@ import {
   type CommandResult,
   type Rejection,
 } from "../outcome.js";
-import { changeBlock } from "../protections.js";
+import { changeBlock } from "../settings/protections.js";
 import { firstOf, indexNameProblem, invalid, recordProblem, wordProblem } from "../validation.js";
 import { aliasLimits, fewAliasLimits, valueLimits } from "../value-limits.js";
 import { isEnabled, upgradeNeeded } from "../versions.js";

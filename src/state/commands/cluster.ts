@@ -1,9 +1,9 @@
 /** Commands that initialize, upgrade and move the cluster, and record its backups. */
 import { afterMoveEvent, lostVersionsCount, type MoveEvent } from "../backend-move.js";
-import { boolean, natural, object, oneOf, optional, string, union, type Codec } from "../codec.js";
+import { boolean, natural, object, oneOf, optional, string, union, type Codec } from "../encoding/codec.js";
 import type { Draft } from "../draft.js";
 import { limits } from "../limits.js";
-import { homeOf, homeField, type Home } from "../model.js";
+import { homeOf, homeField, type Home } from "../model/model.js";
 import { done, rejected, rejection, type CommandResult } from "../outcome.js";
 import { integerProblem, wordProblem } from "../validation.js";
 import { featureVersionProblem, introducedBy, isEnabled } from "../versions.js";

@@ -1,8 +1,8 @@
 /** The interface that each command of the state machine implements. commands.ts lists them all. */
 import type { Steps } from "../../base/steps.js";
-import type { Fields } from "../codec.js";
+import type { Fields } from "../encoding/codec.js";
 import type { Draft } from "../draft.js";
-import type { ClusterState } from "../model.js";
+import type { ClusterState } from "../model/model.js";
 import type { Versioned } from "../versions.js";
 import type { CommandResult, Rejection } from "../outcome.js";
 

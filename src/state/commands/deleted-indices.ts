@@ -6,11 +6,11 @@
  * the copies that their nodes have lost since.
  */
 import { assertDefined } from "../../base/assert.js";
-import { isLeaving, isRemoved, isRunning } from "../absence.js";
-import { boolean, list, natural, object, optional, string } from "../codec.js";
+import { isLeaving, isRemoved, isRunning } from "../model/absence.js";
+import { boolean, list, natural, object, optional, string } from "../encoding/codec.js";
 import { deleteBlock, findIndex, staleEpoch, type Draft, type IndexTarget } from "../draft.js";
 import { limits } from "../limits.js";
-import { absentCopyDetails } from "../holdings.js";
+import { absentCopyDetails } from "../nodes/holdings.js";
 import {
   isActive,
   missingOn,
@@ -19,10 +19,10 @@ import {
   type ShardCopy,
   type ShardRecord,
   type Tombstone,
-} from "../model.js";
+} from "../model/model.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
-import { changeBlock, deletionBlock } from "../protections.js";
-import type { PurgeRecord } from "../purge-record.js";
+import { changeBlock, deletionBlock } from "../settings/protections.js";
+import type { PurgeRecord } from "../model/purge-record.js";
 import {
   copyInSlot,
   loseCopy,
@@ -30,7 +30,7 @@ import {
   stepFrom,
   type History,
   type Step,
-} from "../shard-copies.js";
+} from "../indices/shard-copies.js";
 import {
   batchProblem,
   indexTargetProblem,

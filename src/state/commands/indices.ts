@@ -9,7 +9,7 @@ import {
   delayedTimeoutForm,
   delayedTimeoutKey,
   indexSettingProblem,
-} from "../allocation-settings.js";
+} from "../settings/allocation-settings.js";
 import {
   list,
   natural,
@@ -20,7 +20,7 @@ import {
   stringOrNull,
   type Codec,
   type Fields,
-} from "../codec.js";
+} from "../encoding/codec.js";
 import {
   findIndex,
   findLiveDataNode,
@@ -30,7 +30,7 @@ import {
   type Draft,
   type IndexTarget,
 } from "../draft.js";
-import { engineKindField, type WithEngineKind } from "../engine-kind.js";
+import { engineKindField, type WithEngineKind } from "../nodes/engine-kind.js";
 import { clusterHealth, indexNamesOfAlias } from "../health.js";
 import { limits } from "../limits.js";
 import {
@@ -49,11 +49,11 @@ import {
   type Mappings,
   type ShardCopy,
   type ShardRecord,
-} from "../model.js";
+} from "../model/model.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
-import { changeBlock, creationBlock, shardLimitProblem } from "../protections.js";
-import { changedExpansion, mayLoseReplicas, startsExpanding } from "../replica-expansion.js";
-import { floodBlockSetting } from "../settings-table.js";
+import { changeBlock, creationBlock, shardLimitProblem } from "../settings/protections.js";
+import { changedExpansion, mayLoseReplicas, startsExpanding } from "../indices/replica-expansion.js";
+import { floodBlockSetting } from "../settings/settings-table.js";
 import {
   copyInSlot,
   freeSlot,
@@ -65,7 +65,7 @@ import {
   withoutCopy,
   type Cause,
   type History,
-} from "../shard-copies.js";
+} from "../indices/shard-copies.js";
 import {
   indexNameProblem,
   indexTargetProblem,

@@ -3,10 +3,10 @@
  * replace a node. An intent stays when its node unregisters, because a node that is drained or
  * restarted can be offline for a while.
  */
-import { boolean, natural, string } from "../codec.js";
+import { boolean, natural, string } from "../encoding/codec.js";
 import { staleEpoch, type Draft } from "../draft.js";
 import { limits } from "../limits.js";
-import { intentKey, intentKindCodec, type NodeIntent, type NodeIntentKind } from "../model.js";
+import { intentKey, intentKindCodec, type NodeIntent, type NodeIntentKind } from "../model/model.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
 import { firstOf, invalid, naturalProblem, nodeIdProblem, textProblem } from "../validation.js";
 import type { CommandTable } from "./definition.js";

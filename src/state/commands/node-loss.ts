@@ -1,12 +1,12 @@
 /** Changes of the state when a data node is lost, stops, returns or is removed. */
 import { assert } from "../../base/assert.js";
-import { isRemoved } from "../absence.js";
+import { isRemoved } from "../model/absence.js";
 import type { Draft } from "../draft.js";
-import { engineKindField, engineText } from "../engine-kind.js";
-import { isFailedByPrimary } from "../holdings.js";
-import { isActive, type NodeRecord, type ShardRecord } from "../model.js";
-import type { Absence, NodeAttributes } from "../node-facts.js";
-import { type Cause, loseCopy, lossSteps, withCopy } from "../shard-copies.js";
+import { engineKindField, engineText } from "../nodes/engine-kind.js";
+import { isFailedByPrimary } from "../nodes/holdings.js";
+import { isActive, type NodeRecord, type ShardRecord } from "../model/model.js";
+import type { Absence, NodeAttributes } from "../nodes/node-facts.js";
+import { type Cause, loseCopy, lossSteps, withCopy } from "../indices/shard-copies.js";
 import { isEnabled } from "../versions.js";
 
 const noAttributes: NodeAttributes = {

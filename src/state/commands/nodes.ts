@@ -4,10 +4,10 @@
  * commands decides whether a node may use an ID or address, and when a node counts as lost.
  */
 import { sortedStrings } from "../../base/sorted.js";
-import { integer, list, natural, optional, string } from "../codec.js";
-import { arrivalOf, endsAddressChange, isLaterCall } from "../coordination-nodes.js";
+import { integer, list, natural, optional, string } from "../encoding/codec.js";
+import { arrivalOf, endsAddressChange, isLaterCall } from "../nodes/coordination-nodes.js";
 import { sortedRecord, staleEpoch, type Draft } from "../draft.js";
-import { engineKindField } from "../engine-kind.js";
+import { engineKindField } from "../nodes/engine-kind.js";
 import { limits } from "../limits.js";
 import {
   capabilityCodec,
@@ -19,8 +19,8 @@ import {
   type NodeRecord,
   type NodeStatus,
   type NodeType,
-} from "../model.js";
-import { nodeAttributesCodec, type NodeAttributes } from "../node-facts.js";
+} from "../model/model.js";
+import { nodeAttributesCodec, type NodeAttributes } from "../nodes/node-facts.js";
 import {
   done,
   epochMismatch,

@@ -3,13 +3,13 @@
  * alias.
  */
 import { compareStrings } from "../../base/sorted.js";
-import { object, optional, record, string, type Codec } from "../codec.js";
+import { object, optional, record, string, type Codec } from "../encoding/codec.js";
 import { sortedRecord } from "../draft.js";
 import { indexNamesOfAlias } from "../health.js";
 import { limits } from "../limits.js";
-import type { AliasOptions, ClusterState, IndexRecord } from "../model.js";
+import type { AliasOptions, ClusterState, IndexRecord } from "../model/model.js";
 import { rejection, type Rejection } from "../outcome.js";
-import type { RolloverRecord } from "../rollover-record.js";
+import type { RolloverRecord } from "../model/rollover-record.js";
 import { recordProblem, wordProblem } from "../validation.js";
 import { optionsOf, recordedOptions } from "./aliases.js";
 

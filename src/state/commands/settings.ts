@@ -5,21 +5,21 @@
 import { counted } from "../../base/counted.js";
 import { ownValue } from "../../base/own-value.js";
 import { sortedNumbers, sortedStrings } from "../../base/sorted.js";
-import { clusterSettingProblem, clusterSettingsConflict } from "../allocation-settings.js";
-import { natural, object, optional, record, string, stringOrNull } from "../codec.js";
+import { clusterSettingProblem, clusterSettingsConflict } from "../settings/allocation-settings.js";
+import { natural, object, optional, record, string, stringOrNull } from "../encoding/codec.js";
 import { patchRecord, sortedRecord, type Draft } from "../draft.js";
 import { limits } from "../limits.js";
-import type { ClusterState } from "../model.js";
+import type { ClusterState } from "../model/model.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
-import { isEnforced, isProtectiveKey, settingsBlock } from "../protections.js";
+import { isEnforced, isProtectiveKey, settingsBlock } from "../settings/protections.js";
 import type {
   Author,
   ChangedSetting,
   Expiry,
   SettingsHistory,
   SettingsRecord,
-} from "../settings-history.js";
-import { isTransientMark, transientMarkOf } from "../transient-settings.js";
+} from "../settings/settings-history.js";
+import { isTransientMark, transientMarkOf } from "../settings/transient-settings.js";
 import {
   integerProblem,
   naturalProblem,

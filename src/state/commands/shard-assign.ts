@@ -17,7 +17,7 @@ import {
   union,
   type Codec,
   type Fields,
-} from "../codec.js";
+} from "../encoding/codec.js";
 import {
   findLiveDataNode,
   findShard,
@@ -28,7 +28,7 @@ import {
   versionConflict,
   type Draft,
 } from "../draft.js";
-import { isBoundToKind, otherKindText } from "../engine-kind.js";
+import { isBoundToKind, otherKindText } from "../nodes/engine-kind.js";
 import { limits } from "../limits.js";
 import {
   formerPrimaries,
@@ -42,7 +42,7 @@ import {
   type ShardCopy,
   type ShardRecord,
   type ShardRef,
-} from "../model.js";
+} from "../model/model.js";
 import {
   accepted,
   doneItems,
@@ -71,7 +71,7 @@ import {
   withoutActive,
   type Cause,
   type Step,
-} from "../shard-copies.js";
+} from "../indices/shard-copies.js";
 import {
   allocationIdProblem,
   batchProblem,

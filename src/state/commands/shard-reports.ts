@@ -14,7 +14,7 @@ import {
   string,
   type Codec,
   type Fields,
-} from "../codec.js";
+} from "../encoding/codec.js";
 import {
   findShard,
   hasCapabilityNow,
@@ -36,7 +36,7 @@ import {
   type ShardRecord,
   type ShardRef,
   type UnassignedCopy,
-} from "../model.js";
+} from "../model/model.js";
 import {
   accepted,
   done,
@@ -64,7 +64,7 @@ import {
   withCopy,
   withoutFailedAttempts,
   type Cause,
-} from "../shard-copies.js";
+} from "../indices/shard-copies.js";
 import {
   allocationIdProblem,
   batchProblem,

@@ -1,10 +1,10 @@
 /** Commands that create, replace and delete index, component and legacy templates. */
 import { counted } from "../../base/counted.js";
-import { boolean, list, string } from "../codec.js";
+import { boolean, list, string } from "../encoding/codec.js";
 import type { Draft } from "../draft.js";
 import { limits } from "../limits.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
-import { changeBlock } from "../protections.js";
+import { changeBlock } from "../settings/protections.js";
 import {
   bodyProblem,
   outlineOf,
@@ -13,7 +13,7 @@ import {
   templateKindCodec,
   type Template,
   type TemplateKind,
-} from "../template.js";
+} from "../model/template.js";
 import { invalid, wordProblem } from "../validation.js";
 import { exactNumberProblem, introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";

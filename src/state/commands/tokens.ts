@@ -1,8 +1,8 @@
 /** Commands that create, rotate and revoke access tokens. */
 import { counted } from "../../base/counted.js";
-import { accessRoleCodec, isCurrent, type AccessToken } from "../access-token.js";
+import { accessRoleCodec, isCurrent, type AccessToken } from "../model/access-token.js";
 import type { AccessRole } from "../../base/access-role.js";
-import { natural, string } from "../codec.js";
+import { natural, string } from "../encoding/codec.js";
 import type { Draft } from "../draft.js";
 import { limits } from "../limits.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";

@@ -4,7 +4,7 @@
  * `time:1ms..10s`, `word:all|none`.
  */
 
-import { listOf } from "../setting-values.js";
+import { listOf } from "../settings/setting-values.js";
 
 /** `cause` is the nested error that an OpenSearch error response has in `caused_by`. */
 export interface ValueProblem {

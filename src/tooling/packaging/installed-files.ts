@@ -8,8 +8,8 @@ import { gzipSync } from "node:zlib";
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 
-import { completionScript } from "../../cli/completion.js";
-import { capitalized, literal, manualPage } from "../../cli/help.js";
+import { completionScript } from "../../cli/command-line/completion.js";
+import { capitalized, literal, manualPage } from "../../cli/command-line/help.js";
 import {
   billOfMaterials,
   copyrightText,

@@ -5,7 +5,7 @@
  */
 import { assert } from "../../../src/base/assert.js";
 import { PersistentMap } from "../../../src/base/persistent-map.js";
-import type { ClusterState, NodeRecord, ShardRecord } from "../../../src/state/model.js";
+import type { ClusterState, NodeRecord, ShardRecord } from "../../../src/state/model/model.js";
 import { largeState } from "../large-cluster.js";
 
 const stuckIndexName = "nowhere";

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import type { NodeReportedCopy } from "../../../src/placement/view/leader-stats.js";
 import { limits } from "../../../src/state/limits.js";
-import type { DanglingShard } from "../../../src/state/model.js";
+import type { DanglingShard } from "../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { AllocationOutcomeClient } from "../../support/api/allocation-outcome-client.js";
 import { AllocationScene } from "../../support/api/allocation-scene.js";

@@ -8,7 +8,7 @@ import { credentials } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { assertDefined } from "../../../src/base/assert.js";
-import { createDataNodeClient } from "../../../src/data-nodes/data-node-client.js";
+import { createDataNodeClient } from "../../../src/data-nodes/requests/data-node-client.js";
 import { limits } from "../../../src/data-nodes/limits.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";

@@ -3,7 +3,7 @@ import { status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { assertDefined } from "../../../src/base/assert.js";
-import type { ShardRecord } from "../../../src/state/model.js";
+import type { ShardRecord } from "../../../src/state/model/model.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { indexCreate, nodeRegister } from "../../support/state/commands.js";
 

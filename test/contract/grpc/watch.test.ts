@@ -3,7 +3,7 @@ import { status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { watchersPerHostMax } from "../../../src/api/limits.js";
-import { initialState } from "../../../src/state/model.js";
+import { initialState } from "../../../src/state/model/model.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import type { SeenEvent, TestWatch } from "../../support/api/grpc-harness.js";
 import { indexCreate, intentSet, nodeRegister } from "../../support/state/commands.js";

@@ -10,9 +10,9 @@ import { describe, expect, it } from "vitest";
 
 import { apply, decodeCommand, encodeCommand } from "../../../src/state/commands.js";
 import type { CommandResult } from "../../../src/state/outcome.js";
-import { hashState } from "../../../src/state/hash.js";
-import { type ClusterState, initialState } from "../../../src/state/model.js";
-import { itemsOf, stateFromItems } from "../../../src/state/items.js";
+import { hashState } from "../../../src/state/encoding/hash.js";
+import { type ClusterState, initialState } from "../../../src/state/model/model.js";
+import { itemsOf, stateFromItems } from "../../../src/state/encoding/items.js";
 import { commandArbitraries } from "../../support/state/command-arbitrary.js";
 import { textHash } from "../../support/state/text-hash.js";
 

@@ -1,7 +1,7 @@
 /** Checks that the Job and Helm never remove a workload, a pod or a volume that the cluster needs. */
 import type { MemberView } from "../../../src/cluster/member.js";
 import { claimOf } from "../../../src/kubernetes/hooks/master-facts.js";
-import { type Home, homeOf } from "../../../src/state/model.js";
+import { type Home, homeOf } from "../../../src/state/model/model.js";
 import { featureVersions } from "../../../src/state/versions.js";
 import type { RaftMachine } from "../site/raft-machine.js";
 import type { SiteMaster } from "../site/site-master.js";

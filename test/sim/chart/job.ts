@@ -4,7 +4,7 @@ import { Metadata, type ServiceError, status } from "@grpc/grpc-js";
 import { exitCode, FatalError, MasterError } from "../../../src/base/errors.js";
 import { createMetrics } from "../../../src/api/metrics.js";
 import type { Random } from "../../../src/base/random.js";
-import { isFinal, isFromMember, rejection } from "../../../src/cli/call-failures.js";
+import { isFinal, isFromMember, rejection } from "../../../src/cli/connection/call-failures.js";
 import type { KubeResponse } from "../../../src/kubernetes/client/types.js";
 import { MasterCalls } from "../../../src/kubernetes/hooks/master-calls.js";
 import type { ChangeDeps } from "../../../src/kubernetes/hooks/master-changes.js";

@@ -10,7 +10,7 @@
  * the exception of the guarantees applies: etcd was restored while no master ran.
  */
 import { leaseWitnessMs } from "../../../src/kubernetes/limits.js";
-import { type ClusterState, type Home, homeOf } from "../../../src/state/model.js";
+import { type ClusterState, type Home, homeOf } from "../../../src/state/model/model.js";
 import { isEnabled } from "../../../src/state/versions.js";
 import { isWaiting } from "../move/operator.js";
 import { type Pod, positionOf } from "../site/pod.js";

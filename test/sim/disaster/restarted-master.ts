@@ -1,6 +1,6 @@
 /** Restarts a cluster on one Raft machine, and retires the other members. */
 import type { Random } from "../../../src/base/random.js";
-import { reconcileRestoredCluster } from "../../../src/data-nodes/restored-cluster.js";
+import { reconcileRestoredCluster } from "../../../src/data-nodes/restore/restored-cluster.js";
 import { MemoryDisk } from "../../support/storage/memory-disk.js";
 import { epochWallMs } from "../event-loop.js";
 import type { RaftMachine } from "../site/raft-machine.js";

@@ -6,7 +6,7 @@ import { assertDefined } from "../../../src/base/assert.js";
 import { MasterError } from "../../../src/base/errors.js";
 import type { LogFields, Logger } from "../../../src/base/log.js";
 import type { Controller } from "../../../src/data-nodes/controller.js";
-import type { DataNodeClient } from "../../../src/data-nodes/data-node-calls.js";
+import type { DataNodeClient } from "../../../src/data-nodes/requests/data-node-calls.js";
 import {
   KubernetesMember,
   type KubernetesMemberOptions,

@@ -1,6 +1,6 @@
 /** The part that moves the cluster in both directions. */
 import { exitCode } from "../../../src/base/errors.js";
-import type { Home } from "../../../src/state/model.js";
+import type { Home } from "../../../src/state/model/model.js";
 import { featureVersionMax, isEnabled } from "../../../src/state/versions.js";
 import { chance, streamOf } from "../seeded.js";
 import {

@@ -34,14 +34,14 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "unknown-disk-keeps-the-write-block",
-    file: "data-nodes/disk-guard.ts",
+    file: "data-nodes/health/disk-guard.ts",
     find: "if (disk === undefined) return held !== undefined;",
     replace: "if (disk === undefined) return false;",
     foundBy: "liveness",
   },
   {
     name: "rollout-forgets-a-degraded-node",
-    file: "cli/rollout.ts",
+    file: "cli/nodes/rollout.ts",
     find: "filter((nodeId) => nodes.get(nodeId)?.isUp !== true)",
     replace:
       "filter((nodeId) => nodes.get(nodeId)?.isUp !== true && nodes.get(nodeId)?.activeCopiesCount !== 0)",
@@ -49,14 +49,14 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "dangling-primary-accepts-writes",
-    file: "data-nodes/shard-reconciler.ts",
+    file: "data-nodes/requests/shard-reconciler.ts",
     find: "cleanupOrder ??= formerPrimaryBlockOrder(context, entry);",
     replace: "void entry;",
     foundBy: "name",
   },
   {
     name: "dangling-primary-drops-its-replicas",
-    file: "data-nodes/shard-reconciler.ts",
+    file: "data-nodes/requests/shard-reconciler.ts",
     find: "primary: false,\n    keepsRole: true,",
     replace: "primary: true,",
     foundBy: "documents",
@@ -91,7 +91,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "dry-run-waits-for-no-recovery",
-    file: "cli/rollout-steps.ts",
+    file: "cli/nodes/rollout-steps.ts",
     find: "rules.isDryRun ? -Infinity : this.#lastProgressAtMs",
     replace: "this.#lastProgressAtMs",
     foundBy: "rollout",

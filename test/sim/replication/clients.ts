@@ -5,7 +5,7 @@ import type { Random } from "../../../src/base/random.js";
 import type { Documents, Outcome, ReadResult } from "../../../src/node-library/documents.js";
 import type { Tuning } from "../../../src/node-library/replication/limits.js";
 import { Router } from "../../../src/node-library/routing/router.js";
-import type { ClusterState, IndexRecord } from "../../../src/state/model.js";
+import type { ClusterState, IndexRecord } from "../../../src/state/model/model.js";
 import { neverReturned, type Operation } from "../../linearizability/model.js";
 import type { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 import { linksOver, routingIn } from "../../support/node-library/simulated-links.js";

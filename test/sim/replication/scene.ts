@@ -1,7 +1,7 @@
 /** The cluster of a run in the mode `documents`, and what the run has seen. */
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Command } from "../../../src/state/commands.js";
-import type { IndexRecord } from "../../../src/state/model.js";
+import type { IndexRecord } from "../../../src/state/model/model.js";
 import type { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 import { LibraryNode } from "../../support/node-library/library-node.js";
 import { ControllerRun } from "../controller-run.js";

@@ -6,7 +6,7 @@
 import type { Random } from "../../../src/base/random.js";
 import { emptyMembership } from "../../../src/raft/membership.js";
 import type { Membership } from "../../../src/raft/types.js";
-import { type ClusterState, initialState } from "../../../src/state/model.js";
+import { type ClusterState, initialState } from "../../../src/state/model/model.js";
 import { calm } from "../../support/kubernetes/model-client.js";
 import { seenAs } from "../coverage.js";
 import { faultKinds, memberKinds } from "../fault-kinds.js";

@@ -1,5 +1,5 @@
 /** The configuration of a run with both kinds of masters, drawn from its seed. */
-import type { Home } from "../../../src/state/model.js";
+import type { Home } from "../../../src/state/model/model.js";
 import { drawConfig, type SwarmConfig } from "../config.js";
 import { chance, pick, streamOf, wholeBetween } from "../seeded.js";
 

@@ -6,7 +6,7 @@ import { clusterFindings } from "../../../src/api/findings/cluster-findings.js";
 import { masterFindings } from "../../../src/api/findings/master-findings.js";
 import type { ClusterFacts } from "../../../src/api/findings/facts.js";
 import { limits as nodeLimits } from "../../../src/data-nodes/limits.js";
-import { homeOf } from "../../../src/state/model.js";
+import { homeOf } from "../../../src/state/model/model.js";
 import type { SiteMaster } from "./site-master.js";
 import type { Site } from "./site.js";
 

@@ -3,7 +3,7 @@
  * in Kubernetes mode (pods), the API server, data nodes, clients and checkers, all on one clock.
  */
 import { MasterError } from "../../../src/base/errors.js";
-import { type Home, homeOf } from "../../../src/state/model.js";
+import { type Home, homeOf } from "../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import type { RequestFault } from "../../support/kubernetes/model-client.js";
 import { ModelServer } from "../../support/kubernetes/model-server.js";

@@ -4,8 +4,8 @@ import type { ListNodeIntentsResponse__Output } from "../../../src/net/protocol/
 import type { ListSettingsHistoryResponse__Output } from "../../../src/net/protocol/gen/quidditch/master/ListSettingsHistoryResponse.js";
 import type { PlanAllocationResponse__Output } from "../../../src/net/protocol/gen/quidditch/master/PlanAllocationResponse.js";
 import type { SafeToRestartResponse__Output } from "../../../src/net/protocol/gen/quidditch/master/SafeToRestartResponse.js";
-import { isActive } from "../../../src/state/model.js";
-import { recordPrefix } from "../../../src/state/rollout-record.js";
+import { isActive } from "../../../src/state/model/model.js";
+import { recordPrefix } from "../../../src/state/model/rollout-record.js";
 import type { Acknowledged } from "../../support/devnode/dev-node-cluster.js";
 import { pick } from "../seeded.js";
 import { type Action, type Scene, shardsOf, type Step } from "./scene.js";

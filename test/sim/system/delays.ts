@@ -1,8 +1,8 @@
 /** Checks that the leader rebuilds no copy while the product says that it waits for its node. */
 import type { Finding } from "../../../src/base/finding.js";
 import type { StateDelta } from "../../../src/state/changes.js";
-import { canWaitLonger } from "../../../src/state/mass-loss.js";
-import { type ClusterState, intentKey, type UnassignedCopy } from "../../../src/state/model.js";
+import { canWaitLonger } from "../../../src/state/nodes/mass-loss.js";
+import { type ClusterState, intentKey, type UnassignedCopy } from "../../../src/state/model/model.js";
 import type { Machines } from "./machines.js";
 import type { World } from "./world.js";
 

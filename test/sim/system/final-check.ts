@@ -4,7 +4,7 @@ import {
   isActive,
   type NodeRecord,
   type ShardRecord,
-} from "../../../src/state/model.js";
+} from "../../../src/state/model/model.js";
 import { protectedDocuments } from "./claims.js";
 import { LibraryMachine } from "./library-machine.js";
 import { rolloutOf } from "./operator.js";

@@ -4,7 +4,7 @@
  * shard.
  */
 import type { Random } from "../../../src/base/random.js";
-import { isActive, primaryOf } from "../../../src/state/model.js";
+import { isActive, primaryOf } from "../../../src/state/model/model.js";
 import { between } from "../seeded.js";
 import { LibraryMachine } from "./library-machine.js";
 import type { Scene } from "./scene.js";

@@ -6,7 +6,7 @@ import type { Clock } from "../../../src/base/clock.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
 import { attemptPauseMsMax } from "../../../src/node-library/replication/limits.js";
 import { shardOf } from "../../../src/node-library/routing/routing.js";
-import { type IndexRecord, isActive } from "../../../src/state/model.js";
+import { type IndexRecord, isActive } from "../../../src/state/model/model.js";
 import { neverReturned } from "../../linearizability/model.js";
 import type { Acknowledged } from "../../support/devnode/dev-node-cluster.js";
 import { Client, documentIds, type History, idsIn, readerNumber } from "../replication/clients.js";

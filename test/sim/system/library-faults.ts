@@ -5,7 +5,7 @@ import {
   isActive,
   primaryOf,
   type ShardRecord,
-} from "../../../src/state/model.js";
+} from "../../../src/state/model/model.js";
 import { between, chance, pick } from "../seeded.js";
 import { writeEverywhere } from "./clients.js";
 import { crash, withFaults } from "./faults.js";

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 
 import type { Capacity } from "../../../src/api/deps.js";
 import type { StateDelta } from "../../../src/state/changes.js";
-import { stateBytes } from "../../../src/state/state-size.js";
+import { stateBytes } from "../../../src/state/encoding/state-size.js";
 import { keywordFields } from "../../support/state/commands.js";
 import type { Fault } from "../plan.js";
 import type { World } from "./world.js";

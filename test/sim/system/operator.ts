@@ -7,7 +7,7 @@ import type { ListSettingsHistoryResponse__Output } from "../../../src/net/proto
 import type { PlanAllocationResponse__Output } from "../../../src/net/protocol/gen/quidditch/master/PlanAllocationResponse.js";
 import type { MethodName } from "../../../src/net/protocol/methods.js";
 import type { Command } from "../../../src/state/commands.js";
-import { isActive } from "../../../src/state/model.js";
+import { isActive } from "../../../src/state/model/model.js";
 import { SimulatedRollout } from "../../support/cli/simulated-rollout.js";
 import { aliasAdd, aliasRemove, indexAliases, tokenSet } from "../../support/state/commands.js";
 import { chance, pick, wholeBetween } from "../seeded.js";

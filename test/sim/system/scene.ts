@@ -5,14 +5,14 @@ import type { FindingsMonitor } from "../../../src/api/findings/monitor.js";
 import type { FindingsReport } from "../../../src/api/findings-report.js";
 import { ShardAdvisor } from "../../../src/api/findings/shard-advice.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
-import { danglingOn } from "../../../src/state/absence.js";
+import { danglingOn } from "../../../src/state/model/absence.js";
 import type { Command } from "../../../src/state/commands.js";
 import type {
   ClusterState,
   DanglingShard,
   IndexRecord,
   ShardRecord,
-} from "../../../src/state/model.js";
+} from "../../../src/state/model/model.js";
 import type { DirectCall, DirectCaller } from "../../support/api/direct-service.js";
 import { serviceOf } from "../../support/cli/simulated-admin.js";
 import type { Acknowledged, DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";

@@ -2,9 +2,9 @@
 import type { FindingsReport } from "../../../src/api/findings-report.js";
 import { headingOf } from "../../../src/base/finding.js";
 import type { ListDataNodesResponse__Output } from "../../../src/net/protocol/gen/quidditch/master/ListDataNodesResponse.js";
-import { isActive } from "../../../src/state/model.js";
-import { recordPrefix } from "../../../src/state/rollout-record.js";
-import { floodBlockSetting } from "../../../src/state/settings-table.js";
+import { isActive } from "../../../src/state/model/model.js";
+import { recordPrefix } from "../../../src/state/model/rollout-record.js";
+import { floodBlockSetting } from "../../../src/state/settings/settings-table.js";
 import { checkEmpty } from "./claims.js";
 import { type Scene, shardsOf } from "./scene.js";
 

@@ -12,7 +12,7 @@ import {
   type NodeReportedCopy,
 } from "../../../src/placement/view/leader-stats.js";
 import type { LeaderQueries } from "../../../src/data-nodes/controller.js";
-import { type MovesOutlook, noMoves } from "../../../src/data-nodes/moves-outlook.js";
+import { type MovesOutlook, noMoves } from "../../../src/data-nodes/allocation/moves-outlook.js";
 import type { FakeControlPlane } from "../fake-control-plane.js";
 
 export class FakeLeaderQueries implements LeaderQueries {

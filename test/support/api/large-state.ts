@@ -6,7 +6,7 @@ import {
   type IndexRecord,
   initialState,
   type ShardRecord,
-} from "../../../src/state/model.js";
+} from "../../../src/state/model/model.js";
 import { indexSettings } from "../state/commands.js";
 
 /** Every shard has one started copy. Node IDs are as long as typical host names. */

@@ -1,6 +1,6 @@
 /** The findings of `status` for masters without an API. */
 import { masterFindings } from "../../../src/api/findings/master-findings.js";
-import { initialState } from "../../../src/state/model.js";
+import { initialState } from "../../../src/state/model/model.js";
 
 interface Master {
   readonly nodeId: string;

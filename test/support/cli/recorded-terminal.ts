@@ -1,5 +1,5 @@
 /** A terminal that records its output. */
-import type { Terminal } from "../../../src/cli/terminal.js";
+import type { Terminal } from "../../../src/cli/output/terminal.js";
 
 export class RecordedTerminal implements Terminal {
   readonly stdout: string[] = [];

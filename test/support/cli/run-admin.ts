@@ -1,10 +1,10 @@
 /** Runs a command of quidditch-admin in this process, with a given clock and terminal. */
 import type { Clock } from "../../../src/base/clock.js";
 import type { ExitCode } from "../../../src/base/errors.js";
-import { parseAdminArguments } from "../../../src/cli/arguments.js";
-import type { ConnectionVariables } from "../../../src/cli/connection-arguments.js";
+import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
+import type { ConnectionVariables } from "../../../src/cli/command-line/connection-arguments.js";
 import { runCommand } from "../../../src/cli/run.js";
-import type { Terminal } from "../../../src/cli/terminal.js";
+import type { Terminal } from "../../../src/cli/output/terminal.js";
 
 /** The user of the program is `eve`. */
 export async function runAdmin(

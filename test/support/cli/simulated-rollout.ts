@@ -1,11 +1,11 @@
 /** The real `node rollout` in virtual time, with the real API handlers and the real controller. */
 import { FatalError } from "../../../src/base/errors.js";
-import { parseAdminArguments } from "../../../src/cli/arguments.js";
-import { type RolloutOptions, runRollout } from "../../../src/cli/rollout.js";
+import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
+import { type RolloutOptions, runRollout } from "../../../src/cli/nodes/rollout.js";
 import { pause } from "../../../src/host/pause.js";
 import type { Command } from "../../../src/state/commands.js";
 import { clusterHealth } from "../../../src/state/health.js";
-import { type ClusterState, isActive } from "../../../src/state/model.js";
+import { type ClusterState, isActive } from "../../../src/state/model/model.js";
 import { DevNodeCluster } from "../devnode/dev-node-cluster.js";
 import { indexCreate } from "../state/commands.js";
 import { RecordedTerminal } from "./recorded-terminal.js";

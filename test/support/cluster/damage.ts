@@ -10,8 +10,8 @@ import {
   hashText,
 } from "../../../src/cluster/machine/machine-codec.js";
 import { apply, type Command } from "../../../src/state/commands.js";
-import { hashItems } from "../../../src/state/hash.js";
-import { itemsOf } from "../../../src/state/items.js";
+import { hashItems } from "../../../src/state/encoding/hash.js";
+import { itemsOf } from "../../../src/state/encoding/items.js";
 import { createDisk } from "../../../src/storage/disk.js";
 import {
   type DataPaths,

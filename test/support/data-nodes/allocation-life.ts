@@ -15,7 +15,7 @@ import { Planner } from "../../../src/placement/balancer/planner.js";
 import type { Applied } from "../../../src/state/draft.js";
 import type { Assignment } from "../../../src/state/commands/shard-assign.js";
 import type { Command } from "../../../src/state/commands.js";
-import { primaryOf } from "../../../src/state/model.js";
+import { primaryOf } from "../../../src/state/model/model.js";
 import type { StateFixture } from "../state/state-fixture.js";
 
 /** A proposed decision, with the previous state of its copy. */

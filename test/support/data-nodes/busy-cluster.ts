@@ -3,9 +3,9 @@
  * can read the true workloads, so they do not depend on the leader's statistics.
  */
 import { createRandom, type Random } from "../../../src/base/random.js";
-import type { ReportedShard } from "../../../src/data-nodes/data-node.js";
+import type { ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
 import { shardKey } from "../../../src/placement/view/cluster-view.js";
-import { isActive, type MoveRecord } from "../../../src/state/model.js";
+import { isActive, type MoveRecord } from "../../../src/state/model/model.js";
 import { LeaderFixture } from "./leader-fixture.js";
 
 export const minuteMs = 60_000;

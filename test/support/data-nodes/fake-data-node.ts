@@ -11,13 +11,13 @@ import {
   type Order,
   type OrderAuthority,
   type ReportedShard,
-} from "../../../src/data-nodes/data-node.js";
+} from "../../../src/data-nodes/requests/data-node.js";
 import type {
   CallFailure,
   CallLimits,
   CallResult,
   DataNodeClient,
-} from "../../../src/data-nodes/data-node-calls.js";
+} from "../../../src/data-nodes/requests/data-node-calls.js";
 
 /** Determines the node's reaction to a call. */
 export type NodeCondition = "up" | "dead" | "silent" | "hung";

@@ -10,14 +10,14 @@ import { limits } from "../../../src/data-nodes/limits.js";
 import type { ControllerOptions } from "../../../src/data-nodes/session.js";
 import type { PlannerPort } from "../../../src/placement/balancer/planner-port.js";
 import type { Command } from "../../../src/state/commands.js";
-import { engineKindField } from "../../../src/state/engine-kind.js";
+import { engineKindField } from "../../../src/state/nodes/engine-kind.js";
 import type { CommandResult } from "../../../src/state/outcome.js";
 import {
   type Capability,
   type IndexSettings,
   primaryOf,
   type ShardCopy,
-} from "../../../src/state/model.js";
+} from "../../../src/state/model/model.js";
 import { featureVersionMax, isEnabled } from "../../../src/state/versions.js";
 import { indexCreate, nodeRegister } from "../state/commands.js";
 import { silentLogger } from "../cluster/silent-logger.js";

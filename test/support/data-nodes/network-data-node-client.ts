@@ -3,9 +3,9 @@
  * and its decoding of responses, without gRPC.
  */
 import type { Clock } from "../../../src/base/clock.js";
-import type { CallLimits, DataNodeClient } from "../../../src/data-nodes/data-node-calls.js";
-import type { DataNodeExchanges } from "../../../src/data-nodes/data-node-wire.js";
-import { clientOver, failureOf } from "../../../src/data-nodes/data-node-wire.js";
+import type { CallLimits, DataNodeClient } from "../../../src/data-nodes/requests/data-node-calls.js";
+import type { DataNodeExchanges } from "../../../src/data-nodes/requests/data-node-wire.js";
+import { clientOver, failureOf } from "../../../src/data-nodes/requests/data-node-wire.js";
 import { answerOf } from "./wire-answer.js";
 import { statusOf, textOf } from "../../../src/node-library/call-error.js";
 import type { DataNodeStats__Output } from "../../../src/net/protocol/gen/quidditch/data/DataNodeStats.js";

@@ -2,10 +2,10 @@
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { noLeaderStats, type LeaderStats } from "../../../src/placement/view/leader-stats.js";
 import { nextDecisions, type Plan } from "../../../src/placement/placing/plan.js";
-import { emptyReport, type ReportedShard } from "../../../src/data-nodes/data-node.js";
-import { HeldShards } from "../../../src/data-nodes/held-shards.js";
-import type { NodeContext } from "../../../src/data-nodes/shard-fate.js";
-import type { IndexSettings } from "../../../src/state/model.js";
+import { emptyReport, type ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
+import { HeldShards } from "../../../src/data-nodes/health/held-shards.js";
+import type { NodeContext } from "../../../src/data-nodes/requests/shard-fate.js";
+import type { IndexSettings } from "../../../src/state/model/model.js";
 import { indexCreate, nodeRegister } from "../state/commands.js";
 import { StateFixture } from "../state/state-fixture.js";
 

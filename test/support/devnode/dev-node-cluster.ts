@@ -12,18 +12,18 @@ import { createController, type Controller } from "../../../src/data-nodes/contr
 import {
   reconcileRestoredCluster,
   type ArrivedNode,
-} from "../../../src/data-nodes/restored-cluster.js";
+} from "../../../src/data-nodes/restore/restored-cluster.js";
 import { revivalPatienceMs } from "../../../src/cluster/limits.js";
 import { InlinePlanner } from "../data-nodes/inline-planner.js";
 import { CallError } from "../../../src/node-library/call-error.js";
 import type { Logger } from "../../../src/base/log.js";
-import { engineKindField } from "../../../src/state/engine-kind.js";
+import { engineKindField } from "../../../src/state/nodes/engine-kind.js";
 import {
   isActive,
   primaryOf,
   type ClusterState,
   type ShardRecord,
-} from "../../../src/state/model.js";
+} from "../../../src/state/model/model.js";
 import type { PutDocumentRequest } from "../../../src/net/protocol/gen/quidditch/devnode/PutDocumentRequest.js";
 import { FakeControlPlane } from "../fake-control-plane.js";
 import { createNetworkDataNodeClient } from "../data-nodes/network-data-node-client.js";

@@ -1,7 +1,7 @@
 /** A simulated cluster at the newest feature version, and the calls of its operator. */
 import type { FindingsReport } from "../../../src/api/findings-report.js";
 import type { Command } from "../../../src/state/commands.js";
-import type { ClusterState, NodeIntent } from "../../../src/state/model.js";
+import type { ClusterState, NodeIntent } from "../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { runSimulatedAdmin } from "../cli/simulated-admin.js";
 import { inBackground, serviceOf } from "../cli/simulated-rollout.js";

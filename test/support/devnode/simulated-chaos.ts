@@ -4,10 +4,10 @@
  * messages, partitions (also one-way), leader changes, and changes of the replica count. After the
  * faults end, all shards must recover, with every acknowledged document on every copy.
  */
-import { indexAllocationSettings } from "../../../src/state/allocation-settings.js";
+import { indexAllocationSettings } from "../../../src/state/settings/allocation-settings.js";
 import type { Logger } from "../../../src/base/log.js";
 import type { Random } from "../../../src/base/random.js";
-import { primaryOf, type ShardRecord } from "../../../src/state/model.js";
+import { primaryOf, type ShardRecord } from "../../../src/state/model/model.js";
 import { createRandom } from "../../../src/base/random.js";
 import { DevNodeCluster } from "./dev-node-cluster.js";
 import type { SimulatedNode } from "./simulated-node.js";

@@ -6,7 +6,7 @@ import type { Documents, Operation, Outcome } from "../../../src/node-library/do
 import { defaultTuning, type Tuning } from "../../../src/node-library/replication/limits.js";
 import type { Response } from "../../../src/node-library/replication/messages.js";
 import { Router } from "../../../src/node-library/routing/router.js";
-import { primaryOf } from "../../../src/state/model.js";
+import { primaryOf } from "../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { DevNodeCluster } from "../devnode/dev-node-cluster.js";
 import { LibraryNode } from "./library-node.js";

@@ -2,8 +2,8 @@
 import type { Clock } from "../../../src/base/clock.js";
 import type { ReplicationLinks } from "../../../src/node-library/replication/messages.js";
 import type { Routing } from "../../../src/node-library/routing/routing.js";
-import { type ClusterState, isActive, primaryOf } from "../../../src/state/model.js";
-import { addressOf } from "../../../src/state/node-attributes.js";
+import { type ClusterState, isActive, primaryOf } from "../../../src/state/model/model.js";
+import { addressOf } from "../../../src/state/nodes/node-attributes.js";
 import type { NodeNetwork } from "../devnode/node-network.js";
 import { limitedCall } from "../limited-call.js";
 

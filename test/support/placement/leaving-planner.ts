@@ -13,7 +13,7 @@ import type {
   PlanResult,
 } from "../../../src/placement/balancer/planner-port.js";
 import type { MovePlanner } from "../../../src/placement/explain/what-if-types.js";
-import { type ClusterState, initialState } from "../../../src/state/model.js";
+import { type ClusterState, initialState } from "../../../src/state/model/model.js";
 
 /** The planner knows only the items that it was fed. */
 export function leavingPlanner(): MovePlanner {

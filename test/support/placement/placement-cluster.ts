@@ -12,7 +12,7 @@ import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { nextDecisions } from "../../../src/placement/placing/plan.js";
 import type { Command } from "../../../src/state/commands.js";
 import type { NodeRegister } from "../../../src/state/commands/nodes.js";
-import { engineKindField } from "../../../src/state/engine-kind.js";
+import { engineKindField } from "../../../src/state/nodes/engine-kind.js";
 import { nodeRegister } from "../state/commands.js";
 import { StateFixture } from "../state/state-fixture.js";
 

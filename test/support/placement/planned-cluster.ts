@@ -16,7 +16,7 @@ import {
   type DesiredMove,
   type FeedItem,
 } from "../../../src/placement/balancer/planner-port.js";
-import { engineKindField } from "../../../src/state/engine-kind.js";
+import { engineKindField } from "../../../src/state/nodes/engine-kind.js";
 import {
   type ClusterState,
   type IndexRecord,
@@ -30,7 +30,7 @@ import {
   type ShardCopy,
   type ShardRecord,
   type UnassignedCopy,
-} from "../../../src/state/model.js";
+} from "../../../src/state/model/model.js";
 
 export interface NodeTraits {
   readonly tier?: string;

@@ -11,7 +11,7 @@ import type {
 import { noLeaderStats, type LeaderStats } from "../../../src/placement/view/leader-stats.js";
 import { Loads } from "../../../src/placement/view/loads.js";
 import type { NodeRegister } from "../../../src/state/commands/nodes.js";
-import type { NodeIntentKind } from "../../../src/state/model.js";
+import type { NodeIntentKind } from "../../../src/state/model/model.js";
 import { nodeRegister } from "../state/commands.js";
 import type { StateFixture } from "../state/state-fixture.js";
 

@@ -4,7 +4,7 @@
  */
 import type { Random } from "../../../src/base/random.js";
 import { assertDefined } from "../../../src/base/assert.js";
-import type { ShardCopy, ShardRecord } from "../../../src/state/model.js";
+import type { ShardCopy, ShardRecord } from "../../../src/state/model/model.js";
 import type { DesiredMove } from "../../../src/placement/balancer/planner-port.js";
 import type { Planner } from "../../../src/placement/balancer/planner.js";
 import type { PlanResult } from "../../../src/placement/balancer/planner-port.js";

@@ -3,7 +3,7 @@
  * nodes, conflicting settings, operator requests, lost nodes and files, and full disks.
  */
 import { createRandom, type Random } from "../../../src/base/random.js";
-import type { NodeIntentKind, NodeRecord } from "../../../src/state/model.js";
+import type { NodeIntentKind, NodeRecord } from "../../../src/state/model/model.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../state/commands.js";
 import { PlacementCluster } from "./placement-cluster.js";
 

@@ -4,7 +4,7 @@ import fc, { type Arbitrary } from "fast-check";
 import type { AliasAction } from "../../../src/state/commands/aliases.js";
 import type { Assignment } from "../../../src/state/commands/shard-assign.js";
 import type { Command } from "../../../src/state/commands.js";
-import type { FieldMapping } from "../../../src/state/model.js";
+import type { FieldMapping } from "../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 
 const text = fc.oneof(fc.string({ unit: "binary", maxLength: 8 }), fc.constant("__proto__"));

@@ -7,7 +7,7 @@ import type {
   FieldMapping,
   IndexSettings,
   ShardRef,
-} from "../../../src/state/model.js";
+} from "../../../src/state/model/model.js";
 import type { IndexCreate } from "../../../src/state/commands/indices.js";
 import type { NodeIntentSet } from "../../../src/state/commands/node-intents.js";
 import type { NodeRegister, NodeVerdict } from "../../../src/state/commands/nodes.js";

@@ -22,10 +22,10 @@ import {
   primaryOf,
   type ShardCopy,
   type ShardRecord,
-} from "../../../src/state/model.js";
+} from "../../../src/state/model/model.js";
 import { optionsOf } from "../../../src/state/commands/aliases.js";
 import { indexNamesOfAlias } from "../../../src/state/health.js";
-import { outlineOf, templateKey } from "../../../src/state/template.js";
+import { outlineOf, templateKey } from "../../../src/state/model/template.js";
 
 /**
  * Returns the violated invariants of a state. `valid` is an earlier state without violations.

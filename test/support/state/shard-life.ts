@@ -12,7 +12,7 @@ import {
   type MoveRecord,
   type ShardCopy,
   type ShardRecord,
-} from "../../../src/state/model.js";
+} from "../../../src/state/model/model.js";
 import { failedItem, indexCreate, nodeOffline } from "./commands.js";
 import { StateFixture } from "./state-fixture.js";
 

@@ -22,11 +22,11 @@ import {
   type ShardCopy,
   type ShardRecord,
   type ShardRef,
-} from "../../../src/state/model.js";
-import { hashState, type StateHash, updateHash } from "../../../src/state/hash.js";
-import { heldIn, type HeldShard, Holdings } from "../../../src/state/holdings.js";
+} from "../../../src/state/model/model.js";
+import { hashState, type StateHash, updateHash } from "../../../src/state/encoding/hash.js";
+import { heldIn, type HeldShard, Holdings } from "../../../src/state/nodes/holdings.js";
 import { checkDelta, checkState, shardsIn } from "./invariants.js";
-import { itemDelta } from "../../../src/state/items.js";
+import { itemDelta } from "../../../src/state/encoding/items.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { indexCreate, nodeRegister } from "./commands.js";
 import { textHash } from "./text-hash.js";

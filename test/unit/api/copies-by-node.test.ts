@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 
 import { createRandom } from "../../../src/base/random.js";
 import { CopiesByNode } from "../../../src/api/opensearch/responses/shard-routing.js";
-import type { IndexRecord } from "../../../src/state/model.js";
+import type { IndexRecord } from "../../../src/state/model/model.js";
 
 it("finds the shards of each node in the order of the state, also of nodes not listed", () => {
   const random = createRandom(3);

@@ -4,7 +4,7 @@ import { syncBuiltinESMExports } from "node:module";
 
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 
-import { parseAdminArguments } from "../../../src/cli/arguments.js";
+import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
 import type {
   DataNodeRow,
   HistoryRow,

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 
 import { differencesOf } from "../../../src/api/grpc/watch-events.js";
 import type { PastDelta } from "../../../src/state/changes.js";
-import type { Template } from "../../../src/state/template.js";
+import type { Template } from "../../../src/state/model/template.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 
 it("differences of templates show every digit of a number", () => {

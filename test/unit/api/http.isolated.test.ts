@@ -9,7 +9,7 @@ import { createHttpServer } from "../../../src/api/http/server.js";
 import type { HttpServer } from "../../../src/api/http/server.js";
 import { smileToJson } from "../../../src/api/rest/formats/smile.js";
 import type { Command } from "../../../src/state/commands.js";
-import type { ShardRef } from "../../../src/state/model.js";
+import type { ShardRef } from "../../../src/state/model/model.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";

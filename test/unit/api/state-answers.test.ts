@@ -6,7 +6,7 @@ import type { ReadView } from "../../../src/cluster/control-plane.js";
 import { Fragments, routingEntryBytes } from "../../../src/api/operations/encoded-records.js";
 import { pageAfterOf, StateAnswers, type StateQuery } from "../../../src/api/operations/cluster-state.js";
 import { answerBytesMax } from "../../../src/api/limits.js";
-import type { ClusterState, IndexRecord, ShardCopy } from "../../../src/state/model.js";
+import type { ClusterState, IndexRecord, ShardCopy } from "../../../src/state/model/model.js";
 import { messages } from "../../../src/net/protocol/load.js";
 import { largeState, indexNameOf, withMovedShard } from "../../support/api/large-state.js";
 import { VirtualClock } from "../../support/virtual-clock.js";

@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
 import { FatalError, MasterError, exitCode } from "../../../src/base/errors.js";
-import { parseAdminArguments } from "../../../src/cli/arguments.js";
+import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
 import { drainWatchIntervalMs } from "../../../src/api/limits.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { VirtualClock } from "../../support/virtual-clock.js";

@@ -2,10 +2,10 @@
 import { describe, expect, it } from "vitest";
 
 import { FatalError, exitCode } from "../../../src/base/errors.js";
-import { parseAdminArguments } from "../../../src/cli/arguments.js";
-import { commands } from "../../../src/cli/commands.js";
-import { helpText, overviewText } from "../../../src/cli/help.js";
-import type { MemberChange } from "../../../src/cli/members.js";
+import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
+import { commands } from "../../../src/cli/command-line/commands.js";
+import { helpText, overviewText } from "../../../src/cli/command-line/help.js";
+import type { MemberChange } from "../../../src/cli/members/members.js";
 import { endpointsCountMax } from "../../../src/cli/limits.js";
 
 function parse(line: string): ReturnType<typeof parseAdminArguments> {

@@ -3,9 +3,9 @@ import { execFileSync } from "node:child_process";
 
 import { describe, expect, it } from "vitest";
 
-import { commands } from "../../../src/cli/commands.js";
-import { completionScript } from "../../../src/cli/completion.js";
-import { manualPage } from "../../../src/cli/help.js";
+import { commands } from "../../../src/cli/command-line/commands.js";
+import { completionScript } from "../../../src/cli/command-line/completion.js";
+import { manualPage } from "../../../src/cli/command-line/help.js";
 
 /** Returns the completions that bash offers after these words. */
 function offered(...words: readonly string[]): string[] {

@@ -6,7 +6,7 @@ import { join } from "node:path";
 
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
-import { commands } from "../../../src/cli/commands.js";
+import { commands } from "../../../src/cli/command-line/commands.js";
 import { runCommandLine } from "../../../src/cli/run.js";
 import type { UpgradeAdmin, UpgradeView } from "../../../src/cluster/member.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";

@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 import { Server as GrpcServer, ServerCredentials } from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import { connectionReason } from "../../../src/cli/call-failures.js";
+import { connectionReason } from "../../../src/cli/connection/call-failures.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import { askAdmin } from "../../support/cli/ask-admin.js";
 import { GrpcHarness, FakeLog } from "../../support/api/grpc-harness.js";

@@ -11,8 +11,8 @@ import {
   unknownCaWarning,
   clientCertificateWarning,
   openCredentials,
-} from "../../../src/cli/connect.js";
-import { MasterClient } from "../../../src/cli/master-client.js";
+} from "../../../src/cli/connection/connect.js";
+import { MasterClient } from "../../../src/cli/connection/master-client.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import { FakeLog, GrpcHarness } from "../../support/api/grpc-harness.js";
 import type { CertificateTraits } from "../../support/security/tls/certificate-maker.js";

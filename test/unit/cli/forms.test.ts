@@ -1,9 +1,9 @@
 /** The forms that a command's document can be printed in. */
 import { describe, expect, it } from "vitest";
 
-import { parseAdminArguments } from "../../../src/cli/arguments.js";
-import type { OutputForm } from "../../../src/cli/command.js";
-import { withOutputFormat } from "../../../src/cli/forms.js";
+import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
+import type { OutputForm } from "../../../src/cli/command-line/command.js";
+import { withOutputFormat } from "../../../src/cli/output/forms.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 
 const nodes = {

@@ -2,13 +2,13 @@
 import { describe, expect, it } from "vitest";
 
 import type { HostPort } from "../../../src/config/model.js";
-import type { GoCluster, GoIndex, GoNodeReport } from "../../../src/cli/go-cluster.js";
+import type { GoCluster, GoIndex, GoNodeReport } from "../../../src/cli/tools/go-cluster.js";
 import {
   planIndex,
   type PlannedIndex,
   type PlannedNode,
   planNodes,
-} from "../../../src/cli/import-plan.js";
+} from "../../../src/cli/tools/import-plan.js";
 import type { IndexMetadata__Output } from "../../../src/net/protocol/gen/quidditch/master/IndexMetadata.js";
 import type { NodeInfo__Output } from "../../../src/net/protocol/gen/quidditch/master/NodeInfo.js";
 

@@ -3,7 +3,7 @@ import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { expect, it, onTestFinished } from "vitest";
 
 import { toJson } from "../../../src/cli/context.js";
-import { readGoCluster } from "../../../src/cli/go-cluster.js";
+import { readGoCluster } from "../../../src/cli/tools/go-cluster.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import type { ClusterStateResponse } from "../../../src/net/protocol/gen/quidditch/master/ClusterStateResponse.js";
 import { wire } from "../../../src/net/protocol/load.js";

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
 import { FatalError, exitCode } from "../../../src/base/errors.js";
-import { inspectFiles, type InspectOptions } from "../../../src/cli/inspect.js";
-import { otherOwner, runningMaster } from "../../../src/cli/data-directory.js";
+import { inspectFiles, type InspectOptions } from "../../../src/cli/cluster/inspect.js";
+import { otherOwner, runningMaster } from "../../../src/cli/cluster/data-directory.js";
 import { createDisk } from "../../../src/storage/disk.js";
 import { acquireProcessLock } from "../../../src/storage/process-lock.js";
 import {

@@ -1,11 +1,11 @@
 /** `node rollout` in virtual time, with everything that can go wrong. */
 import { describe, expect, it } from "vitest";
 
-import { parseAdminArguments } from "../../../src/cli/arguments.js";
-import { recordChanges, recordOf } from "../../../src/cli/rollout-record.js";
+import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
+import { recordChanges, recordOf } from "../../../src/cli/nodes/rollout-record.js";
 import { pause } from "../../../src/host/pause.js";
 import { clusterHealth } from "../../../src/state/health.js";
-import { primaryOf } from "../../../src/state/model.js";
+import { primaryOf } from "../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import {
   inBackground,

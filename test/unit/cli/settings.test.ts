@@ -2,8 +2,8 @@
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
 import { FatalError } from "../../../src/base/errors.js";
-import { isWriteBlocked } from "../../../src/data-nodes/shard-reconciler.js";
-import type { IndexRecord } from "../../../src/state/model.js";
+import { isWriteBlocked } from "../../../src/data-nodes/requests/shard-reconciler.js";
+import type { IndexRecord } from "../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { runAdmin } from "../../support/cli/run-admin.js";

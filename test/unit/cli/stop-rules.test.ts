@@ -6,7 +6,7 @@ import {
   stopOrder,
   type ClusterFacts,
   type MasterFacts,
-} from "../../../src/cli/stop-rules.js";
+} from "../../../src/cli/members/stop-rules.js";
 
 const healthy: MasterFacts = {
   nodeId: "m1",

@@ -7,8 +7,8 @@ import { expect, it, onTestFinished } from "vitest";
 
 import { tokenAt } from "../../support/security/access/token-at.js";
 import { FatalError } from "../../../src/base/errors.js";
-import { parseAdminArguments } from "../../../src/cli/arguments.js";
-import { openCredentials } from "../../../src/cli/connect.js";
+import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
+import { openCredentials } from "../../../src/cli/connection/connect.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { runAdmin } from "../../support/cli/run-admin.js";

@@ -10,8 +10,8 @@ import { gunzipSync } from "node:zlib";
 
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
-import { parseAdminArguments } from "../../../src/cli/arguments.js";
-import { askYesNo } from "../../../src/cli/terminal.js";
+import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
+import { askYesNo } from "../../../src/cli/output/terminal.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import { runAdmin } from "../../support/cli/run-admin.js";
 import { programVersion } from "../../../src/config/environment.js";

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import { assertDefined } from "../../../src/base/assert.js";
-import { AbandonedCopies } from "../../../src/data-nodes/abandoned-copies.js";
+import { AbandonedCopies } from "../../../src/data-nodes/requests/abandoned-copies.js";
 import { limits } from "../../../src/data-nodes/limits.js";
 import type { Command } from "../../../src/state/commands.js";
 import type { FakeDataNode } from "../../support/data-nodes/fake-data-node.js";

@@ -3,14 +3,14 @@
  */
 import { describe, expect, it } from "vitest";
 import { grpcStatus } from "../../../src/base/errors.js";
-import type { Order, ReportedShard } from "../../../src/data-nodes/data-node.js";
+import type { Order, ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
 import {
   type CallFailure,
   type CallResult,
   type DataNodeClient,
   executeOrder,
   type OrderOutcome,
-} from "../../../src/data-nodes/data-node-calls.js";
+} from "../../../src/data-nodes/requests/data-node-calls.js";
 
 const base = {
   nodeId: "n1",

@@ -7,9 +7,9 @@ import {
   type ServiceError,
 } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import type { CreateOrder } from "../../../src/data-nodes/data-node.js";
-import type { DataNodeClient } from "../../../src/data-nodes/data-node-calls.js";
-import { createDataNodeClient } from "../../../src/data-nodes/data-node-client.js";
+import type { CreateOrder } from "../../../src/data-nodes/requests/data-node.js";
+import type { DataNodeClient } from "../../../src/data-nodes/requests/data-node-calls.js";
+import { createDataNodeClient } from "../../../src/data-nodes/requests/data-node-client.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { FakeLog } from "../../support/api/grpc-harness.js";

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { createRandom, type Random } from "../../../src/base/random.js";
 import { answerOf } from "../../support/data-nodes/wire-answer.js";
-import { NodeAnswerReader } from "../../../src/data-nodes/data-node-wire.js";
+import { NodeAnswerReader } from "../../../src/data-nodes/requests/data-node-wire.js";
 import type { DataNodeStats } from "../../../src/net/protocol/gen/quidditch/data/DataNodeStats.js";
 import type { ShardStats } from "../../../src/net/protocol/gen/quidditch/data/ShardStats.js";
 import { wire } from "../../../src/net/protocol/load.js";

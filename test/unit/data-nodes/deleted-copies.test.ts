@@ -1,8 +1,8 @@
 import { expect, it, vi } from "vitest";
 
-import type { ReportedShard } from "../../../src/data-nodes/data-node.js";
-import { deletedCopiesOn } from "../../../src/data-nodes/deleted-copies.js";
-import { HeldShards } from "../../../src/data-nodes/held-shards.js";
+import type { ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
+import { deletedCopiesOn } from "../../../src/data-nodes/restore/deleted-copies.js";
+import { HeldShards } from "../../../src/data-nodes/health/held-shards.js";
 import type { ClusterView } from "../../../src/placement/view/cluster-view.js";
 
 it("reads a shard once, however many deleted indices have its name", () => {

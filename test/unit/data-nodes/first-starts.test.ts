@@ -1,7 +1,7 @@
 /** The first start of a primary waits for its empty replicas, but not for long. */
 import { beforeEach, describe, expect, it } from "vitest";
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
-import { NewShardStartGate } from "../../../src/data-nodes/shard-events.js";
+import { NewShardStartGate } from "../../../src/data-nodes/requests/shard-events.js";
 import { limits } from "../../../src/data-nodes/limits.js";
 import type { Command } from "../../../src/state/commands.js";
 import type { ShardStartedItem } from "../../../src/state/commands/shard-reports.js";

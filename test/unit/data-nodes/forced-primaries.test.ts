@@ -3,14 +3,14 @@
  */
 import { describe, expect, it } from "vitest";
 
-import { danglingOf, shardDispositionOf } from "../../../src/data-nodes/shard-fate.js";
+import { danglingOf, shardDispositionOf } from "../../../src/data-nodes/requests/shard-fate.js";
 import {
   isBlockChange,
   isWriteBlocked,
   type Reconciled,
   reconcileShard,
-} from "../../../src/data-nodes/shard-reconciler.js";
-import type { ReportedShard } from "../../../src/data-nodes/data-node.js";
+} from "../../../src/data-nodes/requests/shard-reconciler.js";
+import type { ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
 import type { Command } from "../../../src/state/commands.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { nodeOffline, nodeRegister } from "../../support/state/commands.js";

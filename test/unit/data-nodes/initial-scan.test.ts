@@ -7,7 +7,7 @@ import { describe, expect, it } from "vitest";
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { createRandom } from "../../../src/base/random.js";
 import { limits } from "../../../src/data-nodes/limits.js";
-import { InitialScan, type ScannedState } from "../../../src/data-nodes/initial-scan.js";
+import { InitialScan, type ScannedState } from "../../../src/data-nodes/allocation/initial-scan.js";
 import { PlannedCluster } from "../../support/placement/planned-cluster.js";
 
 function clusterOf(shardsCount: number): PlannedCluster {

@@ -1,8 +1,8 @@
 /** A node creates a copy late, after its cancellation, when the state no longer lists it. */
 import { describe, expect, it } from "vitest";
 
-import type { ReportedShard } from "../../../src/data-nodes/data-node.js";
-import { shardDispositionOf } from "../../../src/data-nodes/shard-fate.js";
+import type { ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
+import { shardDispositionOf } from "../../../src/data-nodes/requests/shard-fate.js";
 import { createIndex, pictureOf, reported } from "../../support/data-nodes/pictures.js";
 import { nodeOffline } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";

@@ -1,17 +1,17 @@
 /** Tests which changes of figures are reported, the computed disk usage, and version reports. */
 import { describe, expect, it } from "vitest";
 import type { LogFields, Logger } from "../../../src/base/log.js";
-import { NodeAgenda, NodeTracker } from "../../../src/data-nodes/node-tracker.js";
+import { NodeAgenda, NodeTracker } from "../../../src/data-nodes/health/node-tracker.js";
 import { diskStage } from "../../../src/placement/rules/capacity.js";
 import {
   ChangedStats,
   isDiskChanged,
   isHeatChanged,
   isSizeChanged,
-} from "../../../src/data-nodes/leader-stats.js";
-import type { DataNodeClient } from "../../../src/data-nodes/data-node-calls.js";
+} from "../../../src/data-nodes/health/leader-stats.js";
+import type { DataNodeClient } from "../../../src/data-nodes/requests/data-node-calls.js";
 import { limits } from "../../../src/data-nodes/limits.js";
-import { VersionWatch } from "../../../src/data-nodes/node-checks.js";
+import { VersionWatch } from "../../../src/data-nodes/health/node-checks.js";
 import { nodeRegister } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 

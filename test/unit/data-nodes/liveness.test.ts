@@ -8,7 +8,7 @@ import {
   observe,
   type Liveness,
   type Sign,
-} from "../../../src/data-nodes/liveness.js";
+} from "../../../src/data-nodes/health/liveness.js";
 
 const capable = { peerRecovery: true };
 const plain = { peerRecovery: false };

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { createRandom } from "../../../src/base/random.js";
 import { limits } from "../../../src/data-nodes/limits.js";
-import { MeanNodeLoad } from "../../../src/data-nodes/node-tracker.js";
+import { MeanNodeLoad } from "../../../src/data-nodes/health/node-tracker.js";
 
 /** The processor use after figures that came once a second. */
 function after(...figures: readonly number[]): number | undefined {

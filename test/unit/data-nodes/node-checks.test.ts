@@ -1,8 +1,8 @@
 /** Figures of nodes, full disks, intents and versions, as one leadership sees to them. */
 import { describe, expect, it } from "vitest";
-import { floodBlockSetting } from "../../../src/state/settings-table.js";
+import { floodBlockSetting } from "../../../src/state/settings/settings-table.js";
 import { limits } from "../../../src/data-nodes/limits.js";
-import { intentKey } from "../../../src/state/model.js";
+import { intentKey } from "../../../src/state/model/model.js";
 import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 import { intentSet } from "../../support/state/commands.js";
 

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { toStats } from "../../../src/api/operations/convert.js";
 import { assertDefined } from "../../../src/base/assert.js";
-import { NodeAgenda, NodeTracker } from "../../../src/data-nodes/node-tracker.js";
+import { NodeAgenda, NodeTracker } from "../../../src/data-nodes/health/node-tracker.js";
 import { FakeDataNode } from "../../support/data-nodes/fake-data-node.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { limits } from "../../../src/data-nodes/limits.js";
 import { assertDefined } from "../../../src/base/assert.js";
 import type { ReportedStats } from "../../../src/placement/view/leader-stats.js";
-import type { NodeRecord } from "../../../src/state/model.js";
+import type { NodeRecord } from "../../../src/state/model/model.js";
 import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 
 function record(harness: LeaderFixture, nodeId: string): NodeRecord {

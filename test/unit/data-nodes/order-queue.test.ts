@@ -1,6 +1,6 @@
 /** Tests concurrency per node and in total, fairness between nodes, and closing. */
 import { describe, expect, it } from "vitest";
-import { OrderQueue } from "../../../src/data-nodes/order-queue.js";
+import { OrderQueue } from "../../../src/data-nodes/requests/order-queue.js";
 
 function workshop(limits: { perNodeCountMax: number; countMax: number; queuedCountMax?: number }): {
   readonly queue: OrderQueue;

@@ -3,10 +3,10 @@
  */
 import { describe, expect, it } from "vitest";
 import { createRandom, type Random } from "../../../src/base/random.js";
-import { NodeAgenda, NodeTracker, Readiness } from "../../../src/data-nodes/node-tracker.js";
+import { NodeAgenda, NodeTracker, Readiness } from "../../../src/data-nodes/health/node-tracker.js";
 import { limits } from "../../../src/data-nodes/limits.js";
-import { observe, type Sign } from "../../../src/data-nodes/liveness.js";
-import { mayReport, ProbeTimes } from "../../../src/data-nodes/prober.js";
+import { observe, type Sign } from "../../../src/data-nodes/health/liveness.js";
+import { mayReport, ProbeTimes } from "../../../src/data-nodes/health/prober.js";
 import { FakeDataNode } from "../../support/data-nodes/fake-data-node.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 

@@ -1,8 +1,8 @@
 /** A slow recovery is distinguished from a stalled one. */
 import { describe, expect, it } from "vitest";
 import { limits } from "../../../src/data-nodes/limits.js";
-import { RecoveryGrowth } from "../../../src/data-nodes/node-tracker.js";
-import type { ReportedShard } from "../../../src/data-nodes/data-node.js";
+import { RecoveryGrowth } from "../../../src/data-nodes/health/node-tracker.js";
+import type { ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
 import { reported } from "../../support/data-nodes/pictures.js";
 
 const { recoveryIdleMs } = limits;

@@ -1,15 +1,15 @@
 /** The shards of an older state, compared with what data nodes hold by now. */
 import { describe, expect, it } from "vitest";
 
-import { emptyReport, type ReportedShard } from "../../../src/data-nodes/data-node.js";
+import { emptyReport, type ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
 import { limits } from "../../../src/state/limits.js";
 import {
   reconcileRestoredState,
   type CorrectedState,
   type ReportsByNode,
-} from "../../../src/data-nodes/restored-cluster.js";
+} from "../../../src/data-nodes/restore/restored-cluster.js";
 import { checkState } from "../../support/state/invariants.js";
-import { primaryOf } from "../../../src/state/model.js";
+import { primaryOf } from "../../../src/state/model/model.js";
 import { indexCreate, nodeRegister } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 

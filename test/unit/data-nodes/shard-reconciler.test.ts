@@ -4,8 +4,8 @@ import {
   danglingOf,
   shardDispositionOf,
   isTombstoneDone,
-} from "../../../src/data-nodes/shard-fate.js";
-import { reconcileShard } from "../../../src/data-nodes/shard-reconciler.js";
+} from "../../../src/data-nodes/requests/shard-fate.js";
+import { reconcileShard } from "../../../src/data-nodes/requests/shard-reconciler.js";
 import { nodeOffline } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 import {

@@ -13,7 +13,7 @@ import {
   observe,
   type GapHistory,
   usualLimits,
-} from "../../../src/data-nodes/liveness.js";
+} from "../../../src/data-nodes/health/liveness.js";
 
 const capable = { peerRecovery: true };
 const hourMs = 3_600_000;

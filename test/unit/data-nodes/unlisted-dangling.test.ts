@@ -4,9 +4,9 @@
  */
 import { describe, expect, it } from "vitest";
 
-import type { ReportedShard } from "../../../src/data-nodes/data-node.js";
-import { danglingOf, shardDispositionOf } from "../../../src/data-nodes/shard-fate.js";
-import { reconcileShard } from "../../../src/data-nodes/shard-reconciler.js";
+import type { ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
+import { danglingOf, shardDispositionOf } from "../../../src/data-nodes/requests/shard-fate.js";
+import { reconcileShard } from "../../../src/data-nodes/requests/shard-reconciler.js";
 import { limits } from "../../../src/state/limits.js";
 import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 import {

@@ -7,7 +7,7 @@ import { beforeEach, describe, expect, it } from "vitest";
 
 import { limits } from "../../../src/data-nodes/limits.js";
 import type { Command } from "../../../src/state/commands.js";
-import { primaryOf, type DanglingShard } from "../../../src/state/model.js";
+import { primaryOf, type DanglingShard } from "../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { documentIdsOn, writeDocument } from "../../support/devnode/documents.js";
 import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it, vi } from "vitest";
 
-import { primaryOf, type ShardCopy } from "../../../src/state/model.js";
+import { primaryOf, type ShardCopy } from "../../../src/state/model/model.js";
 import { documentIdsOn, writeDocument } from "../../support/devnode/documents.js";
 import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 

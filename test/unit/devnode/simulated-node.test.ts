@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from "vitest";
 
 import { status } from "@grpc/grpc-js";
 
-import { primaryOf } from "../../../src/state/model.js";
+import { primaryOf } from "../../../src/state/model/model.js";
 import { documentIdsOn } from "../../support/devnode/documents.js";
 import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 

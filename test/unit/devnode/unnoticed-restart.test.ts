@@ -5,7 +5,7 @@
 import { expect, it } from "vitest";
 
 import { createRandom } from "../../../src/base/random.js";
-import { primaryOf } from "../../../src/state/model.js";
+import { primaryOf } from "../../../src/state/model/model.js";
 import { writeDocument } from "../../support/devnode/documents.js";
 import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 

@@ -5,8 +5,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { expect, it } from "vitest";
 
-import { callOf } from "../../../src/cli/command.js";
-import { commands } from "../../../src/cli/commands.js";
+import { callOf } from "../../../src/cli/command-line/command.js";
+import { commands } from "../../../src/cli/command-line/commands.js";
 import { commandReference } from "../../support/command-reference.js";
 
 const { UPDATE_GOLDEN: update } = globalThis.process.env;

@@ -8,8 +8,8 @@ import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
 
 import { findingSections } from "../../../src/base/finding-kinds.js";
-import { callOf } from "../../../src/cli/command.js";
-import { commands } from "../../../src/cli/commands.js";
+import { callOf } from "../../../src/cli/command-line/command.js";
+import { commands } from "../../../src/cli/command-line/commands.js";
 import { findingReference } from "../../support/finding-reference.js";
 
 const { UPDATE_GOLDEN: update } = globalThis.process.env;

@@ -10,7 +10,7 @@ import { fileURLToPath } from "node:url";
 import { beforeAll, expect, it } from "vitest";
 import { parse } from "yaml";
 
-import { parseAdminArguments } from "../../../src/cli/arguments.js";
+import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
 import { runPage } from "../../support/page-commands.js";
 import { callsOf } from "../../support/stand-ins.js";
 

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 
 import { assertDefined } from "../../../src/base/assert.js";
 import { logAgeMsMin, trimIntervalMs } from "../../../src/node-library/replication/limits.js";
-import { primaryOf } from "../../../src/state/model.js";
+import { primaryOf } from "../../../src/state/model/model.js";
 import type { LibraryNode } from "../../support/node-library/library-node.js";
 import { ScriptedShard } from "../../support/node-library/scripted-shard.js";
 

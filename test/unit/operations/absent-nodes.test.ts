@@ -6,7 +6,7 @@ import { CallError } from "../../../src/node-library/call-error.js";
 import type { ListDataNodesResponse__Output as Nodes } from "../../../src/net/protocol/gen/quidditch/master/ListDataNodesResponse.js";
 import type { ListDeletedIndicesResponse__Output as Deleted } from "../../../src/net/protocol/gen/quidditch/master/ListDeletedIndicesResponse.js";
 import { clusterHealth } from "../../../src/state/health.js";
-import { findMassLoss, recordedLoss } from "../../../src/state/mass-loss.js";
+import { findMassLoss, recordedLoss } from "../../../src/state/nodes/mass-loss.js";
 import { inBackground } from "../../support/cli/simulated-rollout.js";
 import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
 import { nodeOffline, nodeRegister } from "../../support/state/commands.js";

@@ -1,7 +1,7 @@
 /** Indices that a restore leaves dangling accept no writes, and `status` suggests commands that work. */
 import { expect, it } from "vitest";
 
-import { primaryOf } from "../../../src/state/model.js";
+import { primaryOf } from "../../../src/state/model/model.js";
 import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
 
 /** Restores the state from before `change`. */

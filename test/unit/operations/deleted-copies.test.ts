@@ -1,7 +1,7 @@
 /** Deleted indices together with drains, restarts, lost files and reused names. */
 import { expect, it } from "vitest";
 
-import { primaryOf } from "../../../src/state/model.js";
+import { primaryOf } from "../../../src/state/model/model.js";
 import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
 
 const deletion = { kind: "index.delete", name: "logs" } as const;

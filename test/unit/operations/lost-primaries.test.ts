@@ -1,7 +1,7 @@
 /** A primary is lost or restarts while its replica is being created. */
 import { expect, it } from "vitest";
 
-import { primaryOf } from "../../../src/state/model.js";
+import { primaryOf } from "../../../src/state/model/model.js";
 import { inBackground } from "../../support/cli/simulated-rollout.js";
 import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
 

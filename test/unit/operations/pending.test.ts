@@ -1,7 +1,7 @@
 /** The list of operations that have begun and not ended. */
 import { expect, it } from "vitest";
 
-import { parseAdminArguments } from "../../../src/cli/arguments.js";
+import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
 import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
 
 const key = "cluster.routing.allocation.enable";

@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { createRandom } from "../../../src/base/random.js";
 import { CallError } from "../../../src/node-library/call-error.js";
 import { pause } from "../../../src/host/pause.js";
-import { primaryOf } from "../../../src/state/model.js";
+import { primaryOf } from "../../../src/state/model/model.js";
 import { casesCount } from "../../support/cases.js";
 import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
 import type { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 
 import { pause } from "../../../src/host/pause.js";
-import { primaryOf } from "../../../src/state/model.js";
+import { primaryOf } from "../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { runSimulatedAdmin } from "../../support/cli/simulated-admin.js";
 import { type Restart, SimulatedRollout } from "../../support/cli/simulated-rollout.js";

@@ -9,7 +9,7 @@ import { decideNode } from "../../../src/placement/rules/decider.js";
 import { Loads } from "../../../src/placement/view/loads.js";
 import type { DesiredMove } from "../../../src/placement/balancer/planner-port.js";
 import type { NodeRegister } from "../../../src/state/commands/nodes.js";
-import type { ClusterState, ShardCopy } from "../../../src/state/model.js";
+import type { ClusterState, ShardCopy } from "../../../src/state/model/model.js";
 import { AllocationLife, type Step } from "../../support/data-nodes/allocation-life.js";
 import { indexCreate, intentSet, nodeOffline, nodeRegister } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";

@@ -21,7 +21,7 @@ import type {
 } from "../../../src/placement/rules/decision.js";
 import { reasonOf, rules } from "../../../src/placement/rules/rule-table.js";
 import type { NodeHeat } from "../../../src/placement/view/leader-stats.js";
-import { clusterSettings, indexSettings } from "../../../src/state/settings-table.js";
+import { clusterSettings, indexSettings } from "../../../src/state/settings/settings-table.js";
 import { nodeOffline } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 import {

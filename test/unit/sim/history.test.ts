@@ -1,7 +1,7 @@
 /** The checks of the modes `move` and `disaster`, with hand-written answers. */
 import { describe, expect, it } from "vitest";
 
-import { type ClusterState, type Home, initialState } from "../../../src/state/model.js";
+import { type ClusterState, type Home, initialState } from "../../../src/state/model/model.js";
 import { type MoveCall, MoveChecker } from "../../sim/move/move-checker.js";
 import { drawSiteConfig } from "../../sim/site/config.js";
 import type { SiteMaster } from "../../sim/site/site-master.js";

@@ -5,7 +5,7 @@ import {
   clusterSettingProblem,
   indexAllocationSettings,
   indexSettingProblem,
-} from "../../../src/state/allocation-settings.js";
+} from "../../../src/state/settings/allocation-settings.js";
 import { type Command, validateCommand } from "../../../src/state/commands.js";
 import { indexCreate, indexSettings } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";

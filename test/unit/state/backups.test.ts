@@ -2,8 +2,8 @@
 import { describe, expect, it } from "vitest";
 
 import { decodeCommand } from "../../../src/state/commands.js";
-import { hashState } from "../../../src/state/hash.js";
-import { itemsOf, stateFromItems } from "../../../src/state/items.js";
+import { hashState } from "../../../src/state/encoding/hash.js";
+import { itemsOf, stateFromItems } from "../../../src/state/encoding/items.js";
 import { limits } from "../../../src/state/limits.js";
 import { featureVersions } from "../../../src/state/versions.js";
 import { StateFixture } from "../../support/state/state-fixture.js";

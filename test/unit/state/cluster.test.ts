@@ -8,7 +8,7 @@ import {
   validateCommand,
   type Command,
 } from "../../../src/state/commands.js";
-import { itemsOf, stateFromItems } from "../../../src/state/items.js";
+import { itemsOf, stateFromItems } from "../../../src/state/encoding/items.js";
 import { featureVersionMax, featureVersionProblem } from "../../../src/state/versions.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 

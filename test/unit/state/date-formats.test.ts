@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import { runToEnd } from "../../../src/base/steps.js";
-import { mappingOfTemplate, parseMapping } from "../../../src/state/requested-mapping.js";
+import { mappingOfTemplate, parseMapping } from "../../../src/state/mappings/requested-mapping.js";
 import { recordedDates } from "../../opensearch/recorded-dates.js";
 
 function mappingsWith(format: string): readonly object[] {

@@ -3,7 +3,7 @@
  */
 import { describe, expect, it } from "vitest";
 import { apply, type Command, featureGateProblem } from "../../../src/state/commands.js";
-import { itemsOf } from "../../../src/state/items.js";
+import { itemsOf } from "../../../src/state/encoding/items.js";
 import {
   aliasAdd,
   indexAdopt,

@@ -5,10 +5,10 @@ import {
   defaultReplicas,
   newIndexWarnings,
   requireNodeWithoutOldFiles,
-} from "../../../src/state/index-outlook.js";
+} from "../../../src/state/indices/index-outlook.js";
 import { clusterHealth } from "../../../src/state/health.js";
-import { itemsOf, stateFromItems } from "../../../src/state/items.js";
-import { engineKindFor } from "../../../src/state/kind-choice.js";
+import { itemsOf, stateFromItems } from "../../../src/state/encoding/items.js";
+import { engineKindFor } from "../../../src/state/nodes/kind-choice.js";
 import {
   indexAdopt,
   indexCreate,

@@ -2,8 +2,8 @@
 import { describe, expect, it } from "vitest";
 
 import { parseJson } from "../../../src/base/exact-number.js";
-import { itemsOf, stateFromItems } from "../../../src/state/items.js";
-import { toMappingTree } from "../../../src/state/mapping.js";
+import { itemsOf, stateFromItems } from "../../../src/state/encoding/items.js";
+import { toMappingTree } from "../../../src/state/mappings/mapping.js";
 import { indexAliases, indexCreate } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 

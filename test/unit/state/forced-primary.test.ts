@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import type { Assignment } from "../../../src/state/commands/shard-assign.js";
 import type { Command } from "../../../src/state/commands.js";
-import { formerPrimaries } from "../../../src/state/model.js";
+import { formerPrimaries } from "../../../src/state/model/model.js";
 import {
   failedItem,
   indexCreate,

@@ -3,15 +3,15 @@ import { expect, it } from "vitest";
 import {
   clusterSettingProblem,
   indexSettingProblem,
-} from "../../../src/state/allocation-settings.js";
-import { isProtectiveKey } from "../../../src/state/protections.js";
-import { rows } from "../../../src/state/setting-names.js";
-import { validatedSettings } from "../../../src/state/settings-table.js";
+} from "../../../src/state/settings/allocation-settings.js";
+import { isProtectiveKey } from "../../../src/state/settings/protections.js";
+import { rows } from "../../../src/state/settings/setting-names.js";
+import { validatedSettings } from "../../../src/state/settings/settings-table.js";
 
 const advice =
   "`apply` treats a setting differently than the released versions, so the members of a " +
   "cluster would differ during an upgrade. Do not edit this list. Put a new row directly into " +
-  "`clusterSettings` or `indexSettings` (src/state/settings-table.ts), where only requests are " +
+  "`clusterSettings` or `indexSettings` (src/state/settings/settings-table.ts), where only requests are " +
   "checked. If `apply` must check it, make the check depend on a new feature (versions.ts).";
 
 /** The last version whose rules are listed here. */

@@ -8,8 +8,8 @@ import {
   isDelayed,
   shardHealth,
 } from "../../../src/state/health.js";
-import { initialState } from "../../../src/state/model.js";
-import { itemsOf, stateFromItems } from "../../../src/state/items.js";
+import { initialState } from "../../../src/state/model/model.js";
+import { itemsOf, stateFromItems } from "../../../src/state/encoding/items.js";
 import {
   failedItem,
   indexCreate,

@@ -9,8 +9,8 @@ import {
   newIndexWarnings,
   replicaWarnings,
   requireNodeWithoutOldFiles,
-} from "../../../src/state/index-outlook.js";
-import { hasCapability, type ClusterState, type Tombstone } from "../../../src/state/model.js";
+} from "../../../src/state/indices/index-outlook.js";
+import { hasCapability, type ClusterState, type Tombstone } from "../../../src/state/model/model.js";
 import { PlannedCluster } from "../../support/placement/planned-cluster.js";
 import { indexSettings } from "../../support/state/commands.js";
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { apply, type Command, validateCommand } from "../../../src/state/commands.js";
 import type { NodeIntentClear } from "../../../src/state/commands/node-intents.js";
 import { limits } from "../../../src/state/limits.js";
-import type { NodeIntent } from "../../../src/state/model.js";
+import type { NodeIntent } from "../../../src/state/model/model.js";
 import { PersistentMap } from "../../../src/base/persistent-map.js";
 import { intentSet } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";

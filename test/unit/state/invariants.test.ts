@@ -9,7 +9,7 @@ import type {
   NodeIntent,
   ShardCopy,
   ShardRecord,
-} from "../../../src/state/model.js";
+} from "../../../src/state/model/model.js";
 import { indexCreate, intentSet, nodeOffline } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 

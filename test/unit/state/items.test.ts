@@ -1,9 +1,9 @@
 /** The state as items: their keys, what a change costs, decoding, damage, and the hash. */
 import { describe, expect, it } from "vitest";
 import type { StateDelta } from "../../../src/state/changes.js";
-import { hashItems, hashState, updateHash } from "../../../src/state/hash.js";
-import { type FieldMapping, initialState } from "../../../src/state/model.js";
-import { type Item, itemDelta, itemsOf, stateFromItems } from "../../../src/state/items.js";
+import { hashItems, hashState, updateHash } from "../../../src/state/encoding/hash.js";
+import { type FieldMapping, initialState } from "../../../src/state/model/model.js";
+import { type Item, itemDelta, itemsOf, stateFromItems } from "../../../src/state/encoding/items.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import {
   aliasAdd,

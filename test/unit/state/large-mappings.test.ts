@@ -6,14 +6,14 @@ import { runToEnd } from "../../../src/base/steps.js";
 import { messages } from "../../../src/net/protocol/load.js";
 import { apply, type Command } from "../../../src/state/commands.js";
 import { limits } from "../../../src/state/limits.js";
-import { requireDefined } from "../../../src/state/mapping-references.js";
+import { requireDefined } from "../../../src/state/mappings/mapping-references.js";
 import {
   mappingText,
   mergeMappings,
   toFieldMappings,
   toMappingTree,
-} from "../../../src/state/mapping.js";
-import { aliasProblem, overlaid, parseMapping } from "../../../src/state/requested-mapping.js";
+} from "../../../src/state/mappings/mapping.js";
+import { aliasProblem, overlaid, parseMapping } from "../../../src/state/mappings/requested-mapping.js";
 import { countedSteps } from "../../support/counted-steps.js";
 import { indexCreate } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 
 import { assertDefined } from "../../../src/base/assert.js";
-import { filterObjection } from "../../../src/state/node-attributes.js";
+import { filterObjection } from "../../../src/state/nodes/node-attributes.js";
 import { nodeRegister } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 

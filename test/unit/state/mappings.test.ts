@@ -1,10 +1,10 @@
 /** Mappings in OpenSearch's form: kept as sent, merged by its rules, read by gRPC clients. */
 import { describe, expect, it } from "vitest";
 import { runToEnd } from "../../../src/base/steps.js";
-import { parseMapping } from "../../../src/state/requested-mapping.js";
+import { parseMapping } from "../../../src/state/mappings/requested-mapping.js";
 import { limits } from "../../../src/state/limits.js";
-import { toFieldMappings, toMappingTree } from "../../../src/state/mapping.js";
-import type { FieldMapping } from "../../../src/state/model.js";
+import { toFieldMappings, toMappingTree } from "../../../src/state/mappings/mapping.js";
+import type { FieldMapping } from "../../../src/state/model/model.js";
 import { indexCreate } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 

@@ -2,8 +2,8 @@
 import { describe, expect, it } from "vitest";
 import type { Command } from "../../../src/state/commands.js";
 import { limits } from "../../../src/state/limits.js";
-import { moveKey, type MoveRecord } from "../../../src/state/model.js";
-import { itemsOf, stateFromItems } from "../../../src/state/items.js";
+import { moveKey, type MoveRecord } from "../../../src/state/model/model.js";
+import { itemsOf, stateFromItems } from "../../../src/state/encoding/items.js";
 import {
   failedItem,
   indexCreate,

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import type { NodeDangling } from "../../../src/state/commands/nodes.js";
 import { limits } from "../../../src/state/limits.js";
-import type { DanglingShard } from "../../../src/state/model.js";
+import type { DanglingShard } from "../../../src/state/model/model.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 

@@ -7,22 +7,22 @@ import { describe, expect, it } from "vitest";
 import type { Command } from "../../../src/state/commands.js";
 import type { ShardFailedItem } from "../../../src/state/commands/shard-reports.js";
 import { clusterHealth } from "../../../src/state/health.js";
-import { itemsOf, stateFromItems } from "../../../src/state/items.js";
+import { itemsOf, stateFromItems } from "../../../src/state/encoding/items.js";
 import {
   type ClusterState,
   isActive,
   moveKey,
   type ShardCopy,
   type ShardRecord,
-} from "../../../src/state/model.js";
+} from "../../../src/state/model/model.js";
 import {
   copyEvents,
   type CopyStage,
   copyStages,
   copyTable,
   stageOf,
-} from "../../../src/state/shard-copies.js";
-import { hashState } from "../../../src/state/hash.js";
+} from "../../../src/state/indices/shard-copies.js";
+import { hashState } from "../../../src/state/encoding/hash.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import {
   catalogueCommand,

@@ -1,8 +1,8 @@
 /** Warnings about copies that no data node can ever take. */
 import { describe, expect, it } from "vitest";
 
-import type { ClusterState, IndexSettings } from "../../../src/state/model.js";
-import { newIndexWarnings } from "../../../src/state/index-outlook.js";
+import type { ClusterState, IndexSettings } from "../../../src/state/model/model.js";
+import { newIndexWarnings } from "../../../src/state/indices/index-outlook.js";
 import { PlannedCluster } from "../../support/placement/planned-cluster.js";
 import { indexSettings } from "../../support/state/commands.js";
 

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import { runToEnd } from "../../../src/base/steps.js";
-import { overlaid } from "../../../src/state/requested-mapping.js";
+import { overlaid } from "../../../src/state/mappings/requested-mapping.js";
 
 const keyword = { type: "keyword" };
 

@@ -6,28 +6,28 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { editDistance } from "../../../src/base/edit-distance.js";
-import { isWriteBlocked } from "../../../src/data-nodes/shard-reconciler.js";
-import { defaultReplicas } from "../../../src/state/index-outlook.js";
+import { isWriteBlocked } from "../../../src/data-nodes/requests/shard-reconciler.js";
+import { defaultReplicas } from "../../../src/state/indices/index-outlook.js";
 import {
   checkClusterSettings,
   checkIndexSettings,
   checkSetting,
   checkWhatIfSettings,
   settingRows,
-} from "../../../src/state/requested-settings.js";
-import type { SettingScope } from "../../../src/state/setting-names.js";
+} from "../../../src/state/settings/requested-settings.js";
+import type { SettingScope } from "../../../src/state/settings/setting-names.js";
 import {
   allocationSettings,
   indexAllocationSettings,
   keepDeletedMs,
   replaceLostMastersAfterMs,
-} from "../../../src/state/allocation-settings.js";
+} from "../../../src/state/settings/allocation-settings.js";
 import { deleteBlock } from "../../../src/state/draft.js";
-import { delaysEndMs } from "../../../src/state/coordination-nodes.js";
-import { massLossDelayMs } from "../../../src/state/mass-loss.js";
-import type { ClusterState } from "../../../src/state/model.js";
-import { creationBlock, shardLimitProblem } from "../../../src/state/protections.js";
-import { settingFamilies, type OwnedSetting } from "../../../src/state/settings-table.js";
+import { delaysEndMs } from "../../../src/state/nodes/coordination-nodes.js";
+import { massLossDelayMs } from "../../../src/state/nodes/mass-loss.js";
+import type { ClusterState } from "../../../src/state/model/model.js";
+import { creationBlock, shardLimitProblem } from "../../../src/state/settings/protections.js";
+import { settingFamilies, type OwnedSetting } from "../../../src/state/settings/settings-table.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { indexCreate, nodeRegister } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";

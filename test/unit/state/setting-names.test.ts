@@ -1,7 +1,7 @@
 /** Every index setting of OpenSearch 2.19 is accepted, or is known to be managed by the master. */
 import { describe, expect, it } from "vitest";
 
-import { isAcceptedSetting, checkSetting } from "../../../src/state/requested-settings.js";
+import { isAcceptedSetting, checkSetting } from "../../../src/state/settings/requested-settings.js";
 
 /** Without `index.` */
 const names = `

@@ -1,15 +1,15 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
-import { clusterSettingsConflict } from "../../../src/state/allocation-settings.js";
+import { clusterSettingsConflict } from "../../../src/state/settings/allocation-settings.js";
 import type { Command } from "../../../src/state/commands.js";
-import { itemsOf } from "../../../src/state/items.js";
+import { itemsOf } from "../../../src/state/encoding/items.js";
 import { limits } from "../../../src/state/limits.js";
 import {
   layeredChanges,
   overridingTransient,
   settingLayers,
-} from "../../../src/state/transient-settings.js";
+} from "../../../src/state/settings/transient-settings.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 
 const enable = "cluster.routing.allocation.enable";

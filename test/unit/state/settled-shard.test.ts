@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
-import { shardCodec, type ShardCopy, type ShardRecord } from "../../../src/state/model.js";
-import { parseSettledShard } from "../../../src/state/items.js";
+import { shardCodec, type ShardCopy, type ShardRecord } from "../../../src/state/model/model.js";
+import { parseSettledShard } from "../../../src/state/encoding/items.js";
 
 function readAgain(shard: ShardRecord): ShardRecord | undefined {
   return parseSettledShard(shardCodec.text(shard));

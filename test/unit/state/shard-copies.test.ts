@@ -1,13 +1,13 @@
 /** The life of a copy: the whole table, spelled out a second time. */
 import { describe, expect, it } from "vitest";
-import type { ShardCopy } from "../../../src/state/model.js";
+import type { ShardCopy } from "../../../src/state/model/model.js";
 import {
   copyEvents,
   copyStages,
   copyTable,
   isLegal,
   stageOf,
-} from "../../../src/state/shard-copies.js";
+} from "../../../src/state/indices/shard-copies.js";
 
 /** One row an event; a dash where it must not happen. Columns as in copyStages. */
 const expected = `

@@ -8,7 +8,7 @@ import {
   type Template,
   templateKey,
   type TemplateKind,
-} from "../../../src/state/template.js";
+} from "../../../src/state/model/template.js";
 import type { TemplateSet } from "../../../src/state/commands/templates.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 

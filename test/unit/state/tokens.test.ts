@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from "vitest";
 import { PersistentMap } from "../../../src/base/persistent-map.js";
-import type { AccessToken } from "../../../src/state/access-token.js";
+import type { AccessToken } from "../../../src/state/model/access-token.js";
 import type { TokenSet } from "../../../src/state/commands/tokens.js";
 import { limits } from "../../../src/state/limits.js";
 import { tokenSet } from "../../support/state/commands.js";

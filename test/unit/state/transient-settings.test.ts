@@ -6,7 +6,7 @@ import {
   overridingTransient,
   settingLayers,
   settingsInEffect,
-} from "../../../src/state/transient-settings.js";
+} from "../../../src/state/settings/transient-settings.js";
 
 type Changes = Readonly<Record<string, string | null>>;
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 
 import type { Command } from "../../../src/state/commands.js";
 import { clusterHealth } from "../../../src/state/health.js";
-import { itemsOf, stateFromItems } from "../../../src/state/items.js";
+import { itemsOf, stateFromItems } from "../../../src/state/encoding/items.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { aliasAdd, indexAliases, indexCreate, nodeOffline } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";

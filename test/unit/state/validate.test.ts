@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { type Command, validateCommand } from "../../../src/state/commands.js";
 import { limits } from "../../../src/state/limits.js";
-import type { FieldMapping } from "../../../src/state/model.js";
+import type { FieldMapping } from "../../../src/state/model/model.js";
 import {
   failedItem,
   indexCreate,

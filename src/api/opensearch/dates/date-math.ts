@@ -5,8 +5,8 @@ import {
   dateFormatProblem,
   epochUnitsMs,
   patternOf,
-} from "../../../state/date-formats.js";
-import { type PatternPart, patternParts } from "../../../state/date-patterns.js";
+} from "../../../state/mappings/date-formats.js";
+import { type PatternPart, patternParts } from "../../../state/mappings/date-patterns.js";
 import { dateMathLengthMax } from "../../limits.js";
 import { parseDate } from "./date-parsing.js";
 import { printDate } from "./date-printing.js";

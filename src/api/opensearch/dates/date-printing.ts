@@ -1,5 +1,5 @@
 /** Prints a time with a Java date pattern. Weeks follow ISO 8601, as in OpenSearch. */
-import type { PatternPart } from "../../../state/date-patterns.js";
+import type { PatternPart } from "../../../state/mappings/date-patterns.js";
 import { RestError } from "../../rest/errors.js";
 import { dayMs, remainder, startOfDayMs, type ZonedTime } from "./zoned-time.js";
 

@@ -1,9 +1,9 @@
 /** Turns the actions of a request into those of a command: resolves patterns, and checks aliases. */
 import { MasterError } from "../../../base/errors.js";
 import { type AliasAction, aliasChangesProblem } from "../../../state/commands/aliases.js";
-import { fieldsTreeOf } from "../../../state/mapping.js";
-import type { ClusterState, IndexRecord } from "../../../state/model.js";
-import { parseAlias, requireExactFilters } from "../../../state/requested-aliases.js";
+import { fieldsTreeOf } from "../../../state/mappings/mapping.js";
+import type { ClusterState, IndexRecord } from "../../../state/model/model.js";
+import { parseAlias, requireExactFilters } from "../../../state/indices/requested-aliases.js";
 import { isEnabled } from "../../../state/versions.js";
 import type { RequestedAction } from "./alias-bodies.js";
 import { aliasMatcher, requireAliasName, requireNoIndexNamed } from "./alias-checks.js";

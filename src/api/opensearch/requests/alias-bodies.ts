@@ -3,7 +3,7 @@ import { isJsonObject, type JsonObject } from "../../../base/canonical-json.js";
 import { parseJson } from "../../../base/exact-number.js";
 import { keysOf } from "../../../base/large-json.js";
 import { mapSteps, type Steps, withConvertedErrors } from "../../../base/steps.js";
-import type { GivenAlias } from "../../../state/requested-aliases.js";
+import type { GivenAlias } from "../../../state/indices/requested-aliases.js";
 import { parseError } from "../../rest/body.js";
 import { RestError } from "../../rest/errors.js";
 import {

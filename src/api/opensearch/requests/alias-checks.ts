@@ -7,8 +7,8 @@ import { globOf } from "../../../base/glob.js";
 import { entriesOf } from "../../../base/large-json.js";
 import { filterSteps, type Steps } from "../../../base/steps.js";
 import { aliasNameProblem } from "../../../state/commands/aliases.js";
-import type { MappingTree } from "../../../state/mapping.js";
-import type { ClusterState } from "../../../state/model.js";
+import type { MappingTree } from "../../../state/mappings/mapping.js";
+import type { ClusterState } from "../../../state/model/model.js";
 import { RestError } from "../../rest/errors.js";
 import { requireFilter } from "./query-check.js";
 

@@ -2,7 +2,7 @@
  * Finds tokenizers and filters that an analyzer or normalizer uses without a definition. OpenSearch
  * rejects them. A master only warns, because it does not know the plugins of the data nodes.
  */
-import { listOf } from "../../../state/setting-values.js";
+import { listOf } from "../../../state/settings/setting-values.js";
 
 type Settings = Readonly<Record<string, string>>;
 

@@ -8,20 +8,20 @@ import {
   legacyTemplates,
   type RequestedIndex,
   withTemplates,
-} from "../../../state/apply-templates.js";
-import { checkedField } from "../../../state/field-types.js";
-import { requireWithinLimits } from "../../../state/mapping-references.js";
+} from "../../../state/indices/apply-templates.js";
+import { checkedField } from "../../../state/mappings/field-types.js";
+import { requireWithinLimits } from "../../../state/mappings/mapping-references.js";
 import {
   isGroup,
   type MappingTree,
   mappingTreeSteps,
   propertiesOf,
   typeOf,
-} from "../../../state/mapping.js";
-import type { ClusterState } from "../../../state/model.js";
-import { fieldAt, mappingOfTemplate, overlaid } from "../../../state/requested-mapping.js";
-import { listOf } from "../../../state/setting-values.js";
-import type { Template } from "../../../state/template.js";
+} from "../../../state/mappings/mapping.js";
+import type { ClusterState } from "../../../state/model/model.js";
+import { fieldAt, mappingOfTemplate, overlaid } from "../../../state/mappings/requested-mapping.js";
+import { listOf } from "../../../state/settings/setting-values.js";
+import type { Template } from "../../../state/model/template.js";
 import { analysisWarnings } from "./analysis-warnings.js";
 import { illegalArgument } from "./object-parser.js";
 import {

@@ -8,8 +8,8 @@ import { parseJsonSteps } from "../../../base/exact-number.js";
 import { findJsonFault } from "../../../base/json-fault.js";
 import type { Steps } from "../../../base/steps.js";
 import { limits } from "../../../state/limits.js";
-import { type MappingTree, typeOf } from "../../../state/mapping.js";
-import { fieldAt } from "../../../state/requested-mapping.js";
+import { type MappingTree, typeOf } from "../../../state/mappings/mapping.js";
+import { fieldAt } from "../../../state/mappings/requested-mapping.js";
 import { shown } from "../../rest/body.js";
 import { RestError, type ErrorCause } from "../../rest/errors.js";
 import {

@@ -9,7 +9,7 @@ import { MasterError } from "../../../base/errors.js";
 import { isLongerThan, keysOf } from "../../../base/large-json.js";
 import type { Steps } from "../../../base/steps.js";
 import { limits } from "../../../state/limits.js";
-import { requireSettingsSize } from "../../../state/requested-settings.js";
+import { requireSettingsSize } from "../../../state/settings/requested-settings.js";
 import { settingGroupsCountMax, templateListCountMax } from "../../limits.js";
 
 /** Checks the settings and aliases of an index or a template. @throws MasterError */

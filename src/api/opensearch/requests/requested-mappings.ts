@@ -3,9 +3,9 @@ import { isJsonObject } from "../../../base/canonical-json.js";
 import { MasterError } from "../../../base/errors.js";
 import { keysOf } from "../../../base/large-json.js";
 import { type Steps, withConvertedErrors } from "../../../base/steps.js";
-import { aliasProblem, parseMapping } from "../../../state/requested-mapping.js";
-import { requireDefined } from "../../../state/mapping-references.js";
-import type { MappingTree } from "../../../state/mapping.js";
+import { aliasProblem, parseMapping } from "../../../state/mappings/requested-mapping.js";
+import { requireDefined } from "../../../state/mappings/mapping-references.js";
+import type { MappingTree } from "../../../state/mappings/mapping.js";
 import { RestError } from "../../rest/errors.js";
 
 /**

@@ -1,14 +1,14 @@
 /**
  * Checks settings in requests by the rules of OpenSearch. `knownSetting` finds only OpenSearch's
  * settings, while `isAcceptedSetting` also accepts those of masters and plugins. The values of the
- * settings of masters and plugins are not checked here, but in state/requested-settings.ts.
+ * settings of masters and plugins are not checked here, but in state/settings/requested-settings.ts.
  */
 import { nearestWord } from "../../../base/edit-distance.js";
 import { globOf } from "../../../base/glob.js";
-import { isAcceptedSetting, requireSettingsSize } from "../../../state/requested-settings.js";
+import { isAcceptedSetting, requireSettingsSize } from "../../../state/settings/requested-settings.js";
 import { knownSetting, knownSettingsOf } from "../../../state/opensearch/known-settings.js";
 import { valueProblem, type ValueProblem } from "../../../state/opensearch/setting-kinds.js";
-import type { FlatSettings } from "../../../state/setting-values.js";
+import type { FlatSettings } from "../../../state/settings/setting-values.js";
 import { RestError } from "../../rest/errors.js";
 
 type Scope = "cluster" | "index";

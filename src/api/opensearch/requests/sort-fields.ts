@@ -1,6 +1,6 @@
 /** Checks the fields by which an index is sorted, with the errors of OpenSearch. */
 import type { JsonObject } from "../../../base/canonical-json.js";
-import { isGroup, typeOf } from "../../../state/mapping.js";
+import { isGroup, typeOf } from "../../../state/mappings/mapping.js";
 import { RestError } from "../../rest/errors.js";
 import { illegalArgument } from "./object-parser.js";
 

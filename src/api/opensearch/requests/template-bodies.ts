@@ -9,9 +9,9 @@ import { asInteger, isJsonNumber, parseJsonSteps } from "../../../base/exact-num
 import { keysOf, objectSteps } from "../../../base/large-json.js";
 import { mapSteps, type Steps } from "../../../base/steps.js";
 import { limits } from "../../../state/limits.js";
-import { parseAlias } from "../../../state/requested-aliases.js";
-import { withEmptyForNull, indexSettingsOf } from "../../../state/setting-values.js";
-import type { Template, TemplateKind } from "../../../state/template.js";
+import { parseAlias } from "../../../state/indices/requested-aliases.js";
+import { withEmptyForNull, indexSettingsOf } from "../../../state/settings/setting-values.js";
+import type { Template, TemplateKind } from "../../../state/model/template.js";
 import { shownAlias } from "./alias-bodies.js";
 import { objectAt, parseError, requireKnown, shown } from "../../rest/body.js";
 import { RestError } from "../../rest/errors.js";

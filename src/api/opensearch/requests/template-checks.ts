@@ -12,15 +12,15 @@ import {
   partOf,
   type ResolvedTemplate,
   withPart,
-} from "../../../state/apply-templates.js";
+} from "../../../state/indices/apply-templates.js";
 import { templateNameProblem } from "../../../state/commands/templates.js";
-import { requireWithinLimits } from "../../../state/mapping-references.js";
-import type { MappingTree } from "../../../state/mapping.js";
-import type { ClusterState } from "../../../state/model.js";
-import { parseAliases } from "../../../state/requested-aliases.js";
-import { newIndexSettings } from "../../../state/requested-settings.js";
-import { indexSettingsOf } from "../../../state/setting-values.js";
-import { outlineOf, type Template, templateKey } from "../../../state/template.js";
+import { requireWithinLimits } from "../../../state/mappings/mapping-references.js";
+import type { MappingTree } from "../../../state/mappings/mapping.js";
+import type { ClusterState } from "../../../state/model/model.js";
+import { parseAliases } from "../../../state/indices/requested-aliases.js";
+import { newIndexSettings } from "../../../state/settings/requested-settings.js";
+import { indexSettingsOf } from "../../../state/settings/setting-values.js";
+import { outlineOf, type Template, templateKey } from "../../../state/model/template.js";
 import { requireAliasName, requireNewAliases } from "./alias-checks.js";
 import { RestError } from "../../rest/errors.js";
 import { failureBecauseOf, rootReasonOf, illegalArgument } from "./object-parser.js";

@@ -5,9 +5,9 @@ import {
   parsedTemplate,
   type ResolvedTemplate,
   withPart,
-} from "../../../state/apply-templates.js";
-import type { ClusterState } from "../../../state/model.js";
-import { outlineOf, type Template, templateKey } from "../../../state/template.js";
+} from "../../../state/indices/apply-templates.js";
+import type { ClusterState } from "../../../state/model/model.js";
+import { outlineOf, type Template, templateKey } from "../../../state/model/template.js";
 
 /** Work that yields wherever other work may run. `Slicer.runAll` runs it. */
 export type Steps<Result = void> = Generator<undefined, Result>;

@@ -1,12 +1,12 @@
 /** Rejects a template whose indices would exceed a limit of the cluster state. */
-import type { ResolvedTemplate } from "../../../state/apply-templates.js";
+import type { ResolvedTemplate } from "../../../state/indices/apply-templates.js";
 import { newAliasesProblem } from "../../../state/commands/aliases.js";
 import { mappingsProblem } from "../../../state/commands/mappings.js";
 import { limits } from "../../../state/limits.js";
-import { mappingTextSteps } from "../../../state/mapping.js";
-import type { ClusterState } from "../../../state/model.js";
-import { parseAliases } from "../../../state/requested-aliases.js";
-import { indexFields } from "../../../state/settings-table.js";
+import { mappingTextSteps } from "../../../state/mappings/mapping.js";
+import type { ClusterState } from "../../../state/model/model.js";
+import { parseAliases } from "../../../state/indices/requested-aliases.js";
+import { indexFields } from "../../../state/settings/settings-table.js";
 import { recordProblem } from "../../../state/validation.js";
 import { valueLimits } from "../../../state/value-limits.js";
 import type { Steps } from "./template-composer.js";

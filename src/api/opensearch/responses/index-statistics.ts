@@ -4,7 +4,7 @@
  */
 import { ExactNumber } from "../../../base/exact-number.js";
 import { sortedBy } from "../../../base/sorted.js";
-import { isActive, type ShardCopy, type ShardRecord } from "../../../state/model.js";
+import { isActive, type ShardCopy, type ShardRecord } from "../../../state/model/model.js";
 import { constantMembers, zeros } from "./joined-members.js";
 import type { CopyFigures } from "../../rest/figures.js";
 import type { Query } from "../../rest/parameters.js";

@@ -1,8 +1,8 @@
 /** Numbers of field types and analysis components in the indices, for `/_cluster/stats`. */
 import { isJsonObject, type JsonObject } from "../../../base/canonical-json.js";
 import { sortedBy } from "../../../base/sorted.js";
-import { propertiesOf, toMappingTree, typeOf } from "../../../state/mapping.js";
-import type { IndexRecord } from "../../../state/model.js";
+import { propertiesOf, toMappingTree, typeOf } from "../../../state/mappings/mapping.js";
+import type { IndexRecord } from "../../../state/model/model.js";
 
 type Counts = Map<string, number>;
 

@@ -17,8 +17,8 @@ import {
   type RecoverySource,
   type ShardCopy,
   type ShardRecord,
-} from "../../../state/model.js";
-import { addressOf } from "../../../state/node-attributes.js";
+} from "../../../state/model/model.js";
+import { addressOf } from "../../../state/nodes/node-attributes.js";
 import type { ShardFiguresByIndex } from "../../rest/figures.js";
 import { recoverySources } from "./shard-routing.js";
 

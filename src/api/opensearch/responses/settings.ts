@@ -2,12 +2,12 @@
  * Formats the settings of indices and of the cluster for responses: flat, nested or with defaults.
  * Also has helpers for updates of settings.
  */
-import type { IndexRecord } from "../../../state/model.js";
+import type { IndexRecord } from "../../../state/model/model.js";
 import { knownSettingsOf } from "../../../state/opensearch/known-settings.js";
-import { settingRows } from "../../../state/requested-settings.js";
-import type { SettingScope } from "../../../state/setting-names.js";
-import { listOrText } from "../../../state/setting-values.js";
-import { indexFields } from "../../../state/settings-table.js";
+import { settingRows } from "../../../state/settings/requested-settings.js";
+import type { SettingScope } from "../../../state/settings/setting-names.js";
+import { listOrText } from "../../../state/settings/setting-values.js";
+import { indexFields } from "../../../state/settings/settings-table.js";
 import { providedNameKey } from "../../operations/indices.js";
 import { RestError } from "../../rest/errors.js";
 import { flagOf, type Query } from "../../rest/parameters.js";

@@ -1,5 +1,5 @@
 /** Errors for requests that name one shard of one index: reroute and allocation explain. */
-import type { IndexRecord } from "../../../state/model.js";
+import type { IndexRecord } from "../../../state/model/model.js";
 import { RestError } from "../../rest/errors.js";
 
 /** `resource` contains further fields of the error, which OpenSearch adds for some requests. */

@@ -12,7 +12,7 @@ import {
   type ShardRecord,
   type UnassignedCopy,
   type UnassignedReason,
-} from "../../../state/model.js";
+} from "../../../state/model/model.js";
 import { indexHealth } from "../../../state/health.js";
 import { keptTextCopiesMax } from "../../limits.js";
 import { compactText, type Member, TextRun, type Step, LazyJson } from "../../rest/lazy-json.js";

@@ -2,7 +2,7 @@
 import { objectSteps } from "../../../base/large-json.js";
 import { filterSteps, mapSteps, type Steps } from "../../../base/steps.js";
 import { optionsOf } from "../../../state/commands/aliases.js";
-import type { IndexRecord } from "../../../state/model.js";
+import type { IndexRecord } from "../../../state/model/model.js";
 import { writeOptions } from "../../operations/indices.js";
 import { resolveActions } from "../requests/alias-actions.js";
 import { actionsOf, addActionOf, type RequestedAction, shownAlias } from "../requests/alias-bodies.js";

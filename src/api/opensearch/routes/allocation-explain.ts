@@ -5,10 +5,10 @@
  * staying on the current node, and `next` its next action.
  */
 import { MasterError } from "../../../base/errors.js";
-import { allocationSettings } from "../../../state/allocation-settings.js";
-import { massLossDelayMs } from "../../../state/mass-loss.js";
-import type { ClusterState } from "../../../state/model.js";
-import { clusterSettings } from "../../../state/settings-table.js";
+import { allocationSettings } from "../../../state/settings/allocation-settings.js";
+import { massLossDelayMs } from "../../../state/nodes/mass-loss.js";
+import type { ClusterState } from "../../../state/model/model.js";
+import { clusterSettings } from "../../../state/settings/settings-table.js";
 import type { AllocationDecision__Output } from "../../../net/protocol/gen/quidditch/master/AllocationDecision.js";
 import type { CopyExplanation__Output } from "../../../net/protocol/gen/quidditch/master/CopyExplanation.js";
 import type { ExplainShardResponse__Output } from "../../../net/protocol/gen/quidditch/master/ExplainShardResponse.js";

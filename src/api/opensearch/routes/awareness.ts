@@ -5,8 +5,8 @@
 import { MasterError } from "../../../base/errors.js";
 import { isJsonObject } from "../../../base/canonical-json.js";
 import { entriesOf, keysOf } from "../../../base/large-json.js";
-import { allocationSettings } from "../../../state/allocation-settings.js";
-import type { ClusterState } from "../../../state/model.js";
+import { allocationSettings } from "../../../state/settings/allocation-settings.js";
+import type { ClusterState } from "../../../state/model/model.js";
 import { parseError, shown } from "../../rest/body.js";
 import { RestError } from "../../rest/errors.js";
 import { changeRoute, readRoute, type ApiRoute, type RouteResponse } from "../../rest/route.js";

@@ -1,6 +1,6 @@
 /** `/_cat/aliases`: one row for each index of an alias. */
 import { optionsOf } from "../../../state/commands/aliases.js";
-import type { IndexRecord } from "../../../state/model.js";
+import type { IndexRecord } from "../../../state/model/model.js";
 import { aliasMatcher, aliasNamesIn } from "../requests/alias-checks.js";
 import { listed, tableRoute, type Row } from "../responses/cat-table.js";
 import { selectedIndices } from "../requests/index-selection.js";

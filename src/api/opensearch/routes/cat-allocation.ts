@@ -3,7 +3,7 @@
  * that the node reports.
  */
 import { clusterHealth } from "../../../state/health.js";
-import { isActive } from "../../../state/model.js";
+import { isActive } from "../../../state/model/model.js";
 import { listed, Quantity, right, tableRoute, type Row } from "../responses/cat-table.js";
 import type { ShardFiguresByIndex } from "../../rest/figures.js";
 import { listedNodes, selectNodes } from "../responses/node-list.js";

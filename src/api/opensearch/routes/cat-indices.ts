@@ -4,7 +4,7 @@
  */
 import { MasterError } from "../../../base/errors.js";
 import { indexHealth } from "../../../state/health.js";
-import type { IndexRecord } from "../../../state/model.js";
+import type { IndexRecord } from "../../../state/model/model.js";
 import { statisticColumns } from "../responses/cat-statistics.js";
 import {
   left,

@@ -7,7 +7,7 @@ import {
   type RelocatingCopy,
   type ShardCopy,
   type ShardRecord,
-} from "../../../state/model.js";
+} from "../../../state/model/model.js";
 import { whyUnassigned } from "../../../state/health.js";
 import { statisticColumns } from "../responses/cat-statistics.js";
 import {

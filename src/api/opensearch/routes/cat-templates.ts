@@ -1,7 +1,7 @@
 /** `/_cat/templates`: index templates and legacy templates. */
 import { ExactNumber, parseJson } from "../../../base/exact-number.js";
 import { globOf } from "../../../base/glob.js";
-import { outlineOf, type Template } from "../../../state/template.js";
+import { outlineOf, type Template } from "../../../state/model/template.js";
 import { tableRoute, type Row } from "../responses/cat-table.js";
 import type { ApiRoute } from "../../rest/route.js";
 

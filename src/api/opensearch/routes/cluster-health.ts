@@ -3,7 +3,7 @@
  */
 import { MasterError } from "../../../base/errors.js";
 import type { ReadView } from "../../../cluster/control-plane.js";
-import { allocationSettings } from "../../../state/allocation-settings.js";
+import { allocationSettings } from "../../../state/settings/allocation-settings.js";
 import type { StateDelta } from "../../../state/changes.js";
 import {
   clusterHealth,
@@ -14,14 +14,14 @@ import {
   type HealthStatus,
   type ShardTotals,
 } from "../../../state/health.js";
-import { scanMassLoss } from "../../../state/mass-loss.js";
+import { scanMassLoss } from "../../../state/nodes/mass-loss.js";
 import {
   isActive,
   primaryOf,
   type ClusterState,
   type IndexRecord,
   type ShardRecord,
-} from "../../../state/model.js";
+} from "../../../state/model/model.js";
 import { awaitState, type Awaited, type Judge } from "../../await-state.js";
 import {
   callBudgetDefaultMs,

@@ -3,17 +3,17 @@
  * persistent ones. Unlike in OpenSearch, they also survive restarts.
  */
 import { isJsonObject } from "../../../base/canonical-json.js";
-import { clusterDefaults, clusterSettingProblem } from "../../../state/allocation-settings.js";
-import { flatSettings } from "../../../state/setting-values.js";
+import { clusterDefaults, clusterSettingProblem } from "../../../state/settings/allocation-settings.js";
+import { flatSettings } from "../../../state/settings/setting-values.js";
 import {
   layeredChanges,
   settingLayers,
   type SettingLayers,
-} from "../../../state/transient-settings.js";
-import { permanentSettings } from "../../../state/settings-history.js";
-import { forcePrefix } from "../../../state/settings-table.js";
+} from "../../../state/settings/transient-settings.js";
+import { permanentSettings } from "../../../state/settings/settings-history.js";
+import { forcePrefix } from "../../../state/settings/settings-table.js";
 import { isEnabled } from "../../../state/versions.js";
-import { isExclusionKey } from "../../../state/voting-exclusions.js";
+import { isExclusionKey } from "../../../state/settings/voting-exclusions.js";
 import { parseError } from "../../rest/body.js";
 import { flagOf } from "../../rest/parameters.js";
 import { requireSmallSettings } from "../requests/request-sizes.js";

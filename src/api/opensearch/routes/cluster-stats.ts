@@ -4,7 +4,7 @@
  */
 import { ExactNumber } from "../../../base/exact-number.js";
 import { clusterHealth, indexHealth } from "../../../state/health.js";
-import { isActive, type IndexRecord } from "../../../state/model.js";
+import { isActive, type IndexRecord } from "../../../state/model/model.js";
 import { RestError } from "../../rest/errors.js";
 import { indexTotals, type NodeFiguresById, type ShardFiguresByIndex } from "../../rest/figures.js";
 import { MappingStats } from "../responses/mapping-stats.js";

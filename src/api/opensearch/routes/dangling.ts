@@ -6,7 +6,7 @@
  */
 import { MasterError } from "../../../base/errors.js";
 import { sortedStrings } from "../../../base/sorted.js";
-import type { ClusterState, DanglingShard } from "../../../state/model.js";
+import type { ClusterState, DanglingShard } from "../../../state/model/model.js";
 import { LazyJson, type Member } from "../../rest/lazy-json.js";
 import { flagOf } from "../../rest/parameters.js";
 import {

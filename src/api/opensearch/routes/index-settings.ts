@@ -1,14 +1,14 @@
 /** `/_settings`: reads and changes the settings of indices. */
 import { isJsonObject } from "../../../base/canonical-json.js";
-import { changedIndexSettings } from "../../../state/requested-settings.js";
+import { changedIndexSettings } from "../../../state/settings/requested-settings.js";
 import { MasterError } from "../../../base/errors.js";
 import { filterSteps, type Steps } from "../../../base/steps.js";
 import {
   withEmptyForNull,
   type FlatSettings,
   indexSettingsOf,
-} from "../../../state/setting-values.js";
-import type { IndexRecord } from "../../../state/model.js";
+} from "../../../state/settings/setting-values.js";
+import type { IndexRecord } from "../../../state/model/model.js";
 import { parseError } from "../../rest/body.js";
 import { selectionParameters } from "../requests/index-expressions.js";
 import {

@@ -3,7 +3,7 @@
  * report them.
  */
 import { indexHealth } from "../../../state/health.js";
-import type { IndexRecord } from "../../../state/model.js";
+import type { IndexRecord } from "../../../state/model/model.js";
 import { joinedMembers } from "../responses/joined-members.js";
 import { RestError } from "../../rest/errors.js";
 import {

@@ -2,17 +2,17 @@
 import type { JsonObject } from "../../../base/canonical-json.js";
 import { MasterError } from "../../../base/errors.js";
 import type { Steps } from "../../../base/steps.js";
-import { withEmptyForNull, indexSettingsOf } from "../../../state/setting-values.js";
-import { parseAliases, requireExactFilters } from "../../../state/requested-aliases.js";
+import { withEmptyForNull, indexSettingsOf } from "../../../state/settings/setting-values.js";
+import { parseAliases, requireExactFilters } from "../../../state/indices/requested-aliases.js";
 import {
   fieldsTreeOf,
   mappingText,
   toFieldMappings,
   toMappingTree,
-} from "../../../state/mapping.js";
+} from "../../../state/mappings/mapping.js";
 import { indexNamesOfAlias } from "../../../state/health.js";
-import type { ClusterState, IndexRecord, Mappings } from "../../../state/model.js";
-import type { RequestedIndex } from "../../../state/apply-templates.js";
+import type { ClusterState, IndexRecord, Mappings } from "../../../state/model/model.js";
+import type { RequestedIndex } from "../../../state/indices/apply-templates.js";
 import { indexNameProblem } from "../../../state/validation.js";
 import { isEnabled } from "../../../state/versions.js";
 import {

@@ -3,7 +3,7 @@
  * index first.
  */
 import { compareStrings } from "../../../base/sorted.js";
-import type { IndexRecord } from "../../../state/model.js";
+import type { IndexRecord } from "../../../state/model/model.js";
 import { tableBody, tableParameters, tableResponse, type Rows, type Table } from "../responses/cat-table.js";
 import { RestError } from "../../rest/errors.js";
 import { selectedIndices } from "../requests/index-selection.js";

@@ -3,8 +3,8 @@ import type { JsonObject } from "../../../base/canonical-json.js";
 import { MasterError } from "../../../base/errors.js";
 import { entriesOf } from "../../../base/large-json.js";
 import type { Steps } from "../../../base/steps.js";
-import { textOf } from "../../../state/field-types.js";
-import { aliasProblem } from "../../../state/requested-mapping.js";
+import { textOf } from "../../../state/mappings/field-types.js";
+import { aliasProblem } from "../../../state/mappings/requested-mapping.js";
 import {
   isGroup,
   type MappingTree,
@@ -12,9 +12,9 @@ import {
   mergeSteps,
   propertiesOf,
   typeOf,
-} from "../../../state/mapping.js";
-import { requireDefined, requireWithinLimits } from "../../../state/mapping-references.js";
-import type { IndexRecord } from "../../../state/model.js";
+} from "../../../state/mappings/mapping.js";
+import { requireDefined, requireWithinLimits } from "../../../state/mappings/mapping-references.js";
+import type { IndexRecord } from "../../../state/model/model.js";
 import { writeOptions } from "../../operations/indices.js";
 import { parseError } from "../../rest/body.js";
 import { RestError } from "../../rest/errors.js";

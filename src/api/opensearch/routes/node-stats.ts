@@ -4,7 +4,7 @@
  */
 import { MasterError } from "../../../base/errors.js";
 import type { DataNode__Output } from "../../../net/protocol/gen/quidditch/master/DataNode.js";
-import { isActive, type ShardRecord } from "../../../state/model.js";
+import { isActive, type ShardRecord } from "../../../state/model/model.js";
 import { sumsByNode, type CopyFigures, type ShardFiguresByIndex } from "../../rest/figures.js";
 import { hasFields, indexMetrics, IndexStatistics } from "../responses/index-statistics.js";
 import { joinedMembers } from "../responses/joined-members.js";

@@ -6,7 +6,7 @@
 import { arch, release } from "node:os";
 import { getHeapSpaceStatistics } from "node:v8";
 
-import type { ClusterState } from "../../../state/model.js";
+import type { ClusterState } from "../../../state/model/model.js";
 import { httpBodyBytesMax } from "../../limits.js";
 import { joinedMembers } from "../responses/joined-members.js";
 import { LazyJson, type Member, type Step } from "../../rest/lazy-json.js";

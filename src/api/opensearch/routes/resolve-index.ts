@@ -2,7 +2,7 @@
 import { globOf } from "../../../base/glob.js";
 import { filterSteps } from "../../../base/steps.js";
 import { aliasNames, indexNamesOfAlias } from "../../../state/health.js";
-import type { ClusterState, IndexRecord } from "../../../state/model.js";
+import type { ClusterState, IndexRecord } from "../../../state/model/model.js";
 import { resolveNames } from "../dates/date-math.js";
 import { RestError } from "../../rest/errors.js";
 import {

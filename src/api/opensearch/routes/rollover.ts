@@ -4,10 +4,10 @@
  */
 import { MasterError } from "../../../base/errors.js";
 import type { Steps } from "../../../base/steps.js";
-import { templateFor } from "../../../state/apply-templates.js";
+import { templateFor } from "../../../state/indices/apply-templates.js";
 import { writeIndexOf } from "../../../state/commands/rollover.js";
 import { indexNamesOfAlias } from "../../../state/health.js";
-import type { ClusterState, IndexRecord } from "../../../state/model.js";
+import type { ClusterState, IndexRecord } from "../../../state/model/model.js";
 import { isEnabled } from "../../../state/versions.js";
 import { providedNameKey } from "../../operations/indices.js";
 import { resolveNames } from "../dates/date-math.js";

@@ -7,8 +7,8 @@ import {
   type IndexRecord,
   type ShardCopy,
   type ShardRecord,
-} from "../../../state/model.js";
-import { addressOf } from "../../../state/node-attributes.js";
+} from "../../../state/model/model.js";
+import { addressOf } from "../../../state/nodes/node-attributes.js";
 import { selectionParameters } from "../requests/index-expressions.js";
 import { selectedIndices } from "../requests/index-selection.js";
 import { LazyJson, type Step } from "../../rest/lazy-json.js";

@@ -5,16 +5,16 @@ import {
   bestTemplate,
   type ResolvedTemplate,
   withIndexName,
-} from "../../../state/apply-templates.js";
-import { replicaWarnings } from "../../../state/index-outlook.js";
-import type { ClusterState } from "../../../state/model.js";
-import { newIndexSettings } from "../../../state/requested-settings.js";
+} from "../../../state/indices/apply-templates.js";
+import { replicaWarnings } from "../../../state/indices/index-outlook.js";
+import type { ClusterState } from "../../../state/model/model.js";
+import { newIndexSettings } from "../../../state/settings/requested-settings.js";
 import {
   outlineOf,
   type Template,
   templateKey,
   type TemplateKind,
-} from "../../../state/template.js";
+} from "../../../state/model/template.js";
 import { writeOptions } from "../../operations/indices.js";
 import { RestError } from "../../rest/errors.js";
 import { LazyJson, membersInSteps } from "../../rest/lazy-json.js";

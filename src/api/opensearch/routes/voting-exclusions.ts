@@ -8,7 +8,7 @@
 import { counted } from "../../../base/counted.js";
 import { MasterError } from "../../../base/errors.js";
 import type { MemberAdmin, MemberView } from "../../../cluster/member.js";
-import type { ClusterState } from "../../../state/model.js";
+import type { ClusterState } from "../../../state/model/model.js";
 import {
   exclusionKey,
   type ExclusionKind,
@@ -16,7 +16,7 @@ import {
   leavingNames,
   requestKey,
   votingExclusions,
-} from "../../../state/voting-exclusions.js";
+} from "../../../state/settings/voting-exclusions.js";
 import type { CallContext } from "../../call-context.js";
 import { writeOptions } from "../../operations/indices.js";
 import { exclusionContactAgeMaxMs } from "../../limits.js";

@@ -16,7 +16,7 @@ import type {
   ProbeAnswer,
   Transport,
 } from "../../../net/peers/types.js";
-import { replaceLostMastersAfterMs } from "../../../state/allocation-settings.js";
+import { replaceLostMastersAfterMs } from "../../../state/settings/allocation-settings.js";
 import { emptyDiskReason } from "../../member.js";
 import { Budget, isExpired } from "../../machine/budget.js";
 import {

@@ -10,8 +10,8 @@ import { assert } from "../../../base/assert.js";
 import { counted } from "../../../base/counted.js";
 import { type MemberId, type MembershipStep, noMember } from "../../../raft/types.js";
 import { isEnabled } from "../../../state/versions.js";
-import { replaceLostMastersAfterMs } from "../../../state/allocation-settings.js";
-import type { ClusterState } from "../../../state/model.js";
+import { replaceLostMastersAfterMs } from "../../../state/settings/allocation-settings.js";
+import type { ClusterState } from "../../../state/model/model.js";
 import {
   type Directory,
   type MemberRecord,

@@ -5,7 +5,7 @@
  */
 import { parentPort, workerData } from "node:worker_threads";
 import { assert } from "../../../base/assert.js";
-import { ItemSum } from "../../../state/hash.js";
+import { ItemSum } from "../../../state/encoding/hash.js";
 import { openLevel } from "../../../storage/level-key-value.js";
 import { ItemReading, reasonOf } from "../../../storage/sealed-items.js";
 import { hashText } from "../../machine/machine-codec.js";

@@ -9,7 +9,7 @@ import { Worker } from "node:worker_threads";
 import { assert, assertDefined } from "../../../base/assert.js";
 import type { Logger } from "../../../base/log.js";
 import { noMember, type RestoredState, type SnapshotMeta } from "../../../raft/types.js";
-import { itemsOf } from "../../../state/items.js";
+import { itemsOf } from "../../../state/encoding/items.js";
 import type { Disk } from "../../../storage/disk.js";
 import type { DataPaths } from "../../../storage/data-directory.js";
 import type { KeyValuePair, OpenKeyValue } from "../../../storage/key-value.js";

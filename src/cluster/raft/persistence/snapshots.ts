@@ -4,7 +4,7 @@
  * matches the recorded hash.
  */
 import { exitCode, FatalError, MasterError, replaceMemberAdvice } from "../../../base/errors.js";
-import type { ClusterState } from "../../../state/model.js";
+import type { ClusterState } from "../../../state/model/model.js";
 import {
   closeReading,
   snapshotId,

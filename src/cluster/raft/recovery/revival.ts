@@ -18,7 +18,7 @@ import { firstNumberOf, revivalGapCount } from "../../../base/unused-numbers.js"
 import { voteResult } from "../../../raft/quorum.js";
 import type { MemberId } from "../../../raft/types.js";
 import { revivedFields, settledAt } from "../../../state/backend-move.js";
-import { homeField, homeOf } from "../../../state/model.js";
+import { homeField, homeOf } from "../../../state/model/model.js";
 import type { Disk } from "../../../storage/disk.js";
 import {
   dataPaths,

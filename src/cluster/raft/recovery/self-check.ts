@@ -3,7 +3,7 @@
  * hash matches those of its peers.
  */
 import type { Change } from "../../../state/changes.js";
-import { encodedLength } from "../../../state/state-size.js";
+import { encodedLength } from "../../../state/encoding/state-size.js";
 import { type Suspicion } from "../../../storage/set-aside.js";
 import type { Clock, TimerHandle } from "../../../base/clock.js";
 import type { Logger } from "../../../base/log.js";

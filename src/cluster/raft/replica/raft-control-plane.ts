@@ -5,7 +5,7 @@
 import type { Clock } from "../../../base/clock.js";
 import { MasterError } from "../../../base/errors.js";
 import type { Command } from "../../../state/commands.js";
-import type { ClusterState } from "../../../state/model.js";
+import type { ClusterState } from "../../../state/model/model.js";
 import { CommandBytes } from "../../machine/log-entry.js";
 import { movedError } from "../../machine/machine.js";
 import { SharedTimer } from "../../../base/shared-timer.js";

@@ -3,7 +3,7 @@ import type { SafeToRestartResponse__Output } from "../../../../src/net/protocol
 import { checkLosses } from "../../../../src/placement/explain/loss-check.js";
 import type { ClusterView } from "../../../../src/placement/view/cluster-view.js";
 import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js";
-import { isActive, primaryOf } from "../../../../src/state/model.js";
+import { isActive, primaryOf } from "../../../../src/state/model/model.js";
 import { between, chance, pick } from "../../seeded.js";
 import { followAdvice } from "../advice.js";
 import { usableShards } from "../claims.js";

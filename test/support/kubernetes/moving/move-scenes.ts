@@ -1,7 +1,7 @@
 /** Situations and checks that several tests of moves need. */
 import { assertDefined } from "../../../../src/base/assert.js";
 import { MasterError } from "../../../../src/base/errors.js";
-import type { Home } from "../../../../src/state/model.js";
+import type { Home } from "../../../../src/state/model/model.js";
 import type { BudgetedPlane } from "../../cluster/budgeted.js";
 import { indexCreate } from "../../state/commands.js";
 import type { ModelServer } from "../model-server.js";

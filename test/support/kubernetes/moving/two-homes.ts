@@ -12,7 +12,7 @@ import { raftSideOf } from "../../../../src/kubernetes/moving/raft-side.js";
 import { pause } from "../../../../src/host/pause.js";
 import type { KubeApi, KubeMethod } from "../../../../src/kubernetes/client/types.js";
 import type { Command } from "../../../../src/state/commands.js";
-import type { Home } from "../../../../src/state/model.js";
+import type { Home } from "../../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import type { BudgetedPlane } from "../../cluster/budgeted.js";
 import type { Lane } from "../../cluster/lane.js";

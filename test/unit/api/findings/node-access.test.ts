@@ -7,7 +7,7 @@ import type { NodeAccess } from "../../../../src/api/findings/facts.js";
 import type { CopyFailure } from "../../../../src/api/findings/missing-copies.js";
 import { nodeAccessFindings, unreachableAdvice } from "../../../../src/api/findings/node-access.js";
 import { PersistentMap } from "../../../../src/base/persistent-map.js";
-import type { NodeRecord } from "../../../../src/state/model.js";
+import type { NodeRecord } from "../../../../src/state/model/model.js";
 
 const healthy: NodeAccess = {
   ...{ isReachable: true, heartbeatAgeMs: 1_000, hasSentHeartbeat: true },

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 
 import { RefusedNodes } from "../../../../src/api/refused-nodes.js";
-import type { NodeRecord } from "../../../../src/state/model.js";
+import type { NodeRecord } from "../../../../src/state/model/model.js";
 
 const node: Pick<NodeRecord, "nodeId" | "nodeType" | "bindAddr" | "capabilities"> = {
   ...{ nodeId: "n1", nodeType: "data", bindAddr: "10.0.0.1", capabilities: [] },

@@ -5,8 +5,8 @@ import { plainCaller } from "../../../../src/security/access/callers.js";
 import { createIndex } from "../../../../src/api/operations/indices.js";
 import { wire } from "../../../../src/net/protocol/load.js";
 import { doOverlap } from "../../../../src/api/opensearch/requests/pattern-overlap.js";
-import { toMappingTree } from "../../../../src/state/mapping.js";
-import type { IndexRecord } from "../../../../src/state/model.js";
+import { toMappingTree } from "../../../../src/state/mappings/mapping.js";
+import type { IndexRecord } from "../../../../src/state/model/model.js";
 import { HttpWrites } from "../../../support/api/http-writes.js";
 
 let http: HttpWrites;

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { creationOf } from "../../../../src/kubernetes/objects/index-spec.js";
 import type { IndexObject } from "../../../../src/kubernetes/objects/index-object.js";
-import { newIndexSettings } from "../../../../src/state/requested-settings.js";
+import { newIndexSettings } from "../../../../src/state/settings/requested-settings.js";
 import { HttpWrites } from "../../../support/api/http-writes.js";
 import { nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";

@@ -1,8 +1,8 @@
 /** Indices over HTTP: creating, changing, opening, closing and deleting them. */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
-import { toMappingTree } from "../../../../src/state/mapping.js";
-import type { IndexRecord } from "../../../../src/state/model.js";
+import { toMappingTree } from "../../../../src/state/mappings/mapping.js";
+import type { IndexRecord } from "../../../../src/state/model/model.js";
 import { HttpWrites } from "../../../support/api/http-writes.js";
 
 let http: HttpWrites;

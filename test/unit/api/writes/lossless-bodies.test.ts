@@ -6,7 +6,7 @@ import { deflateRawSync, deflateSync, gzipSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { httpBodyBytesMax } from "../../../../src/api/limits.js";
-import { itemsOf } from "../../../../src/state/items.js";
+import { itemsOf } from "../../../../src/state/encoding/items.js";
 import { HttpWrites } from "../../../support/api/http-writes.js";
 
 const now = "wait_for_active_shards=0";

@@ -5,9 +5,9 @@ import type { Capacity } from "../../../../src/api/deps.js";
 import { memoryFindings } from "../../../../src/api/memory-guard.js";
 import { MeasuredCapacity, stateCapacityBytes } from "../../../../src/host/memory-capacity.js";
 import type { Command } from "../../../../src/state/commands.js";
-import { itemsOf, stateFromItems } from "../../../../src/state/items.js";
-import { growthBytes } from "../../../../src/state/state-growth.js";
-import { copyBytes, stateBytes } from "../../../../src/state/state-size.js";
+import { itemsOf, stateFromItems } from "../../../../src/state/encoding/items.js";
+import { growthBytes } from "../../../../src/state/encoding/state-growth.js";
+import { copyBytes, stateBytes } from "../../../../src/state/encoding/state-size.js";
 import { HttpWrites } from "../../../support/api/http-writes.js";
 import {
   aliasAdd,

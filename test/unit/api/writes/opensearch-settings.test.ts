@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { afterEach, beforeEach, expect, it } from "vitest";
 
 import { knownSettingsOf } from "../../../../src/state/opensearch/known-settings.js";
-import { checkSetting } from "../../../../src/state/requested-settings.js";
-import { isOfFamily } from "../../../../src/state/setting-names.js";
+import { checkSetting } from "../../../../src/state/settings/requested-settings.js";
+import { isOfFamily } from "../../../../src/state/settings/setting-names.js";
 import { HttpWrites } from "../../../support/api/http-writes.js";
 
 let http: HttpWrites;

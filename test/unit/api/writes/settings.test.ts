@@ -1,7 +1,7 @@
 /** Settings in bodies: how they are written, and which names are taken. */
 import { describe, expect, it } from "vitest";
 
-import { flatSettings, indexSettingsOf } from "../../../../src/state/setting-values.js";
+import { flatSettings, indexSettingsOf } from "../../../../src/state/settings/setting-values.js";
 import { changeableSettings, newSettings } from "../../../../src/api/opensearch/requests/setting-checks.js";
 import { nestedSettings } from "../../../../src/api/opensearch/responses/settings.js";
 

@@ -3,9 +3,9 @@ import { afterEach, assert, beforeEach, expect, it } from "vitest";
 
 import { createRandom } from "../../../../src/base/random.js";
 import type { Command } from "../../../../src/state/commands.js";
-import { itemsOf, stateFromItems } from "../../../../src/state/items.js";
-import { needsWholeMapping, withMappingSource } from "../../../../src/state/mapping-source.js";
-import { mappingPoolOf, stateBytes } from "../../../../src/state/state-size.js";
+import { itemsOf, stateFromItems } from "../../../../src/state/encoding/items.js";
+import { needsWholeMapping, withMappingSource } from "../../../../src/state/mappings/mapping-source.js";
+import { mappingPoolOf, stateBytes } from "../../../../src/state/encoding/state-size.js";
 import { featureVersions } from "../../../../src/state/versions.js";
 import { HttpWrites } from "../../../support/api/http-writes.js";
 import { indexCreate, keywordFields } from "../../../support/state/commands.js";

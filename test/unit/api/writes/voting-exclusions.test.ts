@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
 
 import { featureVersionMax, featureVersions } from "../../../../src/state/versions.js";
-import { exclusionKey, requestKey } from "../../../../src/state/voting-exclusions.js";
+import { exclusionKey, requestKey } from "../../../../src/state/settings/voting-exclusions.js";
 import { FakeMemberAdmin } from "../../../support/api/fake-member-admin.js";
 import { HttpWrites } from "../../../support/api/http-writes.js";
 

@@ -4,7 +4,7 @@ import { afterEach, expect, it } from "vitest";
 
 import { MasterError } from "../../../../src/base/errors.js";
 import { createRandom, type Random } from "../../../../src/base/random.js";
-import { votingExclusions } from "../../../../src/state/voting-exclusions.js";
+import { votingExclusions } from "../../../../src/state/settings/voting-exclusions.js";
 import { FakeMemberAdmin } from "../../../support/api/fake-member-admin.js";
 import { HttpWrites } from "../../../support/api/http-writes.js";
 

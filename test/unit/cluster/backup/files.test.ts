@@ -10,10 +10,10 @@ import {
   removeOldBackups,
 } from "../../../../src/cluster/backup/backup-file.js";
 import { addFacts } from "../../../../src/cluster/backup/backup-reader.js";
-import { createBackup } from "../../../../src/cli/backup-create.js";
-import { restoreBackup, type RestoreOptions } from "../../../../src/cli/backup-restore.js";
-import type { Connection } from "../../../../src/cli/connection.js";
-import { printState, verifyBackup } from "../../../../src/cli/backup.js";
+import { createBackup } from "../../../../src/cli/cluster/backup-create.js";
+import { restoreBackup, type RestoreOptions } from "../../../../src/cli/cluster/backup-restore.js";
+import type { Connection } from "../../../../src/cli/connection/connection.js";
+import { printState, verifyBackup } from "../../../../src/cli/cluster/backup.js";
 import { exitCode } from "../../../../src/base/errors.js";
 import { createRandom } from "../../../../src/base/random.js";
 import {
@@ -23,8 +23,8 @@ import {
   itemLines,
   metaOf,
 } from "../../../../src/cluster/machine/machine-codec.js";
-import { hashState } from "../../../../src/state/hash.js";
-import type { ClusterState } from "../../../../src/state/model.js";
+import { hashState } from "../../../../src/state/encoding/hash.js";
+import type { ClusterState } from "../../../../src/state/model/model.js";
 import { SnapshotEncoder } from "../../../../src/storage/snapshot/format.js";
 import type { ReadBackupResponse__Output } from "../../../../src/net/protocol/gen/quidditch/master/ReadBackupResponse.js";
 import { RecordedTerminal } from "../../../support/cli/recorded-terminal.js";

@@ -14,12 +14,12 @@ import {
   type MasterOutcome,
   type RestoreDeps,
   type RestoreOptions,
-} from "../../../../src/cli/backup-restore.js";
+} from "../../../../src/cli/cluster/backup-restore.js";
 import { hashText } from "../../../../src/cluster/machine/machine-codec.js";
 import type { Command } from "../../../../src/state/commands.js";
-import { hashItems } from "../../../../src/state/hash.js";
-import { itemsOf, type Item } from "../../../../src/state/items.js";
-import type { ClusterState } from "../../../../src/state/model.js";
+import { hashItems } from "../../../../src/state/encoding/hash.js";
+import { itemsOf, type Item } from "../../../../src/state/encoding/items.js";
+import type { ClusterState } from "../../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import type { RunningBackup } from "../../../../src/cluster/member.js";
 import { createDisk } from "../../../../src/storage/disk.js";

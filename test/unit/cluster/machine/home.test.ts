@@ -1,5 +1,5 @@
 /** Tests log ownership: which writer may append which command in which state. */
-import { type Home, homeField, initialState } from "../../../../src/state/model.js";
+import { type Home, homeField, initialState } from "../../../../src/state/model/model.js";
 import { describe, expect, it } from "vitest";
 
 import { encodeEnvelope, type Envelope } from "../../../../src/cluster/machine/log-entry.js";

@@ -28,8 +28,8 @@ import {
   writeSnapshot,
 } from "../../../../src/cluster/raft/persistence/snapshots.js";
 import type { Entry, MembershipStep } from "../../../../src/raft/types.js";
-import { hashState } from "../../../../src/state/hash.js";
-import { itemsOf } from "../../../../src/state/items.js";
+import { hashState } from "../../../../src/state/encoding/hash.js";
+import { itemsOf } from "../../../../src/state/encoding/items.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import { snapshotId, SnapshotStore } from "../../../../src/storage/snapshot/snapshot-store.js";
 import { indexCreate, nodeRegister } from "../../../support/state/commands.js";

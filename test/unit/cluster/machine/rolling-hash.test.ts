@@ -11,8 +11,8 @@ import {
 } from "../../../../src/cluster/machine/machine.js";
 import type { Slicing } from "../../../../src/cluster/machine/rolling-hash.js";
 import type { Command } from "../../../../src/state/commands.js";
-import { hashState } from "../../../../src/state/hash.js";
-import { itemsOf } from "../../../../src/state/items.js";
+import { hashState } from "../../../../src/state/encoding/hash.js";
+import { itemsOf } from "../../../../src/state/encoding/items.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import {
   aliasAdd,

@@ -9,7 +9,7 @@ import { createRandom } from "../../../../src/base/random.js";
 import { hashText } from "../../../../src/cluster/machine/machine-codec.js";
 import { pagesAheadCountMax } from "../../../../src/cluster/limits.js";
 import { ThreadedReading } from "../../../../src/cluster/raft/persistence/restore.js";
-import { hashItems } from "../../../../src/state/hash.js";
+import { hashItems } from "../../../../src/state/encoding/hash.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import { openLevel } from "../../../../src/storage/level-key-value.js";
 import { largeStateBytes, statePagePairsCount } from "../../../../src/storage/limits.js";

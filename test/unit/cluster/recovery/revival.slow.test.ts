@@ -6,7 +6,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { assertDefined } from "../../../../src/base/assert.js";
 import { exitCode } from "../../../../src/base/errors.js";
 import { createRandom } from "../../../../src/base/random.js";
-import { revive as reviveDirectory } from "../../../../src/cli/revive.js";
+import { revive as reviveDirectory } from "../../../../src/cli/cluster/revive.js";
 import { foundingDirectory } from "../../../../src/cluster/machine/member-directory.js";
 import type { ProbedAddress } from "../../../../src/cluster/raft/recovery/probe-peers.js";
 import { revivalGapCount } from "../../../../src/base/unused-numbers.js";

@@ -6,7 +6,7 @@ import { pause } from "../../../../src/host/pause.js";
 import { type DataPod, Disruptions } from "../../../../src/kubernetes/hooks/disruptions.js";
 import { Masters } from "../../../../src/kubernetes/hooks/masters.js";
 import { respondTo } from "../../../../src/kubernetes/hooks/reviews.js";
-import { isActive } from "../../../../src/state/model.js";
+import { isActive } from "../../../../src/state/model/model.js";
 import { casesCount } from "../../../support/cases.js";
 import { clientOf } from "../../../support/cli/simulated-admin.js";
 import { inBackground } from "../../../support/cli/simulated-rollout.js";

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { SnapshotKeeper, Snapshots } from "../../../../src/kubernetes/log/snapshots.js";
 import type { Machine, MachineState } from "../../../../src/cluster/machine/machine.js";
 import { emptyMachineState, hashText } from "../../../../src/cluster/machine/machine-codec.js";
-import { hashState } from "../../../../src/state/hash.js";
+import { hashState } from "../../../../src/state/encoding/hash.js";
 import { createRandom } from "../../../../src/base/random.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 
 import { PersistentMap } from "../../../../src/base/persistent-map.js";
 import { isEmpty } from "../../../../src/kubernetes/moving/api-log.js";
-import { initialState } from "../../../../src/state/model.js";
+import { initialState } from "../../../../src/state/model/model.js";
 
 const state = initialState();
 // `moves` and `absences` are only the history of copies and nodes that are gone.

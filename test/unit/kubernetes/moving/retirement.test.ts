@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 
 import { retiredTo } from "../../../../src/api/retirement.js";
 import { assertDefined } from "../../../../src/base/assert.js";
-import type { Home } from "../../../../src/state/model.js";
+import type { Home } from "../../../../src/state/model/model.js";
 import { closeWithoutLeader, noDeadline } from "../../../support/kubernetes/moving/move-scenes.js";
 import { TwoHomes } from "../../../support/kubernetes/moving/two-homes.js";
 

@@ -5,7 +5,7 @@ import { Server as GrpcServer, ServerCredentials, credentials, status } from "@g
 import type { ServiceError } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
-import { createDataNodeClient } from "../../../../src/data-nodes/data-node-client.js";
+import { createDataNodeClient } from "../../../../src/data-nodes/requests/data-node-client.js";
 import { FreshConnection } from "../../../../src/net/protocol/grpc-client.js";
 import { wire } from "../../../../src/net/protocol/load.js";
 

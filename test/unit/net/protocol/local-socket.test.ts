@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { credentials } from "@grpc/grpc-js";
 import { expect, it, onTestFinished } from "vitest";
 
-import { localEndpoint } from "../../../../src/cli/connect.js";
+import { localEndpoint } from "../../../../src/cli/connection/connect.js";
 import { socketPathBytesMax } from "../../../../src/security/access/local-listener.js";
 import { wire } from "../../../../src/net/protocol/load.js";
 import { GrpcHarness } from "../../../support/api/grpc-harness.js";

@@ -4,7 +4,7 @@ import { promises as dns } from "node:dns";
 import { Client, credentials, Server, ServerCredentials, status } from "@grpc/grpc-js";
 import { expect, it, onTestFinished, vi } from "vitest";
 
-import { channelOptions } from "../../../../src/cli/call-failures.js";
+import { channelOptions } from "../../../../src/cli/connection/call-failures.js";
 import { peerClientOptions } from "../../../../src/net/peers/limits.js";
 import { unaryCall } from "../../../../src/net/protocol/grpc-client.js";
 import { wire } from "../../../../src/net/protocol/load.js";

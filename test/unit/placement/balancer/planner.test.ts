@@ -5,7 +5,7 @@ import { createRandom } from "../../../../src/base/random.js";
 import { limits } from "../../../../src/placement/limits.js";
 import { Planner } from "../../../../src/placement/balancer/planner.js";
 import type { DesiredMove } from "../../../../src/placement/balancer/planner-port.js";
-import type { ShardCopy } from "../../../../src/state/model.js";
+import type { ShardCopy } from "../../../../src/state/model/model.js";
 import { PlannedCluster } from "../../../support/placement/planned-cluster.js";
 import { carryOut, planned, settle } from "../../../support/placement/random-clusters.js";
 

@@ -20,7 +20,7 @@ import { rules } from "../../../../src/placement/rules/rule-table.js";
 import { Loads } from "../../../../src/placement/view/loads.js";
 import type { DesiredMove } from "../../../../src/placement/balancer/planner-port.js";
 import { Planner } from "../../../../src/placement/balancer/planner.js";
-import type { NodeRecord } from "../../../../src/state/model.js";
+import type { NodeRecord } from "../../../../src/state/model/model.js";
 import type { PlannedCluster } from "../../../support/placement/planned-cluster.js";
 import {
   carryOut,

@@ -1,7 +1,7 @@
 /** The progress of a drain: what is left, what waits, and what is really stuck. */
 import { describe, expect, it } from "vitest";
 import type { DrainProgress } from "../../../../src/placement/explain/drain-progress.js";
-import { intentKey, type NodeIntent } from "../../../../src/state/model.js";
+import { intentKey, type NodeIntent } from "../../../../src/state/model/model.js";
 import { drainProgress } from "../../../support/placement/at-once.js";
 import { PlacementCluster } from "../../../support/placement/placement-cluster.js";
 import { indexCreate, nodeRegister } from "../../../support/state/commands.js";

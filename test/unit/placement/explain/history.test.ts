@@ -8,7 +8,7 @@ import {
   initialState,
   moveKey,
   type MoveRecord,
-} from "../../../../src/state/model.js";
+} from "../../../../src/state/model/model.js";
 import { limits as stateLimits } from "../../../../src/state/limits.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";

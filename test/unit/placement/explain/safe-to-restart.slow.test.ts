@@ -9,7 +9,7 @@ import {
   type RestartAdvice,
 } from "../../../../src/placement/explain/safe-to-restart.js";
 import { safeToRestart } from "../../../support/placement/at-once.js";
-import { isActive, type ClusterState } from "../../../../src/state/model.js";
+import { isActive, type ClusterState } from "../../../../src/state/model/model.js";
 import { nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";

@@ -5,7 +5,7 @@ import { nextDecisions } from "../../../../src/placement/placing/plan.js";
 import type { Placement } from "../../../../src/placement/view/loads.js";
 import { createRandom, type Random } from "../../../../src/base/random.js";
 import type { IndexCreate } from "../../../../src/state/commands/indices.js";
-import type { Capability, NodeIntentKind } from "../../../../src/state/model.js";
+import type { Capability, NodeIntentKind } from "../../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import { PlacementCluster } from "../../../support/placement/placement-cluster.js";
 import { indexCreate, nodeRegister } from "../../../support/state/commands.js";

@@ -4,7 +4,7 @@ import { ClusterView } from "../../../../src/placement/view/cluster-view.js";
 import { limits } from "../../../../src/placement/limits.js";
 import { nextDecisions } from "../../../../src/placement/placing/plan.js";
 import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
-import { indexAllocationSettings } from "../../../../src/state/allocation-settings.js";
+import { indexAllocationSettings } from "../../../../src/state/settings/allocation-settings.js";
 import { AllocationLife } from "../../../support/data-nodes/allocation-life.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";

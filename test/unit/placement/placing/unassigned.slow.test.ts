@@ -9,7 +9,7 @@ import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { limits } from "../../../../src/placement/limits.js";
 import { nextDecisions, type Plan } from "../../../../src/placement/placing/plan.js";
 import { apply, type Command } from "../../../../src/state/commands.js";
-import { type ClusterState, initialState } from "../../../../src/state/model.js";
+import { type ClusterState, initialState } from "../../../../src/state/model/model.js";
 import { AllocationLife } from "../../../support/data-nodes/allocation-life.js";
 import { createIndex, spread } from "../../../support/data-nodes/pictures.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";

@@ -4,7 +4,7 @@ import { checkDrainInSteps } from "../../../../src/placement/explain/drain-progr
 import { OperatorOrderChecker } from "../../../../src/placement/placing/operator-orders.js";
 import { decideEngineKind } from "../../../../src/placement/rules/node-selection.js";
 import { assertDefined } from "../../../../src/base/assert.js";
-import type { IndexSettings } from "../../../../src/state/model.js";
+import type { IndexSettings } from "../../../../src/state/model/model.js";
 import { askNode, register, said } from "../../../support/placement/questions.js";
 import { PlacementCluster } from "../../../support/placement/placement-cluster.js";
 import { indexCreate, intentSet, nodeOffline } from "../../../support/state/commands.js";

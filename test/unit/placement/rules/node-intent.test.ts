@@ -3,7 +3,7 @@ import {
   decideNodeIntent,
   decideNodeIntentRemain,
 } from "../../../../src/placement/rules/node-state.js";
-import type { NodeIntentKind } from "../../../../src/state/model.js";
+import type { NodeIntentKind } from "../../../../src/state/model/model.js";
 import { askNode, intend, said } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
 import { nodeOffline } from "../../../support/state/commands.js";

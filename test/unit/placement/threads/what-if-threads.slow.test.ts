@@ -5,7 +5,7 @@ import { limits } from "../../../../src/placement/limits.js";
 import { encodePlacement, PlacementDecoder } from "../../../../src/placement/threads/messages.js";
 import type { Hypothetical } from "../../../../src/placement/explain/what-if-types.js";
 import { WhatIfThreads } from "../../../../src/placement/threads/what-if-threads.js";
-import type { ClusterState } from "../../../../src/state/model.js";
+import type { ClusterState } from "../../../../src/state/model/model.js";
 import { createRandom } from "../../../../src/base/random.js";
 import { PlannedCluster } from "../../../support/placement/planned-cluster.js";
 import { inlineWhatIf } from "../../../support/api/inline-what-if.js";

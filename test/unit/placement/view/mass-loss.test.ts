@@ -6,7 +6,7 @@ import { decideDelayed } from "../../../../src/placement/rules/copy.js";
 import { ClusterView } from "../../../../src/placement/view/cluster-view.js";
 import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { lateNodeWaitMs } from "../../../../src/placement/view/lost-nodes.js";
-import { scanMassLoss } from "../../../../src/state/mass-loss.js";
+import { scanMassLoss } from "../../../../src/state/nodes/mass-loss.js";
 import { createIndex } from "../../../support/data-nodes/pictures.js";
 import { LeaderFixture } from "../../../support/data-nodes/leader-fixture.js";
 import { InlinePlanner } from "../../../support/data-nodes/inline-planner.js";

@@ -1,0 +1,25 @@
+/** All commands of quidditch-admin, in the order of the help. */
+import { accessCommands } from "../access/access-commands.js";
+import { clusterCommands } from "../cluster/cluster-commands.js";
+import type { Command, GroupName } from "./command.js";
+import { indexCommands } from "../indices/index-commands.js";
+import { memberCommands } from "../members/member-commands.js";
+import { nodeCommands } from "../nodes/node-commands.js";
+import { shardCommands } from "../shards/shard-commands.js";
+import { toolCommands } from "../tools/tool-commands.js";
+
+export const commands: readonly Command[] = [
+  ...memberCommands,
+  ...nodeCommands,
+  ...shardCommands,
+  ...indexCommands,
+  ...clusterCommands,
+  ...accessCommands,
+  ...toolCommands,
+];
+
+export const groups: readonly GroupName[] = [...new Set(commands.map(({ group }) => group))];
+
+export function commandsOf(group: GroupName): readonly Command[] {
+  return commands.filter((command) => command.group === group);
+}

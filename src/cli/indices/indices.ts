@@ -1,0 +1,373 @@
+/** Implements the `index` commands, except those in deleted-indices.ts. */
+import { checkSetting, fullName } from "../../state/settings/requested-settings.js";
+import { neverAllocated } from "../../state/indices/index-outlook.js";
+import { exitCode, FatalError } from "../../base/errors.js";
+import type {
+  IndexSettings,
+  IndexSettings__Output,
+} from "../../net/protocol/gen/quidditch/master/IndexSettings.js";
+import type { IndexSummary__Output } from "../../net/protocol/gen/quidditch/master/IndexSummary.js";
+import type { ListIndicesResponse__Output } from "../../net/protocol/gen/quidditch/master/ListIndicesResponse.js";
+import type { SettingChange } from "../command-line/setting-arguments.js";
+import { indexFields } from "../../state/settings/settings-table.js";
+import {
+  callBudgetMs,
+  changeCall,
+  changeOrDryRunCall,
+  type CommandContext,
+  confirmed,
+  show,
+  warn,
+} from "../context.js";
+import { adviceLines, decisionText } from "../shards/explain-view.js";
+import { indicesPerPageCount, pagesCountMax } from "../limits.js";
+import { counted } from "../../base/counted.js";
+import type { ShardCopy__Output } from "../../net/protocol/gen/quidditch/master/ShardCopy.js";
+import type { ShardRouting__Output } from "../../net/protocol/gen/quidditch/master/ShardRouting.js";
+import { type Column, orDash, renderTable, timeText } from "../output/table.js";
+
+const shardsKey = indexFields.numberOfShards.key;
+const replicasKey = indexFields.numberOfReplicas.key;
+
+/**
+ * Number of replicas that is sent if the user gives none. Only older masters use it: newer ones see
+ * the request field `default_replicas`, and take the number from a template or the cluster's
+ * default.
+ */
+const replicasDefault = "1";
+
+export async function listIndices(context: CommandContext): Promise<void> {
+  const page = (token: string): Promise<ListIndicesResponse__Output> =>
+    context.client.read(
+      "ListIndices",
+      { page_size: indicesPerPageCount, page_token: token },
+      callBudgetMs(context),
+    );
+  let answer = await page("");
+  const indices = [...answer.indices];
+  for (let count = 1; answer.next_page_token !== "" && count < pagesCountMax; count += 1) {
+    answer = await page(answer.next_page_token);
+    indices.push(...answer.indices);
+  }
+  const { cluster_version } = answer;
+  show({ indices, cluster_version }, () => renderIndices(indices), context);
+}
+
+export async function showIndex(name: string, context: CommandContext): Promise<void> {
+  const index = await summaryOf(name, context);
+  const request = {
+    index_names: [name],
+    include_routing: true,
+    include_copies: true,
+    consistency: "CONSISTENCY_LINEARIZABLE" as const,
+  };
+  const state = await context.client.read("GetClusterState", request, callBudgetMs(context));
+  const table = state.routing_table?.indices[name]?.shards ?? {};
+  const shards = Object.values(table).sort((a, b) => a.shard_id - b.shard_id);
+  show({ index, shards }, () => renderIndex(index, shards), context);
+}
+
+export async function showIndexSettings(name: string, context: CommandContext): Promise<void> {
+  const request = { index_name: name, consistency: "CONSISTENCY_LINEARIZABLE" } as const;
+  const answer = await context.client.read("GetIndexMetadata", request, callBudgetMs(context));
+  const settings = answer.metadata?.settings ?? undefined;
+  show(answer, () => (settings === undefined ? [] : renderIndexSettings(settings)), context);
+}
+
+export async function openIndex(name: string, context: CommandContext): Promise<void> {
+  const call = changeCall(`index show ${name}`, context);
+  const response = await context.client.change("OpenIndex", { index_name: name }, call);
+  show(response, () => [`opened index ${name}`], context);
+}
+
+export async function closeIndex(name: string, context: CommandContext): Promise<void> {
+  const call = changeCall(`index show ${name}`, context);
+  const response = await context.client.change("CloseIndex", { index_name: name }, call);
+  show(response, () => [`closed index ${name}`], context);
+}
+
+export async function deleteIndex(name: string, given: CommandContext): Promise<void> {
+  const context = await deletionConfirmed(name, given);
+  const call = changeCall("index list", context);
+  const response = await context.client.change("DeleteIndex", { index_name: name }, call);
+  show(response, () => [`deleted index ${name}`], context);
+}
+
+export async function changeIndexSettings(
+  name: string,
+  changes: readonly SettingChange[],
+  context: CommandContext,
+): Promise<void> {
+  const request = { index_name: name, settings: toSettings(changes) };
+  const call = changeCall(`index settings ${name}`, context);
+  const { warnings } = await context.client.change("UpdateIndexSettings", request, call);
+  warn(warnings, context);
+}
+
+async function deletionConfirmed(name: string, context: CommandContext): Promise<CommandContext> {
+  if (context.terminal.ask === undefined || context.isConfirmed === true) return context;
+  // Fails before the question if the index does not exist.
+  await summaryOf(name, context);
+  const question = `Delete index ${name} and all its documents?`;
+  return confirmed(question, context, "nothing was deleted");
+}
+
+export async function createIndex(
+  {
+    indexName: name,
+    settings,
+  }: { readonly indexName: string; readonly settings: readonly SettingChange[] },
+  context: CommandContext,
+): Promise<void> {
+  const hasReplicas = settings.some(({ key }) => fullName("index", key) === replicasKey);
+  const all = hasReplicas ? settings : [...settings, { key: replicasKey, value: replicasDefault }];
+  const shards = settings.find(({ key }) => fullName("index", key) === shardsKey);
+  const request = {
+    index_name: name,
+    default_replicas: !hasReplicas,
+    settings: {
+      ...toSettings(all.filter((setting) => setting !== shards)),
+      ...(shards === undefined ? {} : { number_of_shards: Number(shards.value ?? 0) }),
+    },
+  };
+  const call = changeCall(`index show ${name}`, context);
+  const answer = await context.client.change("CreateIndex", request, call);
+  context.terminal.interruptNote = `index ${name} was created`;
+  show(answer, () => [`created index ${name}`], context);
+  const isExplained = await warnOfUnassigned(name, context);
+  const others = answer.warnings.filter((text) => !isExplained || !text.includes(neverAllocated));
+  warn(others, context);
+}
+
+/** Warns about copies that cannot be allocated, and returns true if there are any. */
+async function warnOfUnassigned(name: string, context: CommandContext): Promise<boolean> {
+  const { client, terminal } = context;
+  const request = { index_name: name, nodes_max: 1 };
+  try {
+    const { advice, copies } = await client.read("ExplainShard", request, callBudgetMs(context));
+    if (advice?.kind !== "KIND_FIX" && advice?.kind !== "KIND_CANNOT") return false;
+    const placed = copies.filter((copy) => copy.state !== "SHARD_STATE_UNASSIGNED");
+    const what = placed.length === 0 ? "its shards" : "some replicas";
+    terminal.err(`warning: ${what} cannot be allocated: ${decisionText(advice.why)}`);
+    for (const line of adviceLines(advice)) terminal.err(line);
+    if (placed.length === 0) return true;
+    const fewer = `index settings ${name} ${replicasKey}=${String(placed.length - 1)}`;
+    terminal.err(`or use fewer replicas:\n  quidditch-admin ${fewer}`);
+    return true;
+  } catch (thrown) {
+    // The index was created, so this is only a warning.
+    if (!(thrown instanceof FatalError)) throw thrown;
+    terminal.err(`warning: cannot check its shards: ${thrown.message}`);
+    return false;
+  }
+}
+
+/** @throws FatalError if the index does not exist. */
+export async function summaryOf(
+  name: string,
+  context: CommandContext,
+): Promise<IndexSummary__Output> {
+  const request = { index_names: [name] };
+  const { indices } = await context.client.read("ListIndices", request, callBudgetMs(context));
+  const [index] = indices;
+  if (index !== undefined) return index;
+  throw new FatalError(
+    exitCode.temporary,
+    `the response of a master does not contain index ${name}; try again`,
+  );
+}
+
+/**
+ * Builds the `settings` field of a request, in which the value "" resets a setting. The number of
+ * replicas is not sent in the map `custom`, because masters of older releases only read the field
+ * `number_of_replicas`.
+ */
+function toSettings(changes: readonly SettingChange[]): IndexSettings {
+  const replicas = changes.find(
+    ({ key, value }) => fullName("index", key) === replicasKey && value !== undefined,
+  );
+  const others = changes.filter((change) => change !== replicas);
+  return {
+    ...(replicas === undefined ? {} : { number_of_replicas: Number(replicas.value) }),
+    custom: Object.fromEntries(others.map(({ key, value }) => [key, value ?? ""])),
+  };
+}
+
+const indexColumns: readonly Column[] = [
+  { title: "INDEX", align: "left" },
+  { title: "HEALTH", align: "left" },
+  { title: "STATE", align: "left" },
+  { title: "SHARDS", align: "right" },
+  { title: "REPLICAS", align: "right" },
+  { title: "COPIES", align: "right" },
+  { title: "CREATED", align: "left" },
+];
+
+function renderIndices(indices: readonly IndexSummary__Output[]): string[] {
+  if (indices.length === 0)
+    return ["no indices. To create one: quidditch-admin index create INDEX"];
+  const rows = indices.map((index) => [
+    index.index_name,
+    healthOf(index.health),
+    index.is_open ? "open" : "closed",
+    String(index.number_of_shards),
+    String(index.number_of_replicas),
+    `${String(index.active_copies_count)}/${String(index.copies_count)}`,
+    timeText(index.created_at_ms),
+  ]);
+  return renderTable(indexColumns, rows);
+}
+
+const copyColumns: readonly Column[] = [
+  { title: "SHARD", align: "right" },
+  { title: "ROLE", align: "left" },
+  { title: "STATE", align: "left" },
+  { title: "NODE", align: "left" },
+  { title: "WHY", align: "left" },
+];
+
+function renderIndex(
+  index: IndexSummary__Output,
+  shards: readonly ShardRouting__Output[],
+): string[] {
+  const { index_name: name, number_of_shards, number_of_replicas } = index;
+  const facts = [
+    healthOf(index.health),
+    ...(index.is_open ? [] : ["closed"]),
+    counted(number_of_shards, "shard"),
+    `${counted(number_of_replicas, "replica")} of each`,
+    `${String(index.active_copies_count)} of ${counted(index.copies_count, "copy", "copies")} active`,
+  ];
+  const rows = shards.flatMap(({ shard_id: shard, copies }) =>
+    copies.map((copy) => [String(shard), ...copyCells(copy)]),
+  );
+  const missing = shards.find(({ copies }) => copies.some(isUnassigned));
+  return [
+    `index ${name}: ${facts.join(", ")}`,
+    `created ${timeText(index.created_at_ms)}, uuid ${index.index_uuid}`,
+    "",
+    ...renderTable(copyColumns, rows),
+    ...(missing === undefined
+      ? []
+      : [
+          "",
+          `For the reason and a solution: quidditch-admin shard explain ${name} ${String(missing.shard_id)}`,
+        ]),
+  ];
+}
+
+function renderIndexSettings(settings: IndexSettings__Output): string[] {
+  const { tiering, custom } = settings;
+  const delayMs = settings.node_left_delayed_timeout_ms ?? 0;
+  const rows = [
+    ["index.number_of_shards", String(settings.number_of_shards)],
+    ["index.number_of_replicas", String(settings.number_of_replicas ?? 0)],
+    ["index.unassigned.node_left.delayed_timeout", `${String(delayMs)}ms`],
+    ...(tiering === null || tiering.default_tier === ""
+      ? []
+      : [["tiering.default_tier", tiering.default_tier]]),
+    ...Object.entries(custom)
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([key, value]) => [hasEffect(key, value) ? key : `${key} (not used by masters)`, value]),
+  ];
+  const columns = [
+    { title: "SETTING", align: "left" },
+    { title: "VALUE", align: "left" },
+  ] as const;
+  return renderTable(columns, rows);
+}
+
+/**
+ * True if masters use this entry of `IndexSettings.custom`. They ignore an entry whose setting has
+ * its own field in `IndexSettings`, such as the number of shards.
+ */
+function hasEffect(key: string, value: string): boolean {
+  const checked = checkSetting("index", key, value);
+  if (typeof checked === "string" || checked.key !== key) return false;
+  return checked.hasEffect && !Object.values(indexFields).some((field) => field === checked.row);
+}
+
+export function healthOf(status: string): string {
+  return status.replace("CLUSTER_STATUS_", "").toLowerCase();
+}
+
+function isUnassigned(copy: ShardCopy__Output): boolean {
+  return copy.state === "SHARD_STATE_UNASSIGNED";
+}
+
+function copyCells(copy: ShardCopy__Output): string[] {
+  const { relocating_node_id: target, unassigned_reason: reason, unassigned_detail: detail } = copy;
+  const nodeId = isUnassigned(copy) ? "" : copy.node_id;
+  return [
+    copy.is_primary ? "primary" : "replica",
+    copy.state.replace("SHARD_STATE_", "").toLowerCase(),
+    target === "" ? orDash(nodeId) : `${nodeId} -> ${target}`,
+    orDash(detail === "" ? reason.replaceAll("_", " ") : detail),
+  ];
+}
+
+interface AdoptOptions {
+  readonly indexName: string;
+  readonly shardsCount: number;
+  readonly replicasCount: number | undefined;
+  readonly acceptDataLoss: boolean;
+  readonly isDryRun: boolean;
+}
+
+/** Creates an index from dangling shards: copies on data nodes that the cluster does not use. */
+export async function adoptIndex(options: AdoptOptions, given: CommandContext): Promise<void> {
+  const { indexName, shardsCount, replicasCount, acceptDataLoss, isDryRun } = options;
+  const request = {
+    index_name: indexName,
+    settings: {
+      number_of_shards: shardsCount,
+      ...(replicasCount === undefined ? {} : { number_of_replicas: replicasCount }),
+    },
+    accept_data_loss: acceptDataLoss,
+    dry_run: isDryRun,
+  };
+  const question = `Create index ${indexName}, even if documents are lost?`;
+  const context = acceptDataLoss && !isDryRun ? await confirmed(question, given) : given;
+  const call = changeOrDryRunCall(`index show ${indexName}`, isDryRun, context);
+  const response = await context.client.change("AdoptIndex", request, call);
+  const verb = isDryRun ? "would create" : "created";
+  const head = `${verb} index ${indexName} from dangling shards`;
+  show(response, () => [head, ...shardLines(response.shards)], context);
+}
+
+interface DiscardOptions {
+  /** Name or UUID. */
+  readonly index: string;
+  /** Empty: all nodes. */
+  readonly nodeIds: readonly string[];
+  readonly acceptDataLoss: boolean;
+  readonly isDryRun: boolean;
+}
+
+export async function discardShards(options: DiscardOptions, given: CommandContext): Promise<void> {
+  const { index, nodeIds, acceptDataLoss, isDryRun } = options;
+  const request = {
+    index_name: index,
+    node_ids: [...nodeIds],
+    accept_data_loss: acceptDataLoss,
+    dry_run: isDryRun,
+  };
+  const where = nodeIds.length === 0 ? "all nodes" : nodeIds.join(", ");
+  const question = `Delete the dangling shards of ${index} on ${where}, with their documents?`;
+  const context = acceptDataLoss && !isDryRun ? await confirmed(question, given) : given;
+  const call = changeOrDryRunCall("api get /_dangling", isDryRun, context);
+  const response = await context.client.change("DiscardIndex", request, call);
+  const verb = isDryRun ? "would delete" : "deleting";
+  const head = `${verb} the dangling shards of ${index}`;
+  show(response, () => [head, ...shardLines(response.shards)], context);
+}
+
+function shardLines(
+  shards: readonly { readonly shard_id: number; readonly node_id: string }[],
+): string[] {
+  const columns = ["SHARD", "NODE"].map((title) => ({ title, align: "left" as const }));
+  return renderTable(
+    columns,
+    shards.map((one) => [String(one.shard_id), one.node_id]),
+  );
+}

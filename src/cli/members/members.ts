@@ -1,0 +1,365 @@
+/** Implements the `member` commands, which list and change the masters of the cluster. */
+import { counted } from "../../base/counted.js";
+import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
+import { pause } from "../../host/pause.js";
+import type { ListMembersResponse__Output } from "../../net/protocol/gen/quidditch/master/ListMembersResponse.js";
+import type { Member__Output } from "../../net/protocol/gen/quidditch/master/Member.js";
+import type { Members__Output } from "../../net/protocol/gen/quidditch/master/Members.js";
+import {
+  callBudgetMs,
+  changeCall,
+  confirmed,
+  ProgressLines,
+  say,
+  toJson,
+  type CommandContext,
+} from "../context.js";
+import { noVotesError } from "../cluster/kubernetes.js";
+import {
+  callTimeoutDefaultMs,
+  followCallMsMax,
+  followIntervalMs,
+  followTimeoutDefaultMs,
+  memberSilentMs,
+  ownViewsPercent,
+} from "../limits.js";
+import type { MasterClient } from "../connection/master-client.js";
+import { type AwaitedMember, whenMemberRuns } from "./member-wait.js";
+import { idOf, isOnKubernetes, isVoter, nameOf, renderMembers } from "./members-view.js";
+import { span } from "../output/table.js";
+import { upgradeLines } from "./upgrade.js";
+
+/** `member` is a node ID or a member ID. */
+export type MemberChange =
+  | {
+      readonly name: "add";
+      readonly address: string;
+      readonly learner: boolean;
+      readonly spare?: boolean;
+      readonly wait: boolean;
+    }
+  | { readonly name: "promote"; readonly member: string; readonly wait: boolean }
+  | { readonly name: "remove"; readonly member: string }
+  | {
+      readonly name: "replace";
+      readonly member: string;
+      readonly address: string;
+      readonly wait: boolean;
+    }
+  | { readonly name: "update"; readonly member: string; readonly address: string }
+  | { readonly name: "transfer"; readonly member: string | undefined };
+
+type Request =
+  | {
+      readonly method: "AddMember";
+      readonly peer_address: string;
+      readonly learner: boolean;
+      readonly spare: boolean;
+    }
+  | { readonly method: "PromoteMember" | "RemoveMember"; readonly member_id: number }
+  | {
+      readonly method: "ReplaceMember" | "UpdateMember";
+      readonly member_id: number;
+      readonly peer_address: string;
+    }
+  /** With `member_id` 0, the leader chooses its successor. */
+  | { readonly method: "TransferLeadership"; readonly member_id: number };
+
+interface Changed {
+  readonly memberId: number;
+  readonly members: Members__Output;
+}
+
+/**
+ * Shows the members as the leader sees them (its view) or, without a leader, the local view of each
+ * member.
+ */
+export async function listMembers(context: CommandContext): Promise<void> {
+  const { client, terminal, json } = context;
+  const budgetMs = callBudgetMs(context);
+  const localViewsMs = (budgetMs * ownViewsPercent) / 100;
+  try {
+    const response = await client.read("ListMembers", {}, budgetMs - localViewsMs);
+    const members = learnMembers(client, response);
+    const { upgrade, moved } = response;
+    if (moved !== undefined) terminal.err(`warning: ${moved}`);
+    showMembers(upgrade === null ? { members } : { members, upgrade }, members, context);
+    if (!json) for (const line of upgradeLines(upgrade)) terminal.out(line);
+  } catch (thrown) {
+    if (!(thrown instanceof FatalError) || thrown.exit !== exitCode.temporary) throw thrown;
+    const responses = await client.readFromEach("ListMembers", { local: true }, localViewsMs);
+    const views = responses.flatMap(({ members }) => members ?? []);
+    if (json && views.length > 0) terminal.out(toJson({ own_views: views }));
+    if (!json)
+      for (const line of views.flatMap((view) => [...renderMembers(view), ""])) terminal.out(line);
+    throw thrown;
+  }
+}
+
+export async function changeMembers(command: MemberChange, given: CommandContext): Promise<void> {
+  const before = await readMembers(given.client, callBudgetMs(given));
+  if (isOnKubernetes(before) && command.name !== "transfer") throw noVotesError(command.name);
+  const request = requestOf(command, before);
+  const question = questionOf(request, before);
+  const context = question === undefined ? given : await confirmed(question, given);
+  const shouldWait = "wait" in command && command.wait;
+  const defaultMs = shouldWait ? followTimeoutDefaultMs : callTimeoutDefaultMs;
+  const endMs = context.endMs ?? context.clock.monotonicMs() + defaultMs;
+  const send = (): Promise<Changed> => sendChange(request, before, context);
+  const newcomer = newcomerOf(request, before);
+  const changed = await (newcomer ? whenMemberRuns(send, { ...newcomer, endMs }, context) : send());
+  context.terminal.interruptNote = "the change is complete or continues automatically";
+  say(resultText(command, changed, before), context);
+  const members = shouldWait
+    ? await waitUntilVoter(changed, command, { ...context, endMs })
+    : changed.members;
+  showMembers({ member_id: changed.memberId, members }, members, context);
+}
+
+function newcomerOf(
+  request: Request,
+  before: Members__Output,
+): Omit<AwaitedMember, "endMs"> | undefined {
+  if (request.method === "AddMember") return { address: request.peer_address, replaces: undefined };
+  if (request.method !== "ReplaceMember") return undefined;
+  return { address: request.peer_address, replaces: memberIn(before, request.member_id)?.node_id };
+}
+
+function showMembers(
+  response: unknown,
+  members: Members__Output,
+  { json, terminal }: CommandContext,
+): void {
+  if (json) terminal.out(toJson(response));
+  else for (const line of renderMembers(members)) terminal.out(line);
+}
+
+async function readMembers(client: MasterClient, budgetMs: number): Promise<Members__Output> {
+  return learnMembers(client, await client.read("ListMembers", {}, budgetMs));
+}
+
+/** Gives the client the addresses of the members in a response, and returns these members. */
+function learnMembers(
+  client: MasterClient,
+  { members }: Pick<ListMembersResponse__Output, "members">,
+): Members__Output {
+  if (members === null) {
+    throw new FatalError(
+      exitCode.temporary,
+      "the response of the master lists no members; try again",
+    );
+  }
+  const addresses = members.members.map((member) => member.grpc_address);
+  client.learn(addresses.filter((address) => address !== ""));
+  return members;
+}
+
+/**
+ * Reads the list of members to see whether the change took effect if the outcome of the call is
+ * unknown, for example because the called master has removed itself.
+ */
+async function sendChange(
+  request: Request,
+  before: Members__Output,
+  context: CommandContext,
+): Promise<Changed> {
+  const { client } = context;
+  try {
+    const call = changeCall("member list", context);
+    const response = await client.changeNow(request.method, request, call);
+    return { memberId: response.member_id, members: learnMembers(client, response) };
+  } catch (thrown) {
+    if (!(thrown instanceof FatalError) || thrown.details["isOutcomeUnknown"] !== true)
+      throw thrown;
+    const members = await readMembers(client, callBudgetMs(context)).catch(() => undefined);
+    const memberId = members && changedMemberId(request, before, members);
+    if (members === undefined || memberId === undefined) throw thrown;
+    return { memberId, members };
+  }
+}
+
+/** Returns the ID of the affected member if `after` shows the requested change, else undefined. */
+function changedMemberId(
+  request: Request,
+  before: Members__Output,
+  after: Members__Output,
+): number | undefined {
+  switch (request.method) {
+    case "AddMember":
+    case "ReplaceMember":
+      return after.members.find(
+        (member) =>
+          member.peer_address === request.peer_address &&
+          memberIn(before, member.member_id) === undefined,
+      )?.member_id;
+    case "RemoveMember":
+      return after.removed.includes(request.member_id) ? request.member_id : undefined;
+    case "PromoteMember": {
+      const member = memberIn(after, request.member_id);
+      return member && (member.promotes || isVoter(member)) ? member.member_id : undefined;
+    }
+    case "UpdateMember": {
+      const member = memberIn(after, request.member_id);
+      return member?.peer_address === request.peer_address ? member.member_id : undefined;
+    }
+    case "TransferLeadership":
+      return newLeader(request.member_id, leaderOf(before), leaderOf(after));
+  }
+}
+
+function newLeader(
+  requestedId: number,
+  before: number | undefined,
+  after: number | undefined,
+): number | undefined {
+  const isDone = requestedId === 0 ? after !== before : after === requestedId;
+  return isDone ? after : undefined;
+}
+
+function leaderOf(view: Members__Output): number | undefined {
+  return view.members.find((member) => member.is_leader)?.member_id;
+}
+
+function requestOf(command: MemberChange, view: Members__Output): Request {
+  switch (command.name) {
+    case "add": {
+      const { address: peer_address, learner, spare = false } = command;
+      return { method: "AddMember", peer_address, learner, spare };
+    }
+    case "promote":
+      return { method: "PromoteMember", member_id: idOf(command.member, view) };
+    case "remove":
+      return { method: "RemoveMember", member_id: idOf(command.member, view) };
+    case "replace":
+    case "update": {
+      const method = command.name === "replace" ? "ReplaceMember" : "UpdateMember";
+      return { method, member_id: idOf(command.member, view), peer_address: command.address };
+    }
+    case "transfer": {
+      const memberId = command.member === undefined ? 0 : idOf(command.member, view);
+      return { method: "TransferLeadership", member_id: memberId };
+    }
+  }
+}
+
+/** Returns the confirmation prompt if the change cannot be undone. */
+function questionOf(request: Request, before: Members__Output): string | undefined {
+  if (request.method !== "RemoveMember" && request.method !== "ReplaceMember") return undefined;
+  const member = memberIn(before, request.member_id);
+  const name = member === undefined ? String(request.member_id) : nameOf(member);
+  if (request.method === "ReplaceMember") {
+    return `Replace ${name} permanently with the master at ${request.peer_address}?`;
+  }
+  const question = `Remove ${name} permanently?`;
+  if (member !== undefined && !isVoter(member)) return question;
+  const others = before.members.filter((one) => isVoter(one) && one !== member);
+  const running = others.filter(
+    (one) => one.is_leader || (one.last_contact_ms ?? Infinity) < memberSilentMs,
+  );
+  const toleratedCount = running.length - (Math.floor(others.length / 2) + 1);
+  const outlook =
+    toleratedCount > 0
+      ? `${counted(toleratedCount, "more master")} can then fail before the cluster stops.`
+      : "The cluster then stops if one more master fails.";
+  return `${outlook}\n${question}`;
+}
+
+function resultText(command: MemberChange, changed: Changed, before: Members__Output): string {
+  const { memberId, members } = changed;
+  const member = memberIn(members, memberId) ??
+    memberIn(before, memberId) ?? { node_id: "", member_id: memberId };
+  const name = nameOf(member);
+  switch (command.name) {
+    case "add":
+      if (command.spare === true) {
+        return `added ${name} as a spare; it takes the vote of a lost master`;
+      }
+      return command.learner
+        ? `added ${name} as a learner`
+        : `added ${name} as a learner; it becomes a voter after it has caught up`;
+    case "promote":
+      return `${name} becomes a voter after it has caught up`;
+    case "remove":
+      return `removed ${name} permanently; it exits with status 79`;
+    case "replace":
+      return `added ${name} as a learner; it replaces ${command.member} after it has caught up`;
+    case "update":
+      return `changed the address of ${name} to ${command.address}`;
+    case "transfer":
+      return `${name} is now the leader`;
+  }
+}
+
+/** Waits until the new member is a voter, and the member that it replaces is removed. */
+async function waitUntilVoter(
+  changed: Changed,
+  command: MemberChange,
+  context: CommandContext & { readonly endMs: number },
+): Promise<Members__Output> {
+  const { clock, endMs } = context;
+  const startMs = clock.monotonicMs();
+  const replaced = memberIn(changed.members, changed.memberId)?.replaces ?? 0;
+  const progress = new ProgressLines(context);
+  for (let view = changed.members; ;) {
+    const member = memberIn(view, changed.memberId);
+    if (member === undefined) {
+      const text = `member ${String(changed.memberId)} was removed before it became a voter`;
+      throw new FatalError(refusedExit, text);
+    }
+    const isOldListed = replaced !== 0 && memberIn(view, replaced) !== undefined;
+    // If a spare (a learner that replaces a lost voter automatically) has taken the vote of the
+    // replaced member in the meantime, the new member becomes a spare instead of a voter.
+    const isSpare = replaced !== 0 && member.spare;
+    if ((isVoter(member) || isSpare) && !view.is_joint && !isOldListed) {
+      const removed = command.name === "replace" ? `; removed ${command.member} permanently` : "";
+      say(`${nameOf(member)} is now a ${isSpare ? "spare" : "voter"}${removed}`, context);
+      return view;
+    }
+    const { kind, text } = stepOf(member);
+    progress.report(kind, `${nameOf(member)}: ${text}`);
+    const leftMs = endMs - clock.monotonicMs();
+    if (leftMs <= followIntervalMs) throw notYetVoter(member, clock.monotonicMs() - startMs);
+    await pause(clock, followIntervalMs);
+    view = await readAgain(view, Math.min(leftMs, followCallMsMax), { context, progress });
+  }
+}
+
+/**
+ * Reads the members, but returns the previous `view` after a temporary error, for example during an
+ * election.
+ */
+async function readAgain(
+  view: Members__Output,
+  budgetMs: number,
+  { context, progress }: { readonly context: CommandContext; readonly progress: ProgressLines },
+): Promise<Members__Output> {
+  try {
+    return await readMembers(context.client, budgetMs);
+  } catch (thrown) {
+    if (!(thrown instanceof FatalError) || thrown.exit !== exitCode.temporary) throw thrown;
+    progress.report("unanswered", `${thrown.message}\ntrying again`);
+    return view;
+  }
+}
+
+function notYetVoter(member: Member__Output, waitedMs: number): FatalError {
+  const text =
+    `${nameOf(member)} is not a voter after ${span(waitedMs)} (${stepOf(member).text}). ` +
+    "It becomes one automatically after it has caught up. To check: quidditch-admin member list. " +
+    "If it does not catch up, check its log";
+  return new FatalError(exitCode.temporary, text);
+}
+
+function stepOf(member: Member__Output): { readonly kind: string; readonly text: string } {
+  if (isVoter(member)) return { kind: "voting", text: "finishing the membership change" };
+  if (member.last_contact_ms === undefined) {
+    return { kind: "silent", text: "waiting for its first heartbeat" };
+  }
+  const behind = member.lag_entries_count;
+  if (behind === 0) return { kind: "close", text: "caught up, becomes a voter in a few seconds" };
+  return { kind: "behind", text: `it is ${counted(behind, "entry", "entries")} behind` };
+}
+
+function memberIn(view: Members__Output, memberId: number): Member__Output | undefined {
+  return view.members.find((member) => member.member_id === memberId);
+}

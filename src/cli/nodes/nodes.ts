@@ -1,0 +1,498 @@
+/**
+ * Implements the `node` commands, except `node rollout`. An intent is an operator's request that
+ * the cluster stores for a data node: a drain, an exclusion, an announced restart or a replacement.
+ */
+import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
+import { sortedBy } from "../../base/sorted.js";
+import { nearestKey } from "../../base/edit-distance.js";
+import type { NodeIntentKind } from "../../net/protocol/gen/quidditch/master/NodeIntentKind.js";
+import type { WatchDrainResponse__Output } from "../../net/protocol/gen/quidditch/master/WatchDrainResponse.js";
+import {
+  callBudgetMs,
+  changeCall,
+  type CommandContext,
+  ProgressLines,
+  say,
+  show,
+  warn,
+} from "../context.js";
+import { pause } from "../../host/pause.js";
+import { drainRetryMs, drainTimeoutDefaultMs, nodesPerPageCount, pagesCountMax } from "../limits.js";
+import { orDash, renderTable, sizeText, span, timeText, type Column } from "../output/table.js";
+import type { ListDataNodesResponse__Output } from "../../net/protocol/gen/quidditch/master/ListDataNodesResponse.js";
+import type { DataNode__Output } from "../../net/protocol/gen/quidditch/master/DataNode.js";
+import { counted } from "../../base/counted.js";
+import type { NodeIntentStatus__Output } from "../../net/protocol/gen/quidditch/master/NodeIntentStatus.js";
+import type { LastCopy__Output } from "../../net/protocol/gen/quidditch/master/LastCopy.js";
+import type { DrainProgress__Output } from "../../net/protocol/gen/quidditch/master/DrainProgress.js";
+import type { StuckCopy__Output } from "../../net/protocol/gen/quidditch/master/StuckCopy.js";
+import { adviceLines, commandLines, decisionText } from "../shards/explain-view.js";
+import type { SafeToRestartResponse__Output } from "../../net/protocol/gen/quidditch/master/SafeToRestartResponse.js";
+import type { NodeIntent__Output } from "../../net/protocol/gen/quidditch/master/NodeIntent.js";
+
+export interface IntentOptions {
+  readonly intent: "drain" | "exclude" | "restart" | "replace";
+  readonly nodeId: string;
+  readonly replacementId: string;
+  /** Person to record as responsible for the intent (default: the current user). */
+  readonly owner: string | undefined;
+  readonly reason: string;
+  /** With 0, the intent lasts until it is cancelled. */
+  readonly expiresInMs: number;
+  readonly wait: boolean;
+  /** True with `--future`: the node does not need to be registered yet. */
+  readonly isFuture: boolean;
+}
+
+const namesShownCount = 5;
+
+const kinds: Readonly<Record<IntentOptions["intent"], keyof typeof NodeIntentKind>> = {
+  drain: "NODE_INTENT_KIND_DRAIN",
+  exclude: "NODE_INTENT_KIND_EXCLUDE",
+  restart: "NODE_INTENT_KIND_RESTART",
+  replace: "NODE_INTENT_KIND_REPLACE",
+};
+
+export async function setIntent(command: IntentOptions, context: CommandContext): Promise<void> {
+  const { nodeId, intent } = command;
+  if (!command.isFuture) await requireNode(command, context);
+  const request = {
+    node_id: nodeId,
+    kind: kinds[intent],
+    replacement_id: command.replacementId,
+    owner: command.owner ?? context.userName,
+    reason: command.reason,
+    expires_in_ms: command.expiresInMs,
+  };
+  const call = changeCall(`node intents ${nodeId}`, context);
+  const answer = await context.client.change("SetNodeIntent", request, call);
+  const absent = answer.is_registered ? "" : "; it is not registered now";
+  if (intent === "replace") await warnIfReplacementUnknown(command.replacementId, context);
+  const until = command.expiresInMs === 0 ? "" : ` for ${span(command.expiresInMs)}`;
+  const sentence = `${intentSentence(command)}${until}${absent}`;
+  if (!command.wait) {
+    show(answer, () => [sentence], context);
+    return;
+  }
+  context.terminal.interruptNote =
+    `the ${intent} continues. To see its progress: quidditch-admin node intents ${nodeId}. ` +
+    `To cancel it: quidditch-admin node undrain ${nodeId}`;
+  say(sentence, context);
+  await followDrain(command, context);
+}
+
+/**
+ * Rejects a node ID that is not registered: with a misspelled ID, a drain would succeed at once,
+ * and the operator would then stop a machine that still has copies. `node exclude` only warns,
+ * because provisioning scripts exclude nodes before they join.
+ */
+async function requireNode(
+  { nodeId, intent }: IntentOptions,
+  context: CommandContext,
+): Promise<void> {
+  const problem = await unknownNodeText(nodeId, context);
+  if (problem === undefined) return;
+  if (intent === "exclude") warn([problem], context);
+  else {
+    const text = `${problem}\nIf it will join later, use --future`;
+    throw new FatalError(refusedExit, text);
+  }
+}
+
+async function unknownNodeText(
+  nodeId: string,
+  context: CommandContext,
+): Promise<string | undefined> {
+  const names = withStopped(await allDataNodes(context)).map((node) => node.node_id);
+  if (names.includes(nodeId)) return undefined;
+  const text = `no data node is named ${nodeId}`;
+  const nearest = nearestKey(nodeId, names);
+  if (nearest !== undefined) return `${text}; did you mean ${nearest}?`;
+  if (names.length === 0) return `${text}, because none is registered`;
+  const others = names.length - namesShownCount;
+  const more = others > 0 ? ` and ${String(others)} more` : "";
+  return `${text}; the data nodes are ${names.slice(0, namesShownCount).join(", ")}${more}`;
+}
+
+/**
+ * Only warns if the replacement node is not registered: the copies stay on the old node until the
+ * replacement joins.
+ */
+async function warnIfReplacementUnknown(nodeId: string, context: CommandContext): Promise<void> {
+  const problem = await unknownNodeText(nodeId, context);
+  if (problem === undefined) return;
+  warn([`${problem}; the copies wait until ${nodeId} is registered`], context);
+}
+
+function intentSentence({ intent, nodeId, replacementId }: IntentOptions): string {
+  switch (intent) {
+    case "drain":
+      return `draining ${nodeId}: all copies move to other nodes`;
+    case "exclude":
+      return `${nodeId} receives no new copies`;
+    case "restart":
+      return `announced a restart of ${nodeId}; its copies are not rebuilt elsewhere`;
+    case "replace":
+      return `replacing ${nodeId}: all copies move to ${replacementId}`;
+  }
+}
+
+/**
+ * Prints the progress of a drain or a replacement until the node is empty, and switches to the next
+ * master if one stops responding.
+ */
+async function followDrain(command: IntentOptions, context: CommandContext): Promise<void> {
+  const { nodeId, intent } = command;
+  const { client, clock } = context;
+  const startMs = clock.monotonicMs();
+  const endMs = context.endMs ?? startMs + drainTimeoutDefaultMs;
+  const lines = new ProgressLines(context);
+  let last: WatchDrainResponse__Output | undefined;
+  for (;;) {
+    const leftMs = endMs - clock.monotonicMs();
+    if (leftMs <= drainRetryMs) break;
+    try {
+      await client.watchDrain(nodeId, leftMs, (event) => {
+        if (event.event !== "EVENT_NO_ANSWER") last = event;
+        reportDrain(event, lines);
+      });
+    } catch (thrown) {
+      if (!(thrown instanceof FatalError) || thrown.exit !== exitCode.temporary) throw thrown;
+      client.rotate();
+    }
+    if (last?.event === "EVENT_EMPTY") {
+      show(last, () => [`node ${nodeId} is empty`], context);
+      return;
+    }
+    if (last?.event === "EVENT_ENDED") {
+      throw new FatalError(refusedExit, `the ${intent} of ${nodeId} was cancelled`);
+    }
+    await pause(clock, drainRetryMs);
+  }
+  const state = last?.progress ? ` (${progressText(last.progress)})` : "";
+  const text =
+    `${nodeId} is not empty after ${span(clock.monotonicMs() - startMs)}${state}. ` +
+    `The ${intent} continues. To see its progress: quidditch-admin node intents ${nodeId}`;
+  throw new FatalError(exitCode.temporary, text);
+}
+
+function reportDrain(
+  { event, progress, text }: WatchDrainResponse__Output,
+  lines: ProgressLines,
+): void {
+  const stuck = progress === null ? [] : stuckLines(progress);
+  const stepKey = [event, ...stuck].join("\n");
+  lines.report(stepKey, progress === null ? text : progressText(progress), stuck);
+}
+
+/** Succeeds even if the node has no such intent, because scripts repeat this command. */
+export async function clearIntents(
+  nodeId: string,
+  intents: readonly IntentOptions["intent"][],
+  context: CommandContext,
+): Promise<void> {
+  const answers = [];
+  for (const intent of intents) {
+    const request = { node_id: nodeId, kind: kinds[intent] };
+    const call = changeCall(`node intents ${nodeId}`, context);
+    answers.push(await context.client.change("ClearNodeIntent", request, call));
+  }
+  const cleared = answers.flatMap((answer) => answer.cleared);
+  const names = cleared.map((one) => one.kind.replace("NODE_INTENT_KIND_", "").toLowerCase());
+  if (names.length === 0) {
+    const problem = await unknownNodeText(nodeId, context);
+    if (problem !== undefined) warn([problem], context);
+  }
+  const sentence =
+    names.length === 0
+      ? `nothing to cancel for ${nodeId}`
+      : `cancelled for ${nodeId}: ${names.join(", ")}`;
+  show({ cleared, cluster_version: answers.at(-1)?.cluster_version }, () => [sentence], context);
+}
+
+/** Shows the intents of a node, or of all nodes if `nodeId` is empty. */
+export async function listIntents(nodeId: string, context: CommandContext): Promise<void> {
+  const request = { node_id: nodeId };
+  const answer = await context.client.read("ListNodeIntents", request, callBudgetMs(context));
+  show(answer, () => renderIntents(answer.intents), context);
+  if (nodeId === "" || answer.intents.length > 0) return;
+  const problem = await unknownNodeText(nodeId, context);
+  if (problem !== undefined) warn([problem], context);
+}
+
+type DataNodes = Omit<ListDataNodesResponse__Output, "next_page_token" | "removed_node_ids">;
+
+export async function allDataNodes(context: CommandContext): Promise<DataNodes> {
+  const page = (token: string): Promise<ListDataNodesResponse__Output> =>
+    context.client.read(
+      "ListDataNodes",
+      { page_size: nodesPerPageCount, page_token: token },
+      callBudgetMs(context),
+    );
+  let answer = await page("");
+  const nodes = [...answer.nodes];
+  for (let count = 1; answer.next_page_token !== "" && count < pagesCountMax; count += 1) {
+    answer = await page(answer.next_page_token);
+    nodes.push(...answer.nodes);
+  }
+  const { cluster_version, versions, stopped_nodes } = answer;
+  return { nodes, cluster_version, versions, stopped_nodes };
+}
+
+export function withStopped({ nodes, stopped_nodes: stopped }: DataNodes): DataNode__Output[] {
+  return sortedBy([...nodes, ...stopped], (node) => node.node_id);
+}
+
+export function isStopped({ status, status_reason: reason }: DataNode__Output): boolean {
+  return status === "NODE_STATUS_OFFLINE" && reason === "stopped";
+}
+
+export async function listNodes(context: CommandContext): Promise<void> {
+  const all = await allDataNodes(context);
+  show(all, () => renderNodes(withStopped(all), all.versions), context);
+}
+
+export async function removeNode(nodeId: string, context: CommandContext): Promise<void> {
+  const call = changeCall("node list", context);
+  const response = await context.client.change("RemoveNode", { node_id: nodeId }, call);
+  show(response, () => [`removed ${nodeId}`], context);
+  warn(response.warnings, context);
+}
+
+/** @throws FatalError with the exit code 1 if not all named nodes can be stopped together. */
+export async function showSafeToRestart(
+  nodeIds: readonly string[],
+  context: CommandContext,
+): Promise<void> {
+  const request = { node_ids: [...nodeIds] };
+  const response = await context.client.read("SafeToRestart", request, callBudgetMs(context));
+  show(response, () => renderRestart(response), context);
+  const unsafe = nodeIds.filter((nodeId) => !response.together.includes(nodeId));
+  if (unsafe.length === 0) return;
+  throw new FatalError(refusedExit, `not safe to stop: ${unsafe.join(", ")}`);
+}
+
+const nodeColumns: readonly Column[] = [
+  { title: "NODE", align: "left" },
+  { title: "STATUS", align: "left" },
+  { title: "LAST SEEN", align: "right" },
+  { title: "VERSION", align: "left" },
+  { title: "TIER", align: "left" },
+  { title: "LABELS", align: "left" },
+  { title: "DISK", align: "right" },
+  { title: "CPU", align: "right" },
+  { title: "PRIMARIES", align: "right" },
+  { title: "REPLICAS", align: "right" },
+  { title: "IN", align: "right" },
+  { title: "OUT", align: "right" },
+  { title: "INTENT", align: "left" },
+];
+
+function renderNodes(
+  nodes: readonly DataNode__Output[],
+  versions: Readonly<Record<string, number>>,
+): string[] {
+  const hasLoad = nodes.some((node) => (node.load_ms_per_sec ?? 0) >= 1);
+  const hasEngine = nodes.some((node) => node.engine_kind !== undefined);
+  const columns = [...nodeColumns];
+  if (hasEngine) columns.push({ title: "ENGINE", align: "left" });
+  if (hasLoad) columns.push({ title: "LOAD", align: "right" });
+  const rows = nodes.map((node) => [
+    node.node_id,
+    isStopped(node) ? "stopped" : statusOf(node),
+    node.silent_ms === undefined ? "-" : `${span(node.silent_ms)} ago`,
+    orDash(node.version),
+    orDash(node.tier),
+    orDash(pairsOf(node.labels)),
+    diskOf(node),
+    node.cpu_percent === undefined ? "-" : `${String(Math.round(node.cpu_percent))}%`,
+    String(node.primaries_count),
+    String(node.replicas_count),
+    String(node.incoming_count),
+    String(node.outgoing_count),
+    orDash(node.intents.map(intentText).join(", ")),
+    ...(hasEngine ? [node.engine_kind ?? "-"] : []),
+    ...(hasLoad ? [loadText(node.load_ms_per_sec)] : []),
+  ]);
+  const versionTexts = Object.entries(versions).map(
+    ([version, count]) => `${counted(count, "node runs", "nodes run")} ${orDash(version)}`,
+  );
+  const mixed =
+    versionTexts.length > 1 ? ["", `Versions differ: ${versionTexts.sort().join(", ")}.`] : [];
+  const table = renderTable(columns, rows);
+  return [
+    counted(nodes.length, "data node"),
+    "",
+    ...table,
+    ...nodes.flatMap(highLoadLines),
+    ...mixed,
+  ];
+}
+
+function highLoadLines(node: DataNode__Output): string[] {
+  const { load_ms_per_sec: load, mean_load_ms_per_sec: mean, busy_shards: shards } = node;
+  if (shards.length === 0 || load === undefined || mean === undefined) return [];
+  const figures = `${loadText(load)}, the mean of its tier is ${loadText(mean)}`;
+  const lines = shards.map(
+    (one) =>
+      `  [${one.index_name}][${String(one.shard_id)}]: searches ${loadText(one.search_ms_per_sec)}, writes ${loadText(one.write_ms_per_sec)}`,
+  );
+  return ["", `${node.node_id} has a high load (${figures}). Its busiest shards:`, ...lines];
+}
+
+function loadText(msPerSec: number | undefined): string {
+  return msPerSec === undefined ? "-" : `${String(Math.round(msPerSec))} ms/s`;
+}
+
+const intentColumns: readonly Column[] = [
+  { title: "NODE", align: "left" },
+  { title: "INTENT", align: "left" },
+  { title: "OWNER", align: "left" },
+  { title: "SINCE", align: "left" },
+  { title: "UNTIL", align: "left" },
+  { title: "PROGRESS", align: "left" },
+  { title: "REASON", align: "left" },
+];
+
+function renderIntents(statuses: readonly NodeIntentStatus__Output[]): string[] {
+  if (statuses.length === 0) return ["no intents"];
+  const rows = statuses.flatMap(({ intent, is_registered: isRegistered, progress }) => {
+    if (intent === null) return [];
+    const until = intent.expires_at_ms === 0 ? "no expiry" : timeText(intent.expires_at_ms);
+    return [
+      [
+        `${intent.node_id}${isRegistered ? "" : " (absent)"}`,
+        intentText(intent),
+        orDash(intent.owner),
+        timeText(intent.since_ms),
+        until,
+        progress === null ? "-" : progressText(progress),
+        orDash(intent.reason),
+      ],
+    ];
+  });
+  const stuck = statuses.flatMap(({ progress }) => (progress === null ? [] : stuckLines(progress)));
+  return [...renderTable(intentColumns, rows), ...(stuck.length === 0 ? [] : ["", ...stuck])];
+}
+
+function progressText(progress: DrainProgress__Output): string {
+  if (progress.is_empty) return "empty";
+  if (progress.copies_left === 0) return "waiting for the node to report its shards";
+  const waiting = Object.entries(progress.waiting)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    // `ok` means that the rules allow the move, but other moves come first.
+    .map(([code, count]) => `${code === "ok" ? "queued" : code} ${String(count)}`);
+  const { eta_seconds: eta, copies_left: left, bytes_left: bytes } = progress;
+  return [
+    `${String(Math.floor(progress.fraction_done * 100))}% done`,
+    `${counted(left, "copy", "copies")} left${bytes > 0 ? ` (${sizeText(bytes)})` : ""}`,
+    `${String(progress.moving_count)} moving`,
+    ...(progress.waiting_count === 0
+      ? []
+      : [`${String(progress.waiting_count)} waiting (${waiting.join(", ")})`]),
+    ...(progress.stuck_count === 0 ? [] : [`${String(progress.stuck_count)} STUCK`]),
+    ...(progress.last_copies_count === 0
+      ? []
+      : [`${counted(progress.last_copies_count, "last copy", "last copies")} cannot move`]),
+    ...(eta === undefined ? [] : [`about ${span(eta * 1_000)} to go`]),
+  ].join(", ");
+}
+
+/**
+ * Describes the copies that cannot leave the node, in groups that have the same reason and the same
+ * solution.
+ */
+function stuckLines(progress: DrainProgress__Output): string[] {
+  const groups = new Map<string, StuckCopy__Output[]>();
+  for (const one of progress.stuck) {
+    const key = JSON.stringify([one.decision?.text, one.advice?.changes, one.advice?.kind]);
+    groups.set(key, [...(groups.get(key) ?? []), one]);
+  }
+  const lastCopyLines = new Set(progress.last_copies.map(lastCopyText));
+  const lines = [...lastCopyLines, ...[...groups.values()].flatMap(stuckGroupLines)];
+  const more = progress.stuck_count - progress.stuck.length;
+  return more > 0 ? [...lines, `and ${counted(more, "more copy", "more copies")} stuck`] : lines;
+}
+
+function lastCopyText({ index_name: name, index_uuid: uuid, ...copy }: LastCopy__Output): string {
+  if (copy.is_deleted) {
+    return (
+      `the node has the last copy of a shard of the deleted index ${name}, until that index expires. ` +
+      `To give it up now: quidditch-admin index purge -- ${uuid}. To keep it, if no other index has ` +
+      `its name: quidditch-admin index undelete -- ${uuid}`
+    );
+  }
+  if (copy.is_dangling) {
+    return `the node has a dangling shard of ${name}, with documents that may exist nowhere else. While the node runs, \`quidditch-admin status\` shows how to use or discard it. To give it up, stop the node, and run \`quidditch-admin node remove\``;
+  }
+  return copy.is_outdated
+    ? `the node has an outdated copy of a shard that has no active copy: quidditch-admin shard explain ${name}`
+    : `the node is down, and has the last copy of a shard of ${name}: start it again`;
+}
+
+function stuckGroupLines(group: readonly StuckCopy__Output[]): string[] {
+  const [first] = group;
+  if (first === undefined) return [];
+  const names = group.flatMap(({ copy }) =>
+    copy === null ? [] : [`[${copy.index_name}][${String(copy.shard_id)}]`],
+  );
+  const { decision, advice } = first;
+  // The text of the advice names only the first copy, so for several copies this shows only the
+  // changes and commands that the advice suggests.
+  const isSharedFix = group.length > 1 && advice?.kind === "KIND_FIX";
+  const words = isSharedFix
+    ? [advice.changes.map(({ text }) => text).join("; and "), ...commandLines(advice)]
+    : adviceLines(advice);
+  return [
+    `stuck: ${names.join(", ")}: ${decisionText(decision)}`,
+    ...words.map((line) => `  ${line}`),
+  ];
+}
+
+function renderRestart(answer: SafeToRestartResponse__Output): string[] {
+  const { together, nodes } = answer;
+  const head =
+    together.length === 0
+      ? "no node is safe to stop now"
+      : `safe to stop at the same time: ${together.join(", ")}`;
+  const columns: readonly Column[] = [
+    { title: "NODE", align: "left" },
+    { title: "ALONE", align: "left" },
+    { title: "SHARDS AT RISK", align: "right" },
+    { title: "WHY", align: "left" },
+  ];
+  const rows = nodes.map((node) => [
+    node.node_id,
+    node.is_safe ? "safe" : "NOT SAFE",
+    String(node.shards_at_risk_count),
+    orDash(node.why),
+  ]);
+  const down = answer.already_down.map((one) => `[${one.index_name}][${String(one.shard_id)}]`);
+  const others = answer.already_down_count - down.length;
+  const downLine = `shards that already have no usable primary: ${down.join(", ")}${others > 0 ? ` and ${String(others)} more` : ""}`;
+  return [head, "", ...renderTable(columns, rows), ...(down.length === 0 ? [] : ["", downLine])];
+}
+
+function statusOf(node: DataNode__Output): string {
+  const status = node.status.replace("NODE_STATUS_", "").toLowerCase();
+  const why = node.status_reason === "" ? "" : `: ${node.status_reason}`;
+  if (status !== "healthy") return `${status}${why}`;
+  return node.is_ready ? status : `${status}, no report yet`;
+}
+
+function diskOf({ disk_used_bytes: used, disk_total_bytes: total }: DataNode__Output): string {
+  if (used === undefined || total === undefined || total === 0) return "-";
+  return `${String(Math.round((used / total) * 100))}% of ${sizeText(total)}`;
+}
+
+function intentText(intent: NodeIntent__Output): string {
+  const kind = intent.kind.replace("NODE_INTENT_KIND_", "").toLowerCase();
+  return intent.replacement_id === "" ? kind : `${kind} by ${intent.replacement_id}`;
+}
+
+function pairsOf(labels: Readonly<Record<string, string>>): string {
+  return Object.entries(labels)
+    .map(([name, value]) => `${name}=${value}`)
+    .sort()
+    .join(",");
+}

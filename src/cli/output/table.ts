@@ -1,0 +1,54 @@
+/** Formats tables, durations, sizes and times for the output of commands. */
+import { durationText } from "../../base/text.js";
+
+export interface Column {
+  readonly title: string;
+  readonly align: "left" | "right";
+}
+
+export function renderTable(
+  columns: readonly Column[],
+  rows: readonly (readonly string[])[],
+): string[] {
+  const titles = columns.map((column) => column.title);
+  const widths = columns.map((column, position) =>
+    Math.max(column.title.length, ...rows.map((row) => (row[position] ?? "").length)),
+  );
+  return [titles, ...rows].map((row) =>
+    columns
+      .map(({ align }, position) => {
+        const cell = row[position] ?? "";
+        const width = widths[position] ?? 0;
+        return align === "left" ? cell.padEnd(width) : cell.padStart(width);
+      })
+      .join("  ")
+      .trimEnd(),
+  );
+}
+
+/** Formats a duration: `40 ms`, `3.2 s`, `10 min`, `30 days`. */
+export function span(ms: number): string {
+  if (ms < 1_000) return `${String(Math.round(ms))} ms`;
+  if (ms < 120_000) return `${String(Math.round(ms / 100) / 10)} s`;
+  return durationText(ms);
+}
+
+export function sizeText(bytes: number): string {
+  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
+  let size = bytes;
+  let unit = 0;
+  while (size >= 1024 && unit < units.length - 1) {
+    size /= 1024;
+    unit += 1;
+  }
+  return `${String(Math.round(size * 10) / 10)} ${units[unit] ?? "B"}`;
+}
+
+/** Replaces an empty cell with a dash, because scripts split rows at spaces to find a column. */
+export function orDash(text: string): string {
+  return text === "" ? "-" : text;
+}
+
+export function timeText(ms: number): string {
+  return new Date(ms).toISOString().replace(/\.\d+Z$/, "Z");
+}

@@ -1,0 +1,191 @@
+/**
+ * Implements `plan`, which previews the shard moves that a hypothetical change (the `supposition`)
+ * would cause, and `plan apply`. A plan consists of steps, and the steps of one round run at the
+ * same time.
+ */
+
+import { counted } from "../../base/counted.js";
+import type { AllocationPlan__Output } from "../../net/protocol/gen/quidditch/master/AllocationPlan.js";
+import type { LastingChange__Output } from "../../net/protocol/gen/quidditch/master/LastingChange.js";
+import type { PlanStep__Output } from "../../net/protocol/gen/quidditch/master/PlanStep.js";
+import { callBudgetMs, changeCall, type CommandContext, show } from "../context.js";
+import { decisionText, nodesOf } from "./explain-view.js";
+import { planTimeoutDefaultMs } from "../limits.js";
+import type { SettingChange } from "../command-line/setting-arguments.js";
+import { toWireSetting } from "../indices/settings.js";
+import { renderTable, sizeText, type Column } from "../output/table.js";
+
+export interface HypotheticalChange {
+  readonly drain: readonly string[];
+  readonly addNodes: readonly {
+    readonly count: number;
+    readonly tier: string;
+    readonly diskBytes: number;
+    readonly labels: Readonly<Record<string, string>>;
+  }[];
+  readonly removeNodes: readonly string[];
+  readonly removeZone: { readonly attribute: string; readonly value: string } | undefined;
+  readonly settings: readonly SettingChange[];
+  readonly indexSettings: readonly (SettingChange & { readonly indexName: string })[];
+}
+
+export async function showPlan(
+  { supposition, limit }: { readonly supposition: HypotheticalChange; readonly limit: number },
+  context: CommandContext,
+): Promise<void> {
+  const request = { hypothetical: toHypothetical(supposition) };
+  const budgetMs = context.endMs === undefined ? planTimeoutDefaultMs : callBudgetMs(context);
+  const response = await context.client.change("PlanAllocation", request, {
+    budgetMs,
+    checkCommand: undefined,
+  });
+  const { plan } = response;
+  show(response, () => (plan === null ? [] : renderPlan(plan, limit)), context);
+}
+
+export async function applyPlan(
+  { planId, owner }: { readonly planId: string; readonly owner: string | undefined },
+  context: CommandContext,
+): Promise<void> {
+  const request = { plan_id: planId, owner: owner ?? context.userName };
+  const call = changeCall("shard moves", context);
+  const response = await context.client.change("ApplyPlan", request, call);
+  const { accepted_count: acceptedCount, refused_count: rejectedCount } = response;
+  const rejected =
+    rejectedCount === 0 ? "" : `; ${counted(rejectedCount, "step")} no longer possible`;
+  const head =
+    acceptedCount === 0 && rejectedCount === 0
+      ? `plan ${planId}: no steps are needed`
+      : `plan ${planId}: started ${counted(acceptedCount, "step")}${rejected}; the others follow automatically`;
+  const title = "The plan also made these changes, until you cancel them:";
+  show(response, () => [head, ...renderChanges(response.changes, title)], context);
+}
+
+function toHypothetical(supposition: HypotheticalChange): object {
+  const { removeZone } = supposition;
+  return {
+    drain: supposition.drain,
+    add_nodes: supposition.addNodes.map(({ count, tier, labels, diskBytes }) => ({
+      count,
+      tier,
+      labels,
+      disk_bytes: diskBytes,
+    })),
+    remove_nodes: supposition.removeNodes,
+    settings: supposition.settings.map(toWireSetting),
+    index_settings: supposition.indexSettings.map((setting) => ({
+      index_name: setting.indexName,
+      ...toWireSetting(setting),
+    })),
+    ...(removeZone === undefined ? {} : { remove_zone: removeZone }),
+  };
+}
+
+function renderPlan(plan: AllocationPlan__Output, limit: number): string[] {
+  const stepsCount = plan.steps.length + plan.steps_omitted_count;
+  const { lost_deleted_shards_count: lostCount } = plan;
+  const shown = plan.steps.slice(0, limit);
+  const facts = [
+    counted(stepsCount, "step"),
+    counted(plan.rounds.length, "round"),
+    `${sizeText(plan.bytes_total)} to copy`,
+    ...riskOf(plan),
+    ...(lostCount > 0 ? [`${counted(lostCount, "shard")} of deleted indices lost`] : []),
+    `imbalance ${twoDecimals(plan.imbalance_before)} -> ${twoDecimals(plan.imbalance_after)}`,
+    ...(plan.is_complete ? [] : ["not all steps were computed"]),
+  ];
+  const omitted = stepsCount - shown.length;
+  return [
+    `plan ${plan.plan_id} from version ${String(plan.cluster_version)}: ${facts.join(", ")}`,
+    ...(shown.length === 0 ? [] : ["", ...renderTable(stepColumns, shown.map(stepRow))]),
+    ...(omitted > 0 ? [`and ${counted(omitted, "more step")}; to see them, use --limit`] : []),
+    "",
+    ...renderTable(nodeColumns, plan.nodes.map(nodeRow)),
+    ...unassignedLines(plan),
+    ...renderChanges(plan.changes, "The plan also makes these changes, until you cancel them:"),
+    "",
+    plan.can_be_applied
+      ? `To apply this plan: quidditch-admin plan apply ${plan.plan_id}`
+      : "This plan adds or removes nodes, so it cannot be applied.",
+  ];
+}
+
+function riskOf({
+  rounds,
+  unusable_shards_count: unusableCount,
+}: AllocationPlan__Output): string[] {
+  if (unusableCount > 0) return [`${counted(unusableCount, "shard")} WITHOUT A USABLE COPY`];
+  if (rounds.length === 0) return [];
+  const copiesCountMin = Math.min(...rounds.map((round) => round.redundancy));
+  return [`at least ${counted(copiesCountMin, "copy", "copies")} of each shard usable`];
+}
+
+function renderChanges(changes: readonly LastingChange__Output[], title: string): string[] {
+  if (changes.length === 0) return [];
+  const lines = changes.map(({ what, of, from, to, undo }) => {
+    const undoText = `to cancel: quidditch-admin ${undo}`;
+    if (what === "drain") return `  drain ${of}; ${undoText}`;
+    const values = `${from === "" ? "its default" : from} -> ${to === "" ? "its default" : to}`;
+    return `  ${of === "" ? "" : `index ${of}: `}${what}: ${values}; ${undoText}`;
+  });
+  return ["", title, ...lines];
+}
+
+const stepColumns: readonly Column[] = [
+  { title: "ROUND", align: "right" },
+  { title: "STEP", align: "left" },
+  { title: "SHARD", align: "left" },
+  { title: "ROLE", align: "left" },
+  { title: "NODES", align: "left" },
+  { title: "BYTES", align: "right" },
+  { title: "USABLE", align: "right" },
+  { title: "CAUSE", align: "left" },
+];
+
+function stepRow(step: PlanStep__Output): string[] {
+  return [
+    String(step.round),
+    step.kind,
+    `[${step.index_name}][${String(step.shard_id)}]/${String(step.slot)}`,
+    step.is_primary ? "primary" : "replica",
+    nodesOf(step),
+    step.bytes === 0 ? "-" : sizeText(step.bytes),
+    String(step.redundancy),
+    step.cause,
+  ];
+}
+
+const nodeColumns: readonly Column[] = [
+  { title: "NODE", align: "left" },
+  { title: "COPIES", align: "right" },
+  { title: "PRIMARIES", align: "right" },
+  { title: "AT END", align: "right" },
+  { title: "PEAK", align: "right" },
+  { title: "DISK", align: "right" },
+];
+
+function nodeRow(node: AllocationPlan__Output["nodes"][number]): string[] {
+  return [
+    node.node_id,
+    String(node.copies),
+    String(node.primaries),
+    sizeText(node.bytes_at_end),
+    sizeText(node.bytes_peak),
+    node.disk_total_bytes === 0 ? "-" : sizeText(node.disk_total_bytes),
+  ];
+}
+
+function unassignedLines(plan: AllocationPlan__Output): string[] {
+  if (plan.unassigned_count === 0) return [];
+  const lines = plan.unassigned.map((copy) => {
+    const role = copy.is_primary ? "primary" : "replica";
+    const shard = `[${copy.index_name}][${String(copy.shard_id)}]`;
+    return `  ${role} of ${shard}: ${decisionText(copy.why)}`;
+  });
+  const count = counted(plan.unassigned_count, "copy stays", "copies stay");
+  return ["", `${count} unassigned:`, ...lines];
+}
+
+function twoDecimals(value: number): string {
+  return String(Math.round(value * 100) / 100);
+}

@@ -1,0 +1,277 @@
+/**
+ * The leader's record of the shards on one data node: the node's last full report, updated by the
+ * orders (to create, update or delete a copy) that the node has acknowledged since then.
+ */
+import { shardKey } from "../../placement/view/cluster-view.js";
+import { isSameCondition, type Order, type ReportedShard } from "../requests/data-node.js";
+
+export interface HeldView {
+  /** Version of the cluster state when the last report was requested. */
+  readonly requestedAtVersion: number;
+  /**
+   * Returns the reported copies of a shard. There can be several if the node has files of an
+   * earlier index with the same name.
+   */
+  of(key: string): readonly ReportedShard[];
+  /**
+   * Returns true if `of(key)` is up to date for `version` of the cluster state. For that, the shard
+   * must not be marked as uncertain, and the last report must either have been requested at
+   * `version` or later, or be binding (see {@link Report.isBinding}).
+   */
+  isSince(version: number, key: string): boolean;
+}
+
+export interface Report {
+  readonly shards: readonly ReportedShard[];
+  readonly requestedAtVersion: number;
+  /**
+   * True if the node rejects orders of earlier leaders and acknowledges orders only after they are
+   * complete. Such a report plus the orders acknowledged since then describes the node at any later
+   * time, so no newer report is needed.
+   */
+  readonly isBinding: boolean;
+}
+
+export interface ReportChanges {
+  readonly changed: readonly string[];
+  /**
+   * Keys of shards that are not in `changed`, because only their size or document count differs.
+   */
+  readonly resized: readonly string[];
+  /** All reported copies that are still initializing, whether or not they have changed. */
+  readonly incomplete: readonly ReportedShard[];
+}
+
+interface ShardEntries {
+  readonly key: string;
+  /** The node's copies of the shard, never empty while the shard is in `#byKey`. */
+  entries: readonly ReportedShard[];
+  /** Number of the last report that listed the shard, and the count of its copies seen there. */
+  reportNo: number;
+  reportedCount: number;
+  /**
+   * The shard that followed in that report. Nodes usually list their shards in the same sequence
+   * each time, so this link saves a map lookup.
+   */
+  next: ShardEntries | undefined;
+}
+
+/**
+ * Stores the shards of one node, and reuses the objects of unchanged shards, so that a report needs
+ * memory only for its changes. If a node reports no allocation IDs, its shards get their IDs from
+ * the orders that it has acknowledged to this leader.
+ */
+export class HeldShards implements HeldView {
+  #requestedAtVersion = 0;
+  #isBinding = false;
+  readonly #byKey = new Map<string, ShardEntries>();
+  readonly #uncertain = new Set<string>();
+  #first: ShardEntries | undefined;
+  #reportNo = 0;
+  #count = 0;
+
+  get requestedAtVersion(): number {
+    return this.#requestedAtVersion;
+  }
+
+  /** Number of copies, comparable with `totalShards` in the answer to a probe. */
+  get count(): number {
+    return this.#count;
+  }
+
+  of(key: string): readonly ReportedShard[] {
+    return this.#byKey.get(key)?.entries ?? none;
+  }
+
+  keys(): IterableIterator<string> {
+    return this.#byKey.keys();
+  }
+
+  isSince(version: number, key: string): boolean {
+    return (this.#isBinding || this.#requestedAtVersion >= version) && !this.#uncertain.has(key);
+  }
+
+  /** Replaces the stored copies with those of a full report, and returns the differences. */
+  applyReport({ shards, requestedAtVersion, isBinding }: Report): ReportChanges {
+    this.#requestedAtVersion = requestedAtVersion;
+    this.#isBinding = isBinding;
+    this.#uncertain.clear();
+    this.#reportNo += 1;
+    const changed: string[] = [];
+    const resized: string[] = [];
+    const incomplete: ReportedShard[] = [];
+    let last: ShardEntries | undefined;
+    let next = this.#first;
+    for (const shard of shards) {
+      // The shards form a linked list in the sequence of the previous report, so `next` is usually
+      // the reported shard. The links are rewritten to the sequence of this report.
+      const held = next !== undefined && isSameShard(next, shard) ? next : this.#findOrAdd(shard);
+      next = held.next;
+      if (last === undefined) this.#first = held;
+      else if (last.next !== held) last.next = held;
+      last = held;
+      if (shard.phase === "initializing") incomplete.push(shard);
+      const at = this.#nextCopyPosition(held);
+      const known = held.entries[at];
+      const isSameExceptSize = known !== undefined && isSame(known, shard);
+      if (
+        isSameExceptSize &&
+        known.sizeBytes === shard.sizeBytes &&
+        known.docsCount === shard.docsCount
+      ) {
+        continue;
+      }
+      (isSameExceptSize ? resized : changed).push(held.key);
+      this.#replace(held, at, shard);
+    }
+    if (last === undefined) this.#first = undefined;
+    else last.next = undefined;
+    // All reported copies are stored by now, so any surplus copies were not in the report.
+    if (shards.length < this.#count) this.#dropUnreported(changed);
+    return { changed, resized, incomplete };
+  }
+
+  /**
+   * Applies an acknowledged order, where `startsAtOnce` means that a new copy needs no recovery.
+   */
+  acknowledge(order: Order, startsAtOnce: boolean): void {
+    const key = shardKey(order.indexName, order.shard);
+    const others = this.of(key).filter((entry) => !isTargetOf(entry, order));
+    switch (order.kind) {
+      case "create": {
+        // A new copy reuses the files of an earlier copy of the shard, so only the next report
+        // shows whether the earlier copy is gone.
+        const ofOtherIndices = others.filter((entry) => entry.indexUuid !== order.indexUuid);
+        if (ofOtherIndices.length < others.length) this.doubt(key);
+        this.#set(key, [...ofOtherIndices, createdEntry(order, startsAtOnce)]);
+        return;
+      }
+      case "update": {
+        const known = this.of(key).find((entry) => isTargetOf(entry, order));
+        if (known === undefined) return;
+        const { primary: isPrimary, primaryTerm, shardVersion, writeBlocked } = order;
+        const updated = { ...known, isPrimary, primaryTerm, shardVersion, writeBlocked };
+        this.#set(key, [...others, updated]);
+        return;
+      }
+      case "delete":
+        this.#set(key, others);
+        return;
+    }
+  }
+
+  /** Marks a shard as uncertain: `of(key)` may be wrong until the next report. */
+  doubt(key: string): void {
+    this.#uncertain.add(key);
+  }
+
+  /**
+   * Resets the known shard version, so that the leader sends the primary a new update order. Call
+   * it when the address of a node with another copy of the shard has changed.
+   */
+  forgetVersion(key: string): void {
+    this.#set(
+      key,
+      this.of(key).map((entry) => ({ ...entry, shardVersion: 0 })),
+    );
+  }
+
+  /**
+   * Counts one more copy of the shard in the current report, and returns its position in `entries`.
+   */
+  #nextCopyPosition(held: ShardEntries): number {
+    if (held.reportNo !== this.#reportNo) {
+      held.reportNo = this.#reportNo;
+      held.reportedCount = 0;
+    }
+    held.reportedCount += 1;
+    return held.reportedCount - 1;
+  }
+
+  #findOrAdd({ indexName, shard }: ReportedShard): ShardEntries {
+    const key = shardKey(indexName, shard);
+    return this.#byKey.get(key) ?? this.#add(key);
+  }
+
+  #add(key: string): ShardEntries {
+    const held = { key, entries: none, reportNo: 0, reportedCount: 0, next: undefined };
+    this.#byKey.set(key, held);
+    return held;
+  }
+
+  #replace(held: ShardEntries, at: number, shard: ReportedShard): void {
+    const [first] = held.entries;
+    const entry = withKnownIds(shard, first);
+    // Uses `concat`, because `push` would reserve memory for 16 more copies in each list.
+    if (at < held.entries.length) {
+      held.entries = held.entries.with(at, entry);
+    } else {
+      held.entries = held.entries.concat(entry);
+      this.#count += 1;
+    }
+  }
+
+  #dropUnreported(changed: string[]): void {
+    for (const { key, entries, reportNo, reportedCount } of this.#byKey.values()) {
+      const count = reportNo === this.#reportNo ? reportedCount : 0;
+      if (count === entries.length) continue;
+      changed.push(key);
+      this.#set(key, entries.slice(0, count));
+    }
+  }
+
+  #set(key: string, entries: readonly ReportedShard[]): void {
+    const held = this.#byKey.get(key);
+    this.#count += entries.length - (held?.entries.length ?? 0);
+    if (entries.length === 0) this.#byKey.delete(key);
+    if (held !== undefined) held.entries = entries;
+    else if (entries.length > 0) this.#add(key).entries = entries;
+  }
+}
+
+const none: readonly ReportedShard[] = [];
+
+function isSameShard(
+  { entries: [entry] }: ShardEntries,
+  { indexName, shard }: ReportedShard,
+): boolean {
+  return entry?.shard === shard && entry.indexName === indexName;
+}
+
+function isSame(known: ReportedShard, shard: ReportedShard): boolean {
+  if (known === shard) return true;
+  return (
+    isSameCondition(known, shard) &&
+    (shard.allocationId === "" ||
+      (known.allocationId === shard.allocationId && known.indexUuid === shard.indexUuid))
+  );
+}
+
+function withKnownIds(shard: ReportedShard, known: ReportedShard | undefined): ReportedShard {
+  if (shard.allocationId !== "" || known === undefined) return shard;
+  return { ...shard, allocationId: known.allocationId, indexUuid: known.indexUuid };
+}
+
+function isTargetOf(entry: ReportedShard, order: Order): boolean {
+  if (entry.allocationId === "" || order.allocationId === "") return true;
+  return entry.allocationId === order.allocationId;
+}
+
+function createdEntry(
+  order: Extract<Order, { kind: "create" }>,
+  startsAtOnce: boolean,
+): ReportedShard {
+  return {
+    indexName: order.indexName,
+    shard: order.shard,
+    indexUuid: order.indexUuid,
+    allocationId: order.allocationId,
+    primaryTerm: order.primaryTerm,
+    isPrimary: order.primary,
+    phase: startsAtOnce ? "started" : "initializing",
+    shardVersion: order.shardVersion,
+    failure: "",
+    docsCount: 0,
+    sizeBytes: 0,
+  };
+}

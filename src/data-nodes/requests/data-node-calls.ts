@@ -1,0 +1,159 @@
+/**
+ * The interface through which the leader calls a data node, and the interpretation of the node's
+ * response to an order (a request to create, update or delete a copy).
+ */
+import type { Leadership, NodeAnswer, Order, OrderAuthority, ReportedShard } from "./data-node.js";
+import { grpcStatus } from "../../base/errors.js";
+import { limits as bounds } from "../limits.js";
+
+/**
+ * - `unreachable`: the connection was refused or reset.
+ * - `timeout`: there was no response in time, or the host name does not resolve.
+ * - `answered`: the node responded with an error.
+ */
+export interface CallFailure {
+  readonly kind: "unreachable" | "timeout" | "cancelled" | "unimplemented" | "answered";
+  readonly code: number;
+  readonly message: string;
+}
+
+export type CallResult<T> =
+  { readonly ok: true; readonly value: T } | { readonly ok: false; readonly failure: CallFailure };
+
+export interface CallLimits {
+  readonly deadlineMs: number;
+  readonly signal: AbortSignal;
+}
+
+/** A client for one data node, which connects on demand. */
+export interface DataNodeClient {
+  /**
+   * Requests the statistics of the node, and optionally its shards. If `leader` is given, a node
+   * with the capability `fencing` stores that leader's epoch (term), and from then on rejects the
+   * orders of earlier leaders.
+   */
+  getNodeStats(
+    options: {
+      readonly includeShards: boolean;
+      readonly includeWorkloads?: boolean;
+      readonly leader?: Leadership | undefined;
+    },
+    limits: CallLimits,
+  ): Promise<CallResult<NodeAnswer>>;
+  /**
+   * Returns the phase of a shard (such as `started`), or a failure if the node has not loaded it.
+   */
+  getShardPhase(
+    shard: { readonly indexName: string; readonly shard: number },
+    limits: CallLimits,
+  ): Promise<CallResult<ReportedShard["phase"]>>;
+  send(order: Order, authority: OrderAuthority, limits: CallLimits): Promise<CallResult<void>>;
+  close(): void;
+}
+
+export type OrderOutcome =
+  /** The node has carried out the order, or had done so before. */
+  | { readonly kind: "done" }
+  /** The node has accepted the order. It reports when the copy is complete. */
+  | { readonly kind: "recovering" }
+  /**
+   * The node cannot carry out the order, so the copy needs another node. If `lasting` is true, this
+   * node does not get the shard again until it restarts.
+   */
+  | { readonly kind: "refused"; readonly detail: string; readonly lasting: boolean }
+  /** The result is unclear or temporary. The order can be repeated. */
+  | { readonly kind: "retry"; readonly detail: string }
+  /** The node rejected the order, because it has accepted a newer leader or another cluster. */
+  | { readonly kind: "fenced"; readonly detail: string }
+  /** The call was cancelled. The result is unknown. */
+  | { readonly kind: "dropped" };
+
+interface OrderCall {
+  readonly client: DataNodeClient;
+  readonly order: Order;
+  readonly authority: OrderAuthority;
+  readonly limits: CallLimits;
+  /**
+   * True if the node has the capability `peer_recovery`: it copies a shard from the primary after
+   * it has responded, and reports when the copy is complete.
+   */
+  readonly peerRecovery: boolean;
+}
+
+/**
+ * Sends an order and interprets the response. The older data nodes, written in Go, respond "already
+ * exists" both for a loaded shard and for the files of a deleted one, so a second call finds out
+ * which it is.
+ */
+export async function executeOrder(call: OrderCall): Promise<OrderOutcome> {
+  const answer = await call.client.send(call.order, call.authority, call.limits);
+  if (answer.ok) return successOutcome(call);
+  const { failure } = answer;
+  switch (failure.kind) {
+    case "cancelled":
+      return { kind: "dropped" };
+    case "unreachable":
+    case "timeout":
+      return { kind: "retry", detail: detailOf(failure) };
+    case "unimplemented":
+      // An update only carries roles and peers, which a node without this method does not use.
+      if (call.order.kind === "update") return { kind: "done" };
+      return { kind: "refused", detail: detailOf(failure), lasting: true };
+    case "answered":
+      return await interpret(call, failure);
+  }
+}
+
+function successOutcome({ order, peerRecovery }: OrderCall): OrderOutcome {
+  const recovers = order.kind === "create" && order.source === "peer" && peerRecovery;
+  return { kind: recovers ? "recovering" : "done" };
+}
+
+async function interpret(call: OrderCall, failure: CallFailure): Promise<OrderOutcome> {
+  const detail = detailOf(failure);
+  if (failure.code === grpcStatus.failedPrecondition) return { kind: "fenced", detail };
+  switch (call.order.kind) {
+    case "create":
+      return await interpretCreate(call, failure);
+    case "delete":
+      if (isNotFound(failure)) return { kind: "done" };
+      return { kind: "retry", detail };
+    case "update":
+      return { kind: "retry", detail };
+  }
+}
+
+async function interpretCreate(call: OrderCall, failure: CallFailure): Promise<OrderOutcome> {
+  const detail = detailOf(failure);
+  if (/already exists/.test(failure.message)) return await resolveAlreadyExists(call, detail);
+  if (/max shards limit reached/.test(failure.message)) {
+    return { kind: "refused", detail, lasting: false };
+  }
+  if (failure.code === grpcStatus.invalidArgument)
+    return { kind: "refused", detail, lasting: true };
+  // An order with the source `stale` opens existing files, but the node has no usable ones, so a
+  // retry cannot succeed.
+  const isGone = failure.code === grpcStatus.notFound || failure.code === grpcStatus.dataLoss;
+  if (call.order.kind === "create" && call.order.source === "stale" && isGone) {
+    return { kind: "refused", detail, lasting: false };
+  }
+  return { kind: "retry", detail };
+}
+
+async function resolveAlreadyExists(call: OrderCall, detail: string): Promise<OrderOutcome> {
+  const { client, order, limits } = call;
+  const loaded: CallResult<string> = await client.getShardPhase(order, limits);
+  if (loaded.ok)
+    return loaded.value === "started" ? successOutcome(call) : { kind: "retry", detail };
+  if (loaded.failure.kind === "cancelled") return { kind: "dropped" };
+  if (isNotFound(loaded.failure)) return { kind: "refused", detail, lasting: true };
+  return { kind: "retry", detail };
+}
+
+function isNotFound(failure: CallFailure): boolean {
+  return failure.code === grpcStatus.notFound || /not found/.test(failure.message);
+}
+
+function detailOf(failure: CallFailure): string {
+  return failure.message.slice(0, bounds.detailLengthMax);
+}

@@ -1,0 +1,65 @@
+/**
+ * The leader's gRPC client for one data node. It never repeats a call that the node may have
+ * received.
+ */
+import { status } from "@grpc/grpc-js";
+
+import { SharedTimer } from "../../base/shared-timer.js";
+import { UnaryClient, type UnaryMethod } from "../../net/grpc/client.js";
+import { dialOptions } from "../../net/grpc/dial.js";
+import { systemClock } from "../../host/system-clock.js";
+import { wire } from "../../net/protocol/load.js";
+import type { OutgoingSecurity } from "../../net/protocol/security.js";
+import type { NodeAnswer } from "./data-node.js";
+import type { DataNodeClient } from "./data-node-calls.js";
+import {
+  clientOver,
+  type DataNodeExchanges,
+  failureOf,
+  NodeAnswerReader,
+} from "./data-node-wire.js";
+import { limits } from "../limits.js";
+
+/** One timer for all calls, because nearly all of them end before their deadline. */
+const clock = new SharedTimer(systemClock);
+
+export function createDataNodeClient(
+  address: string,
+  security?: OutgoingSecurity,
+  onDisconnect?: () => void,
+): DataNodeClient {
+  const client = new UnaryClient({
+    ...dialOptions(address, security),
+    clock,
+    answerBytesMax: limits.answerBytesMax,
+    onDisconnect,
+    failureOf: ({ code, details }) => failureOf(isStatus(code) ? code : status.UNKNOWN, details),
+  });
+  const methods = methodsOfOneNode();
+  return clientOver({
+    call: (method, request, callLimits) => client.call(methods[method], request, callLimits),
+    close: () => {
+      client.close();
+    },
+  });
+}
+
+type Methods = {
+  readonly [M in keyof DataNodeExchanges]: UnaryMethod<
+    DataNodeExchanges[M]["request"],
+    DataNodeExchanges[M]["response"]
+  >;
+};
+
+/** Each node needs a separate reader, which reuses parts of the previous report of that node. */
+function methodsOfOneNode(): Methods {
+  const { service } = wire.DataService;
+  const reader = new NodeAnswerReader();
+  const responseDeserialize = (bytes: Buffer): NodeAnswer => reader.read(bytes);
+  const GetNodeStats = { ...service.GetNodeStats, responseDeserialize };
+  return { ...service, GetNodeStats };
+}
+
+function isStatus(code: number): code is status {
+  return code in status;
+}

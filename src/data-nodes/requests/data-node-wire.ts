@@ -1,0 +1,565 @@
+/**
+ * Converts between the leader's types for data nodes (data-node.ts: orders to create, update or
+ * delete a copy, and reports of statistics and shards) and the protobuf messages of the gRPC
+ * service DataService. The transport is a separate interface, so that simulations use the same
+ * messages.
+ */
+import { status } from "@grpc/grpc-js";
+
+import type {
+  DiskFigures,
+  NodeConnectionProblem,
+  NodeHeat,
+} from "../../placement/view/leader-stats.js";
+import type { ConnectionProblem__Output } from "../../net/protocol/gen/quidditch/data/ConnectionProblem.js";
+import type { CopyLoad__Output } from "../../net/protocol/gen/quidditch/data/CopyLoad.js";
+import type { CreateShardRequest } from "../../net/protocol/gen/quidditch/data/CreateShardRequest.js";
+import type { CreateShardResponse__Output } from "../../net/protocol/gen/quidditch/data/CreateShardResponse.js";
+import type { DataNodeStats__Output } from "../../net/protocol/gen/quidditch/data/DataNodeStats.js";
+import type { DeleteShardRequest } from "../../net/protocol/gen/quidditch/data/DeleteShardRequest.js";
+import type { DeleteShardResponse__Output } from "../../net/protocol/gen/quidditch/data/DeleteShardResponse.js";
+import type { GetNodeStatsRequest } from "../../net/protocol/gen/quidditch/data/GetNodeStatsRequest.js";
+import type { GetShardInfoRequest } from "../../net/protocol/gen/quidditch/data/GetShardInfoRequest.js";
+import type { PeerCopy } from "../../net/protocol/gen/quidditch/data/PeerCopy.js";
+import type { ShardInfo__Output } from "../../net/protocol/gen/quidditch/data/ShardInfo.js";
+import type { ShardOrder } from "../../net/protocol/gen/quidditch/data/ShardOrder.js";
+import type { UpdateShardRequest } from "../../net/protocol/gen/quidditch/data/UpdateShardRequest.js";
+import type { UpdateShardResponse__Output } from "../../net/protocol/gen/quidditch/data/UpdateShardResponse.js";
+import {
+  type CreateOrder,
+  isSameCondition,
+  type NodeAnswer,
+  type Order,
+  type OrderAuthority,
+  type Peer,
+  type ReportedShard,
+  type ReportedWorkload,
+  emptyReport,
+} from "./data-node.js";
+import type { CallFailure, CallLimits, CallResult, DataNodeClient } from "./data-node-calls.js";
+import { limits as bounds } from "../limits.js";
+import { ProtoBytes } from "../../net/protocol/proto-bytes.js";
+
+export interface DataNodeExchanges {
+  readonly GetNodeStats: {
+    readonly request: GetNodeStatsRequest;
+    /** Parsed directly from the bytes by {@link NodeAnswerReader}, because reports are large. */
+    readonly response: NodeAnswer;
+  };
+  readonly GetShardInfo: {
+    readonly request: GetShardInfoRequest;
+    readonly response: ShardInfo__Output;
+  };
+  readonly CreateShard: {
+    readonly request: CreateShardRequest;
+    readonly response: CreateShardResponse__Output;
+  };
+  readonly UpdateShard: {
+    readonly request: UpdateShardRequest;
+    readonly response: UpdateShardResponse__Output;
+  };
+  readonly DeleteShard: {
+    readonly request: DeleteShardRequest;
+    readonly response: DeleteShardResponse__Output;
+  };
+}
+
+/** Calls never throw. */
+export interface DataNodeLink {
+  call<M extends keyof DataNodeExchanges>(
+    method: M,
+    request: DataNodeExchanges[M]["request"],
+    limits: CallLimits,
+  ): Promise<CallResult<DataNodeExchanges[M]["response"]>>;
+  close(): void;
+}
+
+export function clientOver(link: DataNodeLink): DataNodeClient {
+  return {
+    getNodeStats: ({ includeShards, includeWorkloads, leader }, limits) => {
+      const leaderFields =
+        leader === undefined ? {} : { cluster_uuid: leader.clusterUuid, epoch: leader.epoch };
+      const request: GetNodeStatsRequest = { include_shards: includeShards, ...leaderFields };
+      if (includeWorkloads === true) request.include_load = true;
+      return link.call("GetNodeStats", request, limits);
+    },
+    getShardPhase: async ({ indexName, shard }, limits) => {
+      const request = { index_name: indexName, shard_id: shard };
+      const answer = await link.call("GetShardInfo", request, limits);
+      return answer.ok ? { ok: true, value: phaseOf(answer.value.state) } : answer;
+    },
+    send: async (order, authority, limits) => {
+      const answer = await sendOrder(link, { order, authority, limits });
+      if (!answer.ok) return answer;
+      return answer.value.acknowledged ? { ok: true, value: undefined } : unacknowledged;
+    },
+    close: () => {
+      link.close();
+    },
+  };
+}
+
+export function failureOf(code: status, message: string): CallFailure {
+  const wasNeverSent =
+    code === status.UNAVAILABLE && unsentErrorPrefixes.some((one) => message.startsWith(one));
+  return { kind: wasNeverSent ? "timeout" : kindOf(code), code, message };
+}
+
+/**
+ * Beginnings of error messages for calls that never reached a node, and that count as timeouts
+ * because they do not show that the node's process has ended.
+ */
+const unsentErrorPrefixes: readonly string[] = [
+  "Name resolution failed",
+  "Channel closed before call started",
+];
+
+const unacknowledged: CallResult<void> = {
+  ok: false,
+  failure: {
+    kind: "answered",
+    code: status.OK,
+    message: "the node answered with acknowledged=false and no reason",
+  },
+};
+
+interface OrderCall {
+  readonly order: Order;
+  readonly authority: OrderAuthority;
+  readonly limits: CallLimits;
+}
+
+function sendOrder(
+  link: DataNodeLink,
+  call: OrderCall,
+): Promise<CallResult<{ readonly acknowledged: boolean }>> {
+  const { order, authority, limits } = call;
+  const shard = { index_name: order.indexName, shard_id: order.shard };
+  const commonFields = { ...shard, order: wireOrder(order, authority) };
+  switch (order.kind) {
+    case "create":
+      return link.call("CreateShard", { ...commonFields, ...createFields(order) }, limits);
+    case "update": {
+      const request = {
+        ...commonFields,
+        is_primary: order.primary,
+        peers: order.peers.map(wirePeer),
+        shard_version: order.shardVersion,
+        write_block: order.writeBlocked,
+        ...(order.keepsRole && { keeps_role: true }),
+      };
+      return link.call("UpdateShard", request, limits);
+    }
+    case "delete":
+      return link.call("DeleteShard", commonFields, limits);
+  }
+}
+
+const wireSources = {
+  empty: "RECOVERY_SOURCE_EMPTY",
+  peer: "RECOVERY_SOURCE_PEER",
+  stale: "RECOVERY_SOURCE_STALE",
+} as const;
+
+function createFields(
+  order: CreateOrder,
+): Omit<CreateShardRequest, "index_name" | "shard_id" | "order"> {
+  return {
+    is_primary: order.primary,
+    settings: order.settings,
+    source: wireSources[order.source],
+    accept_data_loss: order.acceptDataLoss,
+    shard_version: order.shardVersion,
+    primary: order.from === undefined ? null : wirePeer(order.from),
+  };
+}
+
+function wireOrder(order: Order, authority: OrderAuthority): ShardOrder {
+  return {
+    cluster_uuid: authority.clusterUuid,
+    epoch: authority.epoch,
+    index_uuid: order.indexUuid,
+    allocation_id: order.allocationId,
+    primary_term: order.primaryTerm,
+    ...(authority.processUuid === "" ? {} : { process_uuid: authority.processUuid }),
+  };
+}
+
+function wirePeer(peer: Peer): PeerCopy {
+  return {
+    node_id: peer.nodeId,
+    address: peer.address,
+    allocation_id: peer.allocationId,
+    in_sync: peer.inSync,
+  };
+}
+
+function kindOf(code: status): CallFailure["kind"] {
+  switch (code) {
+    case status.UNAVAILABLE:
+      return "unreachable";
+    case status.DEADLINE_EXCEEDED:
+      return "timeout";
+    case status.CANCELLED:
+      return "cancelled";
+    case status.UNIMPLEMENTED:
+      return "unimplemented";
+    default:
+      return "answered";
+  }
+}
+
+export type StatsMessage = Pick<
+  DataNodeStats__Output,
+  | "node_id"
+  | "total_shards"
+  | "total_docs"
+  | "total_size_bytes"
+  | "cpu_usage_percent"
+  | "memory_usage_percent"
+  | "disk_usage_percent"
+  | "cluster_uuid"
+  | "epoch"
+  | "disk_total_bytes"
+  | "disk_used_bytes"
+  | "search_queries_per_sec"
+  | "indexing_rate_per_sec"
+  | "process_uuid"
+  | "load"
+  | "coordination_call_age_ms"
+> & { readonly connection_problems?: readonly ConnectionProblem__Output[] };
+
+export function answerWith(stats: StatsMessage, shards: readonly ReportedShard[]): NodeAnswer {
+  return {
+    nodeId: stats.node_id,
+    clusterUuid: stats.cluster_uuid ?? "",
+    epoch: stats.epoch ?? 0,
+    processUuid: stats.process_uuid ?? "",
+    connectionProblems: problemsOf(stats),
+    coordinationCallAgeMs: callAgeOf(stats),
+    stats: {
+      totalShards: stats.total_shards,
+      docsCount: stats.total_docs,
+      storeSizeBytes: stats.total_size_bytes,
+      cpuUsagePercent: stats.cpu_usage_percent,
+      memoryUsagePercent: stats.memory_usage_percent,
+      diskUsagePercent: stats.disk_usage_percent,
+      searchQueriesPerSec: stats.search_queries_per_sec ?? 0,
+      indexingRatePerSec: stats.indexing_rate_per_sec ?? 0,
+      disk: diskOf(stats),
+      heat: heatOf(stats),
+    },
+    shards,
+    workloads: workloadsOf(stats),
+  };
+}
+
+function workloadsOf({ load }: StatsMessage): readonly ReportedWorkload[] | undefined {
+  const isSane = (msPerSec: number): boolean =>
+    msPerSec >= 0 && msPerSec <= bounds.workloadMsPerSecMax;
+  return load?.copies
+    .slice(0, bounds.workloadsPerNodeCountMax)
+    .filter((copy) => isSane(copy.search_ms_per_sec) && isSane(copy.write_ms_per_sec))
+    .map((copy) => ({
+      indexName: copy.index_name,
+      shard: copy.shard_id,
+      allocationId: copy.allocation_id,
+      searchMsPerSec: copy.search_ms_per_sec,
+      writeMsPerSec: copy.write_ms_per_sec,
+    }));
+}
+
+function problemsOf({
+  connection_problems: problems = [],
+}: StatsMessage): readonly NodeConnectionProblem[] | undefined {
+  if (problems.length === 0) return undefined;
+  return problems.slice(0, bounds.problemsPerNodeCountMax).map((problem) => ({
+    address: problem.address.slice(0, bounds.detailLengthMax),
+    reason: problem.reason.slice(0, bounds.detailLengthMax),
+    remedy: problem.remedy.slice(0, bounds.detailLengthMax),
+    lastsMs: problem.lasts_ms,
+    isMaster: problem.is_master,
+  }));
+}
+
+function callAgeOf({ coordination_call_age_ms: ageMs }: StatsMessage): number | undefined {
+  return ageMs !== undefined && ageMs >= 0 ? ageMs : undefined;
+}
+
+function diskOf(stats: StatsMessage): DiskFigures | undefined {
+  const { disk_total_bytes: totalBytes, disk_used_bytes: usedBytes } = stats;
+  if (totalBytes === undefined || usedBytes === undefined) return undefined;
+  const isSane = totalBytes > 0 && usedBytes >= 0 && usedBytes <= totalBytes;
+  return isSane ? { totalBytes, usedBytes } : undefined;
+}
+
+/**
+ * Returns the CPU usage and the request rates, or undefined if they are impossible or missing (the
+ * older data nodes, written in Go, report no rates).
+ */
+function heatOf(stats: StatsMessage): NodeHeat | undefined {
+  const {
+    cpu_usage_percent: cpuPercent,
+    search_queries_per_sec: searchPerSec,
+    indexing_rate_per_sec: indexingPerSec,
+  } = stats;
+  if (searchPerSec === undefined || indexingPerSec === undefined) return undefined;
+  const isSane = [cpuPercent, searchPerSec, indexingPerSec].every(
+    (value) => Number.isFinite(value) && value >= 0,
+  );
+  return isSane ? { cpuPercent, searchPerSec, indexingPerSec } : undefined;
+}
+
+/** Phase for each number of the protobuf enum ShardState, where RELOCATING counts as started. */
+const phases: readonly ReportedShard["phase"][] = ["unknown", "initializing", "started", "started"];
+
+function phaseOf(state: string): ReportedShard["phase"] {
+  switch (state) {
+    case "SHARD_STATE_INITIALIZING":
+      return "initializing";
+    case "SHARD_STATE_STARTED":
+    case "SHARD_STATE_RELOCATING":
+      return "started";
+    default:
+      return "unknown";
+  }
+}
+
+type Mutable<T> = { -readonly [K in keyof T]: T[K] };
+
+/**
+ * Number of entries of the previous report, from the expected position on, in which the reader
+ * looks for a reported shard. One entry is not enough, because the node may have removed shards
+ * since then.
+ */
+const guessesCountMax = 8;
+
+/**
+ * Parses the answers of one node to GetNodeStats. Most of a report repeats the previous one. For an
+ * unchanged shard, the reader returns the object of the previous report, which saves memory and
+ * makes comparisons fast.
+ */
+export class NodeAnswerReader {
+  /** Shards of the last answer that contained any. */
+  #previousShards: readonly ReportedShard[] = [];
+  #nextPosition = 0;
+
+  /** Parses one answer, or throws a RangeError if the message is invalid. */
+  read(bytes: Buffer): NodeAnswer {
+    const fields = new ProtoBytes(bytes);
+    const stats: Mutable<StatsMessage> = emptyStats();
+    const shards: ReportedShard[] = [];
+    const problems: ConnectionProblem__Output[] = [];
+    this.#nextPosition = 0;
+    while (fields.at < fields.length) {
+      const tag = fields.uint();
+      if (tag === shardsTag) shards.push(this.#readShardEntry(fields));
+      else if (tag === problemsTag) problems.push(readProblem(fields));
+      else if (tag === loadTag) stats.load = { copies: readLoads(fields) };
+      else if (tag === callAgeTag) stats.coordination_call_age_ms = fields.int();
+      else readStats(stats, tag, fields);
+    }
+    mustEndAt(fields, fields.length);
+    if (shards.length > 0) this.#previousShards = shards;
+    stats.connection_problems = problems;
+    return answerWith(stats, shards);
+  }
+
+  #readShardEntry(fields: ProtoBytes): ReportedShard {
+    const guess = this.#previousShards[this.#nextPosition] ?? emptyReport;
+    const shard: Mutable<ReportedShard> = { ...emptyReport };
+    const end = fields.end();
+    while (fields.at < end) readShard(shard, fields.uint(), fields, guess);
+    mustEndAt(fields, end);
+    // Looks for the same shard in the previous report, to reuse its object if nothing has changed.
+    const last = Math.min(this.#nextPosition + guessesCountMax, this.#previousShards.length);
+    for (let at = this.#nextPosition; at < last; at += 1) {
+      const known = this.#previousShards[at];
+      if (known?.shard !== shard.shard || known.indexName !== shard.indexName) continue;
+      this.#nextPosition = at + 1;
+      return isSame(known, shard) ? known : shard;
+    }
+    return shard;
+  }
+}
+
+/** Each tag in this file is the number of a protobuf field times eight, plus its wire type. */
+const shardsTag = 74;
+const problemsTag = 858;
+const loadTag = 866;
+const callAgeTag = 872;
+
+function emptyStats(): StatsMessage {
+  return {
+    node_id: "",
+    total_shards: 0,
+    total_docs: 0,
+    total_size_bytes: 0,
+    cpu_usage_percent: 0,
+    memory_usage_percent: 0,
+    disk_usage_percent: 0,
+  };
+}
+
+function readStats(stats: Mutable<StatsMessage>, tag: number, fields: ProtoBytes): void {
+  switch (tag) {
+    case 10:
+      stats.node_id = fields.text("");
+      return;
+    case 16:
+      stats.total_shards = fields.int();
+      return;
+    case 24:
+      stats.total_docs = fields.int();
+      return;
+    case 32:
+      stats.total_size_bytes = fields.int();
+      return;
+    case 41:
+      stats.cpu_usage_percent = fields.double();
+      return;
+    case 49:
+      stats.memory_usage_percent = fields.double();
+      return;
+    case 57:
+      stats.disk_usage_percent = fields.double();
+      return;
+    case 802:
+      stats.cluster_uuid = fields.text("");
+      return;
+    case 808:
+      stats.epoch = fields.int();
+      return;
+    case 816:
+      stats.disk_total_bytes = fields.int();
+      return;
+    case 824:
+      stats.disk_used_bytes = fields.int();
+      return;
+    case 833:
+      stats.search_queries_per_sec = fields.double();
+      return;
+    case 841:
+      stats.indexing_rate_per_sec = fields.double();
+      return;
+    case 850:
+      stats.process_uuid = fields.text("");
+      return;
+    default:
+      fields.skip(tag);
+  }
+}
+
+function readProblem(fields: ProtoBytes): ConnectionProblem__Output {
+  const problem = { address: "", reason: "", lasts_ms: 0, is_master: false, remedy: "" };
+  const end = fields.end();
+  while (fields.at < end) {
+    const tag = fields.uint();
+    if (tag === 10) problem.address = fields.text("");
+    else if (tag === 18) problem.reason = fields.text("");
+    else if (tag === 24) problem.lasts_ms = fields.int();
+    else if (tag === 32) problem.is_master = fields.bool();
+    else if (tag === 42) problem.remedy = fields.text("");
+    else fields.skip(tag);
+  }
+  mustEndAt(fields, end);
+  return problem;
+}
+
+function readLoads(fields: ProtoBytes): CopyLoad__Output[] {
+  const copies: CopyLoad__Output[] = [];
+  const end = fields.end();
+  while (fields.at < end) {
+    const tag = fields.uint();
+    if (tag === 10 && copies.length < bounds.workloadsPerNodeCountMax)
+      copies.push(readLoad(fields));
+    else fields.skip(tag);
+  }
+  mustEndAt(fields, end);
+  return copies;
+}
+
+function readLoad(fields: ProtoBytes): CopyLoad__Output {
+  const copy = {
+    index_name: "",
+    shard_id: 0,
+    allocation_id: "",
+    search_ms_per_sec: 0,
+    write_ms_per_sec: 0,
+  };
+  const end = fields.end();
+  while (fields.at < end) {
+    const tag = fields.uint();
+    if (tag === 10) copy.index_name = fields.text("");
+    else if (tag === 16) copy.shard_id = fields.int();
+    else if (tag === 26) copy.allocation_id = fields.text("");
+    else if (tag === 33) copy.search_ms_per_sec = fields.double();
+    else if (tag === 41) copy.write_ms_per_sec = fields.double();
+    else fields.skip(tag);
+  }
+  mustEndAt(fields, end);
+  return copy;
+}
+
+/** Reads one field into `shard`, and reuses an equal string of `guess` to avoid an allocation. */
+function readShard(
+  shard: Mutable<ReportedShard>,
+  tag: number,
+  fields: ProtoBytes,
+  guess: ReportedShard,
+): void {
+  switch (tag) {
+    case 10:
+      shard.indexName = fields.text(guess.indexName);
+      return;
+    case 16:
+      shard.shard = fields.int();
+      return;
+    case 24:
+      shard.isPrimary = fields.bool();
+      return;
+    case 32:
+      shard.docsCount = fields.int();
+      return;
+    case 48:
+      shard.sizeBytes = fields.int();
+      return;
+    case 802:
+      shard.indexUuid = fields.text(guess.indexUuid);
+      return;
+    case 810:
+      shard.allocationId = fields.text(guess.allocationId);
+      return;
+    case 816:
+      shard.primaryTerm = fields.int();
+      return;
+    case 824:
+      shard.phase = phases[fields.int()] ?? "unknown";
+      return;
+    case 832:
+      shard.shardVersion = fields.int();
+      return;
+    case 842:
+      shard.failure = fields.text(guess.failure);
+      return;
+    case 848:
+      shard.writeBlocked = fields.bool();
+      return;
+    default:
+      fields.skip(tag);
+  }
+}
+
+function isSame(known: ReportedShard, shard: ReportedShard): boolean {
+  return (
+    known.docsCount === shard.docsCount &&
+    known.sizeBytes === shard.sizeBytes &&
+    known.indexUuid === shard.indexUuid &&
+    known.allocationId === shard.allocationId &&
+    isSameCondition(known, shard)
+  );
+}
+
+function mustEndAt(fields: ProtoBytes, end: number): void {
+  if (fields.at !== end) throw new RangeError("a field extends beyond the end of its message");
+}

@@ -1,0 +1,150 @@
+/**
+ * Types of the messages between the leader and the data nodes. An order tells a node to create,
+ * update or delete a copy. A probe (GetNodeStats) checks that the node is alive, and can request a
+ * report of all its shards.
+ */
+import type {
+  CopyWorkload,
+  NodeConnectionProblem,
+  ReportedStats,
+} from "../../placement/view/leader-stats.js";
+import type { RecoverySource } from "../../state/model/model.js";
+
+/** A node without the capability `peer_recovery` reports no UUID, allocation ID or term. */
+export interface ReportedShard {
+  readonly indexName: string;
+  readonly shard: number;
+  readonly indexUuid: string;
+  readonly allocationId: string;
+  readonly primaryTerm: number;
+  readonly isPrimary: boolean;
+  readonly phase: "initializing" | "started" | "unknown";
+  /** Version of the shard record in the last order that the node has received, or 0 if unknown. */
+  readonly shardVersion: number;
+  /** Reason why the copy could not recover, or empty. */
+  readonly failure: string;
+  /** True if the copy rejects writes of clients. Undefined if the node does not report it. */
+  readonly writeBlocked?: boolean | undefined;
+  readonly docsCount: number;
+  readonly sizeBytes: number;
+}
+
+export const emptyReport: ReportedShard = {
+  indexName: "",
+  shard: 0,
+  indexUuid: "",
+  allocationId: "",
+  primaryTerm: 0,
+  isPrimary: false,
+  phase: "unknown",
+  shardVersion: 0,
+  failure: "",
+  // Listed so that all reports have their fields in the same order, which keeps access fast.
+  writeBlocked: undefined,
+  docsCount: 0,
+  sizeBytes: 0,
+};
+
+/** Compares two reports of a copy, ignoring IDs, size and document count. */
+export function isSameCondition(one: ReportedShard, other: ReportedShard): boolean {
+  return (
+    one.shardVersion === other.shardVersion &&
+    one.primaryTerm === other.primaryTerm &&
+    one.phase === other.phase &&
+    one.isPrimary === other.isPrimary &&
+    one.writeBlocked === other.writeBlocked &&
+    one.failure === other.failure
+  );
+}
+
+export interface NodeAnswer {
+  readonly nodeId: string;
+  readonly stats: ReportedStats;
+  /**
+   * Cluster whose orders the node accepts. Empty before the node's first order, or if the node
+   * lacks the capability `fencing`.
+   */
+  readonly clusterUuid: string;
+  /**
+   * Newest leader epoch that the node has accepted. 0 if there is none, or if the node lacks
+   * `fencing`.
+   */
+  readonly epoch: number;
+  readonly processUuid: string;
+  readonly connectionProblems?: readonly NodeConnectionProblem[] | undefined;
+  /** Time since the last call of a Go coordination node. Undefined if this process got none. */
+  readonly coordinationCallAgeMs?: number | undefined;
+  /** Empty unless the probe requested shards. */
+  readonly shards: readonly ReportedShard[];
+  /**
+   * Undefined unless the probe requested workloads (search and write time of each copy), and the
+   * node measures them.
+   */
+  readonly workloads?: readonly ReportedWorkload[] | undefined;
+}
+
+export interface ReportedWorkload extends CopyWorkload {
+  readonly allocationId: string;
+}
+
+export interface Peer {
+  readonly nodeId: string;
+  /** host:port. */
+  readonly address: string;
+  readonly allocationId: string;
+  readonly inSync: boolean;
+}
+
+interface OrderBase {
+  readonly nodeId: string;
+  readonly indexName: string;
+  readonly indexUuid: string;
+  readonly shard: number;
+  /** Empty only for the deletion of a shard from a node that does not know allocation IDs. */
+  readonly allocationId: string;
+  readonly primaryTerm: number;
+}
+
+export interface CreateOrder extends OrderBase {
+  readonly kind: "create";
+  readonly primary: boolean;
+  readonly source: RecoverySource;
+  /** True if an operator accepted that an empty copy replaces one with documents. */
+  readonly acceptDataLoss: boolean;
+  readonly settings: Readonly<Record<string, string>>;
+  /** The primary to copy from. Set if the source is `peer`. */
+  readonly from: Peer | undefined;
+  /** Version of the shard record for which the order was created. */
+  readonly shardVersion: number;
+}
+
+/** Changes the role, primary term and peers (the other copies of the shard) of a copy. */
+export interface UpdateOrder extends OrderBase {
+  readonly kind: "update";
+  readonly primary: boolean;
+  readonly peers: readonly Peer[];
+  readonly writeBlocked: boolean;
+  readonly shardVersion: number;
+  /** The copy stops acting as primary, but keeps reporting that role. */
+  readonly keepsRole?: true;
+}
+
+export interface DeleteOrder extends OrderBase {
+  readonly kind: "delete";
+}
+
+export type Order = CreateOrder | UpdateOrder | DeleteOrder;
+
+/**
+ * Identifies a leader by its epoch, which increases with each new leader. Nodes with the capability
+ * `fencing` reject orders of earlier leaders.
+ */
+export interface Leadership {
+  readonly clusterUuid: string;
+  readonly epoch: number;
+}
+
+export interface OrderAuthority extends Leadership {
+  /** Process of the data node that the order is for, or empty if it registered without a UUID. */
+  readonly processUuid: string;
+}

@@ -1,0 +1,114 @@
+/** Creates the input of `reconcileShard` from the state, a node's report, and earlier orders. */
+import { ownValue } from "../../base/own-value.js";
+import { shardKey } from "../../placement/view/cluster-view.js";
+import type { Change } from "../../state/changes.js";
+import type { ShardRecord } from "../../state/model/model.js";
+import { AbandonedCopies } from "./abandoned-copies.js";
+import type { CreateOrder } from "./data-node.js";
+import { deletedCopiesOn } from "../restore/deleted-copies.js";
+import type { HeldShards } from "../health/held-shards.js";
+import type { NodeTracker } from "../health/node-tracker.js";
+import type { Session } from "../session.js";
+import type { NodeContext } from "./shard-fate.js";
+
+export class NodeContexts {
+  readonly #abandoned = new AbandonedCopies();
+  readonly #session: Pick<Session, "view" | "clock">;
+  /** Allocation IDs of copies that this or an earlier leader may have ordered a node to create. */
+  readonly #maybeOrdered: Set<string>;
+  /**
+   * By index UUID, the state version at which this leader first saw the tombstone (the record of a
+   * deleted index). A report that was requested earlier cannot confirm that the files are gone.
+   */
+  readonly #deletionVersions = new Map<string, number>();
+
+  constructor(session: Pick<Session, "view" | "clock">, maybeOrdered: Set<string>) {
+    this.#session = session;
+    this.#maybeOrdered = maybeOrdered;
+    const { state } = session.view;
+    for (const uuid of state.tombstones.keys()) this.#deletionVersions.set(uuid, state.version);
+  }
+
+  note(change: Change, version: number): void {
+    if (change.kind === "shard") this.#noteShard(change.before, change.after);
+    if (change.kind === "tombstone") this.#noteTombstone(change, version);
+    if (change.kind !== "index" || change.after !== undefined) return;
+    for (const shard of change.before?.shards ?? []) this.#noteShard(shard, undefined);
+  }
+
+  /** Records that the copy may exist, and must be called before an order to create it is sent. */
+  noteOrdered({ allocationId, source }: CreateOrder): void {
+    const isFirst = source !== "stale" && !this.#maybeOrdered.has(allocationId);
+    if (isFirst) this.#abandoned.noteFirstOrder(allocationId);
+    this.#maybeOrdered.add(allocationId);
+  }
+
+  deletedSince(indexUuid: string): number {
+    return this.#deletionVersions.get(indexUuid) ?? Infinity;
+  }
+
+  of(tracker: NodeTracker, held: HeldShards): NodeContext {
+    const { view, clock } = this.#session;
+    const nowMs = clock.monotonicMs();
+    const { state } = view;
+    const { deleted } = view.load(tracker.nodeId);
+    return {
+      state,
+      node: state.nodes.get(tracker.nodeId) ?? tracker.record,
+      held,
+      tombstonesOf: (indexName) =>
+        [...(deleted.get(indexName) ?? [])]
+          .map((uuid) => state.tombstones.get(uuid))
+          .filter((tombstone) => tombstone !== undefined),
+      maybeOrdered: (allocationId) => this.#maybeOrdered.has(allocationId),
+      showsFilesOf: ({ indexUuid, indexName, holders }) =>
+        this.deletedSince(indexUuid) < tracker.registeredAtVersion &&
+        !ownValue(holders, tracker.nodeId)?.some((number) =>
+          tracker.deleted.has(shardKey(indexName, number)),
+        ),
+      isIdle: (allocationId) => tracker.growth.isIdle(allocationId, nowMs),
+      wasAbandoned: (allocationId) => this.#abandoned.has(allocationId),
+      isFullOfDeleted: () => this.#isFullOfDeleted(tracker),
+    };
+  }
+
+  /**
+   * True if the node has copies of deleted indices, and these plus its assigned copies exceed
+   * `maxShards`.
+   */
+  #isFullOfDeleted({ nodeId, record, held }: NodeTracker): boolean {
+    const { maxShards } = record.attributes;
+    const { view } = this.#session;
+    const load = view.load(nodeId);
+    if (held === undefined || maxShards === 0) return false;
+    if (load.held.size + held.count <= maxShards) return false;
+    const count = deletedCopiesOn(view, nodeId, held).length;
+    return count > 0 && load.held.size + count > maxShards;
+  }
+
+  #noteTombstone(
+    { indexUuid, after }: Extract<Change, { kind: "tombstone" }>,
+    version: number,
+  ): void {
+    if (after === undefined) this.#deletionVersions.delete(indexUuid);
+    else if (!this.#deletionVersions.has(indexUuid)) this.#deletionVersions.set(indexUuid, version);
+  }
+
+  /** Removes copies from `#maybeOrdered` when they are no longer initializing. */
+  #noteShard(before: ShardRecord | undefined, after: ShardRecord | undefined): void {
+    for (const copy of before?.copies ?? []) {
+      if (copy.state !== "INITIALIZING") continue;
+      const { allocationId } = copy;
+      const isStillInitializing = after?.copies.some(
+        (other) => other.state === "INITIALIZING" && other.allocationId === allocationId,
+      );
+      if (isStillInitializing === true) continue;
+      this.#maybeOrdered.delete(allocationId);
+      this.#abandoned.noteEnd(allocationId, after);
+    }
+    const isForced = after?.copies.some(
+      (copy) => copy.state === "INITIALIZING" && copy.source === "stale",
+    );
+    if (isForced === true) this.#abandoned.clear();
+  }
+}

@@ -1,0 +1,488 @@
+/**
+ * Compares the copies that a node should have with those that it reports, one shard at a time, and
+ * returns the necessary changes of the state and orders (to create, update or delete a copy). It
+ * has no side effects: the order driver acts on the result. Only an INITIALIZING copy gets a create
+ * order. A missing started copy is reported as missing, and never created again. A shard is deleted
+ * only if the state lists it as replaced, cancelled or deleted; see shard-fate.ts. Below, a `copy`
+ * is from the cluster state, and an `entry` is from the node's report (`held`). A node without the
+ * capability `peer_recovery` knows shards only by index name and number, and cannot copy them.
+ */
+import { findShardByKey, shardKey, type IndexAndShard } from "../../placement/view/cluster-view.js";
+import { absentCopyDetails } from "../../state/nodes/holdings.js";
+import {
+  type ClusterState,
+  hasCapability,
+  type IndexRecord,
+  type InitializingCopy,
+  isActive,
+  primaryOf,
+  type ShardCopy,
+  type ShardRecord,
+} from "../../state/model/model.js";
+import { isReadOnly } from "../../state/settings/protections.js";
+import { addressOf } from "../../state/nodes/node-attributes.js";
+import type { ShardFailedItem, ShardStartedItem } from "../../state/commands/shard-reports.js";
+import type {
+  CreateOrder,
+  DeleteOrder,
+  Order,
+  Peer,
+  ReportedShard,
+  UpdateOrder,
+} from "./data-node.js";
+import { limits } from "../limits.js";
+import {
+  type ShardDisposition,
+  shardDispositionOf,
+  fits,
+  isNameListed,
+  mayBeDangling,
+  type NodeContext,
+} from "./shard-fate.js";
+
+export interface Reconciled {
+  readonly order?: Order;
+  readonly started?: ShardStartedItem;
+  readonly failed?: ShardFailedItem;
+  /** Allocation IDs of superseded (replaced) copies that the node has deleted. */
+  readonly cleaned?: readonly string[];
+  /** The copy is recovering, so another report is needed. */
+  readonly recovering?: boolean;
+  /** True if the node is still opening an existing copy, false if only an outdated report says so. */
+  readonly opening?: boolean;
+  /** The node's report is older than the shard's record in the state, so a new report is needed. */
+  readonly stale?: boolean;
+}
+
+export function reconcileShard(context: NodeContext, key: string): Reconciled {
+  const place = findShardByKey(context.state, key);
+  const { ownEntries, cleanupOrder } = sortEntries(context, key);
+  if (place === undefined) return cleanupOrder === undefined ? {} : { order: cleanupOrder };
+  const copy =
+    place.shard.copies.find((one) => one.nodeId === context.node.nodeId && isAssigned(one)) ??
+    place.shard.copies.find((one) => isWaitingHere(context, one, ownEntries));
+  // Matches the allocation ID, because the node may also have files of another copy of this shard.
+  const entry = ownEntries.find(
+    (one) => copy !== undefined && fits(one.allocationId, copy.allocationId),
+  );
+  const copyResult = copy === undefined ? {} : reconcileCopy(context, place, { copy, entry });
+  if (cleanupOrder === undefined && place.shard.superseded.length === 0) return copyResult;
+  const order = copyResult.order ?? cleanupOrder;
+  return {
+    ...copyResult,
+    ...(order === undefined ? {} : { order }),
+    ...cleanedCopies(context, place),
+  };
+}
+
+/** Separates the reported copies that the state assigns here from those that need a cleanup. */
+function sortEntries(
+  context: NodeContext,
+  key: string,
+): { readonly ownEntries: ReportedShard[]; readonly cleanupOrder: Order | undefined } {
+  const ownEntries: ReportedShard[] = [];
+  let cleanupOrder: Order | undefined;
+  for (const entry of context.held.of(key)) {
+    const fate = shardDispositionOf(context, entry);
+    if (fate.kind === "copy") ownEntries.push(entry);
+    if (fate.kind === "delete") cleanupOrder = deleteOrder(context, entry, fate);
+    if (fate.kind === "restorable") cleanupOrder ??= writeBlockOrder(context, entry, fate.index);
+    if (fate.kind === "dangling" || missesBlock(context, entry, fate))
+      cleanupOrder ??= formerPrimaryBlockOrder(context, entry);
+  }
+  return { ownEntries, cleanupOrder };
+}
+
+/**
+ * True if writes are blocked, and the copy gets no update orders because it is lost or replaced.
+ * Its node may still act as the primary, and clients with an old routing table may still call it.
+ */
+function missesBlock(
+  { state }: NodeContext,
+  entry: ReportedShard,
+  fate: ShardDisposition,
+): boolean {
+  if (fate.kind === "copy" ? isAssigned(fate.copy) : fate.kind !== "keep") return false;
+  const index = state.indices.get(entry.indexName);
+  return index !== undefined && rejectsWrites(state, index);
+}
+
+function rejectsWrites(state: ClusterState, index: IndexRecord): boolean {
+  return isWriteBlocked(index) || isReadOnly(state);
+}
+
+/**
+ * Returns true if the shard must be checked again on this node, because the result can change even
+ * if the state and the node's copies stay the same; see shard-marks.ts.
+ */
+export function isOpen(
+  { node }: NodeContext,
+  shard: ShardRecord | undefined,
+  found: Reconciled,
+): boolean {
+  if (Object.keys(found).length > 0) return true;
+  return shard?.copies.some((copy) => copy.nodeId === node.nodeId && !isActive(copy)) === true;
+}
+
+function peersOf(state: ClusterState, shard: ShardRecord, except: ShardCopy): Peer[] {
+  return shard.copies
+    .filter((copy) => copy.slot !== except.slot && copy.state !== "UNASSIGNED")
+    .map((copy) => peerOf(state, shard, copy))
+    .filter((peer) => peer !== undefined);
+}
+
+interface CopyOnNode {
+  readonly copy: ShardCopy;
+  readonly entry: ReportedShard | undefined;
+}
+
+function reconcileCopy(context: NodeContext, place: IndexAndShard, onNode: CopyOnNode): Reconciled {
+  const { copy, entry } = onNode;
+  switch (copy.state) {
+    case "UNASSIGNED":
+      return reconcileReturned(context, place, onNode);
+    case "INITIALIZING":
+      return reconcileInitializing(context, place, { copy, entry });
+    case "STARTED":
+    case "RELOCATING":
+      return reconcileActive(context, place, onNode);
+  }
+}
+
+/** Checks whether a node that has returned still has the in-sync copy that waits for it. */
+function reconcileReturned(
+  context: NodeContext,
+  place: IndexAndShard,
+  onNode: CopyOnNode,
+): Reconciled {
+  const { copy, entry } = onNode;
+  const { shard } = place;
+  if (copy.state !== "UNASSIGNED") return {};
+  const isAwaited = shard.inSync.includes(copy.allocationId) && context.node.status === "healthy";
+  if (!isAwaited) return {};
+  if (context.held.requestedAtVersion < shard.version) return { stale: true };
+  // Only after the node has opened the copy does it know whether the copy is usable.
+  if (entry?.phase === "initializing") return { recovering: true, opening: true };
+  const problem = entry === undefined ? absentCopyDetails.returned : entry.failure;
+  if (problem === "" || copy.reason === "copy_missing") return {};
+  return { failed: missingCopyFailure(place, copy, problem) };
+}
+
+function reconcileInitializing(
+  context: NodeContext,
+  place: IndexAndShard,
+  onNode: { readonly copy: InitializingCopy; readonly entry: ReportedShard | undefined },
+): Reconciled {
+  const { copy, entry } = onNode;
+  const { index, shard } = place;
+  const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
+  const { allocationId } = copy;
+  // The source "stale" means that an operator has chosen outdated files on this node.
+  if (copy.source === "stale" && !hasCapability(context.node, "peer_recovery")) {
+    const detail = "the node cannot open the files of another copy";
+    return { failed: { ...ref, allocationId, reason: "allocation_failed", detail } };
+  }
+  if (entry === undefined) return reconcileUncreated(context, place, copy);
+  if (!hasCapability(context.node, "peer_recovery")) {
+    // A node without this capability reports no IDs, so `entry` has the allocation ID only after
+    // the node has acknowledged an order of this leader. Until then, the order is repeated.
+    if (entry.allocationId !== allocationId) return createIfPossible(context, place, copy);
+    return { started: { ...ref, allocationId, primaryTerm: 0 } };
+  }
+  if (entry.failure !== "") {
+    const reason = "allocation_failed" as const;
+    return { failed: { ...ref, allocationId, reason, detail: entry.failure } };
+  }
+  const detail = copy.source === "peer" ? stallOf(context, shard, allocationId) : undefined;
+  if (detail !== undefined)
+    return { failed: { ...ref, allocationId, reason: "allocation_failed", detail } };
+  if (entry.phase === "started" && entry.primaryTerm === shard.primaryTerm) {
+    return { started: { ...ref, allocationId, primaryTerm: entry.primaryTerm } };
+  }
+  if (entry.primaryTerm !== shard.primaryTerm) {
+    // The data came from an earlier primary, so the recovery restarts.
+    return { ...createIfPossible(context, place, copy), recovering: true };
+  }
+  const order = updateIfNeeded(context, place, { copy, entry });
+  return order === undefined ? { recovering: true } : { order, recovering: true };
+}
+
+/** For an initializing copy that its node does not report. */
+function reconcileUncreated(
+  context: NodeContext,
+  place: IndexAndShard,
+  copy: InitializingCopy,
+): Reconciled {
+  const { index, shard } = place;
+  const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
+  const { allocationId } = copy;
+  // Without a source, no order could be sent, and the copy would keep its recovery slot.
+  if (copy.source === "peer" && shard.everStarted && hasLostPrimary(shard)) {
+    const detail = "the primary was lost before the recovery";
+    return { failed: { ...ref, allocationId, reason: "allocation_failed", detail } };
+  }
+  if (!hasConflictingFiles(context, place)) return createIfPossible(context, place, copy);
+  // The copy fails only after the state lists the old files as dangling, so that these files are
+  // never mistaken for the new copy.
+  const detail = "the node has files of another index with this name";
+  return isNameListed(context.node, index.name)
+    ? { failed: { ...ref, allocationId, reason: "allocation_failed", detail } }
+    : {};
+}
+
+function hasLostPrimary(shard: ShardRecord): boolean {
+  return primaryOf(shard)?.state === "UNASSIGNED";
+}
+
+/** Returns the reason to end a recovery, which would otherwise occupy a recovery slot of its node. */
+function stallOf(
+  context: NodeContext,
+  shard: ShardRecord,
+  allocationId: string,
+): string | undefined {
+  if (hasLostPrimary(shard)) return "the primary was lost during the recovery";
+  if (!context.isIdle(allocationId)) return undefined;
+  return `the recovery made no progress for ${String(limits.recoveryIdleMs / 60_000)} min`;
+}
+
+function reconcileActive(
+  context: NodeContext,
+  place: IndexAndShard,
+  onNode: CopyOnNode,
+): Reconciled {
+  const { copy, entry } = onNode;
+  const isFresh = context.held.requestedAtVersion >= place.shard.version;
+  if (entry === undefined) {
+    if (!isFresh) return { stale: true };
+    return { failed: missingCopyFailure(place, copy, absentCopyDetails.active) };
+  }
+  if (entry.failure !== "") {
+    if (!isFresh) return { stale: true };
+    return { failed: missingCopyFailure(place, copy, entry.failure) };
+  }
+  const order = updateIfNeeded(context, place, { copy, entry });
+  // After a quick restart, the state has the copy as active while the node still opens it. In an
+  // older report, the phase may also be that of a recovery which has ended since.
+  const opening = entry.phase === "initializing" ? { recovering: true, opening: isFresh } : {};
+  return order === undefined ? opening : { order, ...opening };
+}
+
+/**
+ * True if a node without the capability `peer_recovery` would open existing files with this index
+ * name and shard number instead of creating a copy. Files of a shard that never started are empty
+ * and can be used.
+ */
+function hasConflictingFiles(
+  { node, held }: NodeContext,
+  { index, shard }: IndexAndShard,
+): boolean {
+  if (hasCapability(node, "peer_recovery")) return false;
+  const entries = held.of(shardKey(index.name, shard.number));
+  const wasTried = !shard.everStarted && shard.superseded.some((old) => old.nodeId === node.nodeId);
+  return entries.some((entry) => !wasTried || mayBeDangling(node, entry));
+}
+
+function createIfPossible(
+  context: NodeContext,
+  { index, shard }: IndexAndShard,
+  copy: InitializingCopy,
+): Reconciled {
+  const primary = primaryOf(shard);
+  const from =
+    copy.source === "peer" && primary !== undefined
+      ? peerOf(context.state, shard, primary)
+      : undefined;
+  if (copy.source === "peer" && from === undefined) return {};
+  // Copies of deleted indices keep the node at its shard limit, so the order waits until a newer
+  // report shows that they are gone.
+  if (context.isFullOfDeleted()) return { stale: true };
+  const order: CreateOrder = {
+    kind: "create",
+    nodeId: copy.nodeId,
+    indexName: index.name,
+    indexUuid: index.uuid,
+    shard: shard.number,
+    allocationId: copy.allocationId,
+    primaryTerm: shard.primaryTerm,
+    primary: copy.role === "primary",
+    source: copy.source,
+    // After the first start, only an operator can order an empty primary.
+    acceptDataLoss: copy.source === "empty" && shard.everStarted,
+    settings: index.settings.custom,
+    from,
+    shardVersion: shard.version,
+  };
+  return { order };
+}
+
+function updateIfNeeded(
+  context: NodeContext,
+  { index, shard }: IndexAndShard,
+  onNode: { readonly copy: ShardCopy; readonly entry: ReportedShard },
+): UpdateOrder | undefined {
+  const { copy, entry } = onNode;
+  if (!hasCapability(context.node, "peer_recovery")) return undefined;
+  const primary = copy.role === "primary";
+  // An update would let the primary accept writes, so it must wait until the start of the primary
+  // is committed and its in-sync replicas are known.
+  if (primary && copy.state === "INITIALIZING") return undefined;
+  const writeBlocked = rejectsWrites(context.state, index);
+  const isBlockCurrent = !primary || (entry.writeBlocked ?? writeBlocked) === writeBlocked;
+  const isCurrent =
+    isBlockCurrent &&
+    // Only a primary needs the list of its peers, which can change with each shard version.
+    (!primary || entry.shardVersion === shard.version) &&
+    entry.primaryTerm === shard.primaryTerm &&
+    entry.isPrimary === primary;
+  if (isCurrent) return undefined;
+  return {
+    kind: "update",
+    nodeId: copy.nodeId,
+    indexName: index.name,
+    indexUuid: index.uuid,
+    shard: shard.number,
+    allocationId: copy.allocationId,
+    primaryTerm: shard.primaryTerm,
+    primary,
+    peers: peersOf(context.state, shard, copy),
+    writeBlocked,
+    shardVersion: shard.version,
+  };
+}
+
+function isAssigned(copy: ShardCopy): boolean {
+  return copy.state !== "UNASSIGNED";
+}
+
+/** True if an unassigned copy was last on this node, and `entries` contains it or is empty. */
+function isWaitingHere(
+  context: NodeContext,
+  copy: ShardCopy,
+  entries: readonly ReportedShard[],
+): boolean {
+  if (copy.nodeId !== context.node.nodeId) return false;
+  return entries.length === 0 || entries.some((one) => fits(one.allocationId, copy.allocationId));
+}
+
+/**
+ * Returns the order that makes a primary of a deleted index reject writes, which clients with an
+ * old routing table may still send.
+ */
+function writeBlockOrder(
+  context: NodeContext,
+  entry: ReportedShard,
+  index: IndexRecord,
+): UpdateOrder | undefined {
+  const shard = index.shards[entry.shard];
+  const copy = shard?.copies.find((one) => one.allocationId === entry.allocationId);
+  // A node that was away at the deletion has not learned that its primary was lost.
+  if (shard === undefined || copy === undefined || !isActive(copy))
+    return formerPrimaryBlockOrder(context, entry);
+  if (!entry.isPrimary || entry.failure !== "") return undefined;
+  return updateIfNeeded(context, { index: { ...index, state: "closed" }, shard }, { copy, entry });
+}
+
+/**
+ * Returns the order that makes a dangling, lost or replaced primary reject writes. After a restore,
+ * a dangling one would otherwise acknowledge documents that no index of the cluster has. The copy
+ * keeps its role and its term, by which a later restore finds the newest copy.
+ */
+function formerPrimaryBlockOrder(
+  { node, state }: NodeContext,
+  entry: ReportedShard,
+): UpdateOrder | undefined {
+  const isActing = entry.isPrimary && entry.failure === "" && entry.writeBlocked !== true;
+  if (!isActing || entry.allocationId === "" || !hasCapability(node, "peer_recovery"))
+    return undefined;
+  const { indexName, indexUuid, shard, allocationId, primaryTerm } = entry;
+  return {
+    kind: "update",
+    nodeId: node.nodeId,
+    ...{ indexName, indexUuid, shard, allocationId, primaryTerm },
+    primary: false,
+    keepsRole: true,
+    peers: [],
+    writeBlocked: true,
+    shardVersion: state.version,
+  };
+}
+
+function deleteOrder(
+  context: NodeContext,
+  entry: ReportedShard,
+  fate: Extract<ShardDisposition, { kind: "delete" }>,
+): DeleteOrder {
+  return {
+    kind: "delete",
+    nodeId: context.node.nodeId,
+    indexName: entry.indexName,
+    indexUuid: fate.indexUuid,
+    shard: entry.shard,
+    allocationId: fate.allocationId,
+    primaryTerm: entry.primaryTerm,
+  };
+}
+
+/**
+ * Returns the superseded copies that the node has deleted, or `stale` if a newer report must
+ * confirm that. A node without `peer_recovery` never deletes files.
+ */
+function cleanedCopies(
+  { node, held }: NodeContext,
+  { index, shard }: IndexAndShard,
+): Pick<Reconciled, "cleaned" | "stale"> {
+  const ofNode = shard.superseded.filter((old) => old.nodeId === node.nodeId);
+  if (ofNode.length === 0 || !hasCapability(node, "peer_recovery")) return {};
+  const key = shardKey(index.name, shard.number);
+  const reported = new Set(held.of(key).map((entry) => entry.allocationId));
+  const gone = ofNode.map((old) => old.allocationId).filter((id) => !reported.has(id));
+  if (gone.length === 0) return {};
+  return held.isSince(shard.version, key) ? { cleaned: gone } : { stale: true };
+}
+
+function missingCopyFailure(
+  place: IndexAndShard,
+  copy: ShardCopy,
+  detail: string,
+): ShardFailedItem {
+  return {
+    indexName: place.index.name,
+    indexUuid: place.index.uuid,
+    shard: place.shard.number,
+    allocationId: copy.allocationId,
+    reason: "copy_missing",
+    detail,
+  };
+}
+
+function peerOf(state: ClusterState, shard: ShardRecord, copy: ShardCopy): Peer | undefined {
+  const node = state.nodes.get(copy.nodeId);
+  if (node === undefined) return undefined;
+  return {
+    nodeId: node.nodeId,
+    address: addressOf(node),
+    allocationId: copy.allocationId,
+    inSync: shard.inSync.includes(copy.allocationId),
+  };
+}
+
+const blockSettings: readonly string[] = [
+  "index.blocks.write",
+  "index.blocks.read_only",
+  "index.blocks.read_only_allow_delete",
+];
+
+export function isBlockChange(change: {
+  readonly before: IndexRecord | undefined;
+  readonly after: IndexRecord | undefined;
+}): boolean {
+  const { before, after } = change;
+  if (before === undefined || after === undefined || before.uuid !== after.uuid) return false;
+  return isWriteBlocked(before) !== isWriteBlocked(after);
+}
+
+export function isWriteBlocked(index: IndexRecord): boolean {
+  if (index.state === "closed") return true;
+  // Older releases stored the value without converting it to lower case.
+  return blockSettings.some((name) => index.settings.custom[name]?.toLowerCase() === "true");
+}

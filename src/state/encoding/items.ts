@@ -1,0 +1,557 @@
+/**
+ * Splits the state into independent items for the state store, snapshots and the hash. An item has
+ * a key and a value in canonical JSON. Each shard is a separate item, so a change of one shard does
+ * not rewrite its index.
+ */
+import { assertNever } from "../../base/assert.js";
+import { counted } from "../../base/counted.js";
+import { PersistentMap } from "../../base/persistent-map.js";
+import { type AccessToken, tokenCodec } from "../model/access-token.js";
+import { backupsCodec } from "../model/backup-record.js";
+import type { Change, PastDelta, StateHead } from "../changes.js";
+import { type ClusterMeta, clusterMetaCodec } from "../model/cluster-meta.js";
+import { limits } from "../limits.js";
+import { tombstoneText, type ValueText } from "./long-texts.js";
+import {
+  clusterSettingsCodec,
+  type ClusterState,
+  type IndexMetadata,
+  indexMetadataCodec,
+  type IndexRecord,
+  intentCodec,
+  intentKey,
+  moveCodec,
+  moveKey,
+  type MoveRecord,
+  nodeCodec,
+  type NodeIntent,
+  type NodeRecord,
+  shardCodec,
+  type ShardRecord,
+  type StartedCopy,
+  type Tombstone,
+  tombstoneCodec,
+} from "../model/model.js";
+import { type Absence, absenceCodec } from "../nodes/node-facts.js";
+import { purgesCodec } from "../model/purge-record.js";
+import { noSettingsHistory, settingsHistoryCodec } from "../settings/settings-history.js";
+import { MappingPool } from "../mappings/shared-mappings.js";
+import { type Template, templateCodec, templateKey } from "../model/template.js";
+import { featureVersionProblem } from "../versions.js";
+
+/** The key is `meta` or `node/n1`, for example. Node IDs and index names contain no slash. */
+export type Item = readonly [key: string, value: string];
+
+export type LazyItem = readonly [key: string, text: ValueText];
+
+export interface ItemDelta {
+  readonly puts: readonly Item[];
+  readonly deletes: readonly string[];
+  /** Old values of all changed and deleted items. */
+  readonly previous: readonly Item[];
+}
+
+export type DecodedState =
+  | { readonly ok: true; readonly state: ClusterState }
+  | { readonly ok: false; readonly problem: string };
+
+const metaKey = "meta";
+const settingsKey = "settings";
+const historyKey = "settings-history";
+const backupsKey = "backups";
+const purgesKey = "purges";
+
+export function* itemsOf(state: ClusterState): Generator<Item, undefined> {
+  for (const [key, text] of lazyItemsOf(state)) yield [key, text()];
+  return undefined;
+}
+
+/** The items of a state without the long texts, which placement does not read. */
+export function placementItemsOf(state: ClusterState): Iterable<LazyItem> {
+  const withoutTemplates = { ...state, templates: PersistentMap.empty<Template>() };
+  const short = (index: IndexRecord): IndexRecord => ({ ...index, mappings: {} });
+  return lazyItemsOf(withoutTemplates, short);
+}
+
+export function* lazyItemsOf(
+  state: ClusterState,
+  shown: (index: IndexRecord) => IndexRecord = (index) => index,
+): Generator<LazyItem, undefined> {
+  yield metaItem(state);
+  yield* settingsItems(state);
+  yield* backupsItems(state);
+  yield* purgesItems(state);
+  for (const absence of state.absences.values()) yield absenceItem(absence);
+  for (const node of state.nodes.values()) yield nodeItem(node);
+  for (const index of state.indices.values()) {
+    yield indexItem(shown(index));
+    for (const shard of index.shards) yield shardItem(index.name, shard);
+  }
+  for (const tombstone of state.tombstones.values()) {
+    const { kept } = tombstone;
+    yield tombstoneItem(kept === undefined ? tombstone : { ...tombstone, kept: shown(kept) });
+  }
+  for (const intent of state.intents.values()) yield intentItem(intent);
+  for (const token of state.tokens.values()) yield tokenItem(token);
+  for (const template of state.templates.values()) yield templateItem(template);
+  for (const move of state.moves.values()) yield moveItem(move);
+  return undefined;
+}
+
+/** Undefined on the side on which the item does not exist. */
+interface ChangedItem {
+  readonly before: ValueText | undefined;
+  after: ValueText | undefined;
+}
+
+/**
+ * Combines the changes of consecutive state versions. For an item that changed several times, it
+ * keeps only the value before the first change and the value after the last.
+ */
+export class ChangedItems {
+  readonly #items = new Map<string, ChangedItem>();
+
+  get items(): ReadonlyMap<string, Readonly<ChangedItem>> {
+    return this.#items;
+  }
+
+  add({ before, after, changes }: PastDelta): void {
+    if (before !== after) this.#note([metaItem(before)], [metaItem(after)]);
+    for (const change of changes) {
+      this.#note(itemsOfSide(change, before, "before"), itemsOfSide(change, after, "after"));
+    }
+  }
+
+  #note(before: readonly LazyItem[], after: readonly LazyItem[]): void {
+    for (const [key, text] of before) {
+      const known = this.#items.get(key);
+      if (known === undefined) this.#items.set(key, { before: text, after: undefined });
+      else known.after = undefined;
+    }
+    for (const [key, text] of after) {
+      const known = this.#items.get(key);
+      if (known === undefined) this.#items.set(key, { before: undefined, after: text });
+      else known.after = text;
+    }
+  }
+}
+
+/** The items to write and to delete after consecutive state versions. */
+export function itemDelta(...deltas: readonly PastDelta[]): ItemDelta {
+  const changed = new ChangedItems();
+  for (const delta of deltas) changed.add(delta);
+  const delta = { puts: [] as Item[], deletes: [] as string[], previous: [] as Item[] };
+  for (const [key, { before, after }] of changed.items) {
+    if (before !== undefined) delta.previous.push([key, before()]);
+    if (after !== undefined) delta.puts.push([key, after()]);
+    else if (before !== undefined) delta.deletes.push(key);
+  }
+  return delta;
+}
+
+export function stateFromItems(items: Iterable<Item>): DecodedState {
+  const parts = new StateParts();
+  for (const [key, value] of items) {
+    const problem = parts.add(key, value);
+    if (problem !== undefined) return { ok: false, problem };
+  }
+  return parts.state();
+}
+
+function itemsOfSide(
+  change: Change,
+  state: StateHead,
+  side: "before" | "after",
+): readonly LazyItem[] {
+  switch (change.kind) {
+    case "cluster":
+      return [];
+    case "settings":
+      return settingsItems(state);
+    case "backups":
+      return backupsItems(state);
+    case "purges":
+      return purgesItems(state);
+    case "absence":
+      return itemIf(change[side], absenceItem);
+    case "node":
+      return itemIf(change[side], nodeItem);
+    case "index":
+      return indexItems(change, change[side]);
+    case "shard":
+      return itemIf(change[side], (shard) => shardItem(change.indexName, shard));
+    case "tombstone":
+      return itemIf(change[side], tombstoneItem);
+    case "intent":
+      return itemIf(change[side], intentItem);
+    case "token":
+      return itemIf(change[side], tokenItem);
+    case "template":
+      return itemIf(change[side], templateItem);
+    case "move":
+      return itemIf(change[side], moveItem);
+    default:
+      return assertNever(change, "an unknown kind of change");
+  }
+}
+
+function itemIf<T>(record: T | undefined, itemOf: (record: T) => LazyItem): readonly LazyItem[] {
+  return record === undefined ? [] : [itemOf(record)];
+}
+
+function indexItems(
+  change: Extract<Change, { kind: "index" }>,
+  index: IndexRecord | undefined,
+): readonly LazyItem[] {
+  if (index === undefined) return [];
+  const isMetadataOnly = change.before !== undefined && change.after !== undefined;
+  if (isMetadataOnly) return [indexItem(index)];
+  return [indexItem(index), ...index.shards.map((shard) => shardItem(index.name, shard))];
+}
+
+/**
+ * Caches the encoded `meta` item, because each text is needed twice: as the new value of one
+ * change, and as the old value of the next.
+ */
+const metaTexts = new WeakMap<ClusterMeta, string>();
+
+function metaText(state: ClusterMeta): string {
+  const known = metaTexts.get(state);
+  if (known !== undefined) return known;
+  const text = clusterMetaCodec.text(state);
+  metaTexts.set(state, text);
+  return text;
+}
+
+function metaItem(state: ClusterMeta): LazyItem {
+  return [metaKey, () => metaText(state)];
+}
+
+/** An empty history of settings has no item, so that the state hash matches older releases. */
+function settingsItems({ settings, settingsHistory }: StateHead): readonly LazyItem[] {
+  const values: LazyItem = [settingsKey, () => clusterSettingsCodec.text(settings)];
+  if (settingsHistory.records.length === 0) return [values];
+  return [values, [historyKey, () => settingsHistoryCodec.text(settingsHistory)]];
+}
+
+/** Without backups there is no item, so that the state hash matches older releases. */
+function backupsItems({ backups }: StateHead): readonly LazyItem[] {
+  return backups.length === 0 ? [] : [[backupsKey, () => backupsCodec.text(backups)]];
+}
+
+function purgesItems({ purges }: StateHead): readonly LazyItem[] {
+  return purges.length === 0 ? [] : [[purgesKey, () => purgesCodec.text(purges)]];
+}
+
+function absenceItem(absence: Absence): LazyItem {
+  return [`absence/${absence.nodeId}`, () => absenceCodec.text(absence)];
+}
+
+function nodeItem(node: NodeRecord): LazyItem {
+  return [`node/${node.nodeId}`, () => nodeCodec.text(node)];
+}
+
+function indexItem(index: IndexRecord): LazyItem {
+  return [`index/${index.name}`, () => indexMetadataCodec.text(index)];
+}
+
+function shardItem(indexName: string, shard: ShardRecord): LazyItem {
+  return [`shard/${indexName}/${String(shard.number)}`, () => shardCodec.text(shard)];
+}
+
+function tombstoneItem(tombstone: Tombstone): LazyItem {
+  return [`tombstone/${tombstone.indexUuid}`, tombstoneText(tombstone)];
+}
+
+function intentItem(intent: NodeIntent): LazyItem {
+  return [`intent/${intentKey(intent.kind, intent.nodeId)}`, () => intentCodec.text(intent)];
+}
+
+function tokenItem(token: AccessToken): LazyItem {
+  return [`token/${token.name}`, () => tokenCodec.text(token)];
+}
+
+function templateItem(template: Template): LazyItem {
+  return [`template/${keyOfTemplate(template)}`, () => templateCodec.text(template)];
+}
+
+function moveItem(move: MoveRecord): LazyItem {
+  return [`move/${moveKey(move.seq)}`, () => moveCodec.text(move)];
+}
+
+/** Rebuilds a state from its items, which can arrive in any order. */
+export class StateParts {
+  #meta: ClusterMeta | undefined;
+  #settings: ClusterState["settings"] | undefined;
+  #settingsHistory = noSettingsHistory;
+  #mappings = MappingPool.empty;
+  #backups: ClusterState["backups"] = [];
+  #purges: ClusterState["purges"] = [];
+  readonly #absences = new Map<string, Absence>();
+  readonly #nodes = new Map<string, NodeRecord>();
+  readonly #indices = new Map<string, IndexMetadata>();
+  readonly #shards = new Map<string, ShardRecord[]>();
+  readonly #tombstones = new Map<string, Tombstone>();
+  readonly #intents = new Map<string, NodeIntent>();
+  readonly #tokens = new Map<string, AccessToken>();
+  readonly #templates = new Map<string, Template>();
+  readonly #moves = new Map<string, MoveRecord>();
+  /**
+   * The index that the last added shard belongs to, with its list of shards. Keys are usually
+   * sorted, so the next shard often belongs to the same index.
+   */
+  #lastShards: { readonly indexName: string; readonly shards: ShardRecord[] } | undefined;
+
+  /** Returns the reason if the item is invalid. */
+  add(key: string, value: string): string | undefined {
+    if (!this.#accept(key, value)) return `item "${key}" is invalid, or does not match its key`;
+    return undefined;
+  }
+
+  state(): DecodedState {
+    const meta = this.#meta;
+    if (meta === undefined) return { ok: false, problem: 'item "meta" is missing' };
+    if (this.#settings === undefined) return { ok: false, problem: 'item "settings" is missing' };
+    const unsupported = featureVersionProblem(meta.featureVersion);
+    if (unsupported !== undefined) return { ok: false, problem: unsupported };
+    const indices: (readonly [string, IndexRecord])[] = [];
+    for (const [name, metadata] of this.#indices) {
+      const shards = this.#shards.get(name) ?? [];
+      this.#shards.delete(name);
+      const count = metadata.settings.numberOfShards;
+      if (shards.length !== count || hasGap(shards)) {
+        return {
+          ok: false,
+          problem: `index "${name}" does not have its ${counted(count, "shard")}`,
+        };
+      }
+      indices.push([name, { ...metadata, shards }]);
+    }
+    const [orphan] = this.#shards.keys();
+    if (orphan !== undefined) {
+      return { ok: false, problem: `index "${orphan}" is missing, but has shards` };
+    }
+    const expectedMoves = Math.min(meta.lastMoveSeq, limits.moveRecordsCountMax);
+    if (this.#moves.size !== expectedMoves) {
+      const text = `the state has ${counted(this.#moves.size, "move record")}`;
+      return { ok: false, problem: `${text} instead of ${String(expectedMoves)}` };
+    }
+    const state: ClusterState = {
+      ...meta,
+      settings: this.#settings,
+      settingsHistory: this.#settingsHistory,
+      backups: this.#backups,
+      purges: this.#purges,
+      absences: PersistentMap.from(this.#absences),
+      nodes: PersistentMap.from(this.#nodes),
+      indices: PersistentMap.from(indices),
+      tombstones: PersistentMap.from(this.#tombstones),
+      intents: PersistentMap.from(this.#intents),
+      tokens: PersistentMap.from(this.#tokens),
+      templates: PersistentMap.from(this.#templates),
+      moves: PersistentMap.from(this.#moves),
+    };
+    return { ok: true, state };
+  }
+
+  #accept(key: string, value: string): boolean {
+    const slash = key.indexOf("/");
+    if (slash < 0) return this.#acceptSingleton(key, value);
+    const name = key.slice(slash + 1);
+    switch (key.slice(0, slash)) {
+      case "node":
+        return addRecord(this.#nodes, name, nodeCodec.parse(value), (node) => node.nodeId);
+      case "index": {
+        const index = indexMetadataCodec.parse(value);
+        return addRecord(this.#indices, name, index && this.#shared(index), (one) => one.name);
+      }
+      case "shard":
+        return this.#addShard(name, parseSettledShard(value) ?? shardCodec.parse(value));
+      case "absence":
+        return addRecord(this.#absences, name, absenceCodec.parse(value), (one) => one.nodeId);
+      case "tombstone": {
+        const read = tombstoneCodec.parse(value);
+        const tombstone = read?.kept ? { ...read, kept: this.#shared(read.kept) } : read;
+        return addRecord(this.#tombstones, name, tombstone, (one) => one.indexUuid);
+      }
+      case "intent":
+        return addRecord(this.#intents, name, intentCodec.parse(value), keyOfIntent);
+      case "token":
+        return addRecord(this.#tokens, name, tokenCodec.parse(value), (token) => token.name);
+      case "template":
+        return addRecord(this.#templates, name, templateCodec.parse(value), keyOfTemplate);
+      case "move":
+        return addRecord(this.#moves, name, moveCodec.parse(value), (move) => moveKey(move.seq));
+      default:
+        return false;
+    }
+  }
+
+  #shared<Index extends IndexMetadata>(index: Index): Index {
+    const known = this.#mappings.find(index.mappings);
+    if (known !== undefined) return { ...index, mappings: known.mappings };
+    this.#mappings = this.#mappings.with(index.mappings, index.name);
+    return index;
+  }
+
+  #acceptSingleton(key: string, value: string): boolean {
+    switch (key) {
+      case metaKey:
+        this.#meta = clusterMetaCodec.parse(value);
+        return this.#meta !== undefined;
+      case settingsKey:
+        this.#settings = clusterSettingsCodec.parse(value);
+        return this.#settings !== undefined;
+      case historyKey: {
+        const history = settingsHistoryCodec.parse(value);
+        this.#settingsHistory = history ?? noSettingsHistory;
+        return history !== undefined;
+      }
+      case backupsKey: {
+        const backups = backupsCodec.parse(value);
+        this.#backups = backups ?? [];
+        return backups !== undefined;
+      }
+      case purgesKey: {
+        const purges = purgesCodec.parse(value);
+        this.#purges = purges ?? [];
+        return purges !== undefined;
+      }
+      default:
+        return false;
+    }
+  }
+
+  #addShard(name: string, shard: ShardRecord | undefined): boolean {
+    if (shard === undefined) return false;
+    const suffix = `/${String(shard.number)}`;
+    if (!name.endsWith(suffix)) return false;
+    const shards = this.#shardsOf(name, name.length - suffix.length);
+    if (shards[shard.number] !== undefined) return false;
+    shards[shard.number] = shard;
+    return true;
+  }
+
+  /** Returns the shards of the index whose name is the first `length` characters of `name`. */
+  #shardsOf(name: string, length: number): ShardRecord[] {
+    const last = this.#lastShards;
+    if (last?.indexName.length === length && name.startsWith(last.indexName)) return last.shards;
+    const indexName = name.slice(0, length);
+    const shards = this.#shards.get(indexName) ?? [];
+    this.#shards.set(indexName, shards);
+    this.#lastShards = { indexName, shards };
+    return shards;
+  }
+}
+
+function hasGap(shards: readonly (ShardRecord | undefined)[]): boolean {
+  return shards.includes(undefined);
+}
+
+function keyOfIntent(intent: NodeIntent): string {
+  return intentKey(intent.kind, intent.nodeId);
+}
+
+function keyOfTemplate({ kind, name }: Template): string {
+  return templateKey(kind, name);
+}
+
+function addRecord<T>(
+  into: Map<string, T>,
+  name: string,
+  record: T | undefined,
+  nameOf: (record: T) => string,
+): boolean {
+  if (record === undefined || nameOf(record) !== name || into.has(name)) return false;
+  into.set(name, record);
+  return true;
+}
+
+/**
+ * The rest of this file is a faster parser for settled shards, whose copies are all started and
+ * in-sync. Nearly all shards of a large cluster are settled, and a master reads all of them when it
+ * starts. For any other shard, the parser returns undefined, and the caller uses `shardCodec`.
+ */
+
+/** Matches only safe integers. A revived cluster has versions of 16 digits. */
+const natural = "(0|[1-9]\\d{0,14}|[1-8]\\d{15})";
+const name = '"([^"\\\\\\x00-\\x1f]*)"';
+const copy =
+  `\\{"slot":${natural},"role":"(primary|replica)","state":"STARTED",` +
+  `"nodeId":${name},"allocationId":${name}\\}`;
+const shardPattern = new RegExp(
+  `^\\{"number":${natural},"version":${natural},"primaryTerm":${natural},"inSync":\\[([^\\]]*)\\],` +
+    `"everStarted":true,"copies":\\[${copy}([^\\]]*)\\],` +
+    `"superseded":\\[\\],"lastMoveSeq":${natural}\\}$`,
+);
+const nextCopyPattern = new RegExp(`,${copy}`, "y");
+/** Node IDs that were read, so that all copies on a node share one string. */
+const nodeIds = new Map<string, string>();
+const nodeIdsCountMax = 10_000;
+const emptyList: readonly never[] = [];
+
+export function parseSettledShard(text: string): ShardRecord | undefined {
+  const found = shardPattern.exec(text) as readonly string[] | null;
+  if (found === null) return undefined;
+  const [, number, version, term, ids = "", slot, role, nodeId, id, others = "", move] = found;
+  const inSync = parseStrings(ids);
+  const first = startedCopy([slot, role, nodeId, id], inSync);
+  if (first === undefined) return undefined;
+  const copies = [first];
+  nextCopyPattern.lastIndex = 0;
+  while (nextCopyPattern.lastIndex < others.length) {
+    const next = nextCopyPattern.exec(others);
+    const copy = next === null ? undefined : startedCopy(next.slice(1), inSync);
+    if (copy === undefined) return undefined;
+    copies.push(copy);
+  }
+  const isSettled = copies.length === inSync.length;
+  if (!isSettled || inSync.some((each) => typeof each !== "string")) return undefined;
+  return {
+    number: Number(number),
+    version: Number(version),
+    primaryTerm: Number(term),
+    inSync,
+    everStarted: true,
+    // `slice` returns an array without spare capacity. After `push`, V8 reserves 16 more elements.
+    copies: copies.slice(),
+    superseded: emptyList,
+    lastMoveSeq: Number(move),
+  };
+}
+
+/** Takes the allocation ID from the in-sync set, so that the copy and the set share one string. */
+function startedCopy(
+  [slot, role, nodeId = "", id = ""]: readonly (string | undefined)[],
+  inSync: readonly string[],
+): StartedCopy | undefined {
+  const allocationId = inSync.find((each) => each === id);
+  if (allocationId === undefined) return undefined;
+  return {
+    slot: Number(slot),
+    // A shared literal saves memory, because each regex match creates a new string.
+    role: role === "primary" ? "primary" : "replica",
+    state: "STARTED",
+    nodeId: nodeIds.get(nodeId) ?? internNodeId(nodeId),
+    allocationId,
+  };
+}
+
+function internNodeId(nodeId: string): string {
+  const [own = ""] = parseStrings(`"${nodeId}"`);
+  if (nodeIds.size >= nodeIdsCountMax) nodeIds.clear();
+  nodeIds.set(own, own);
+  return own;
+}
+
+/**
+ * Parses comma-separated JSON strings into new strings, because in V8 a long substring keeps the
+ * whole source text in memory.
+ */
+function parseStrings(list: string): readonly string[] {
+  try {
+    return JSON.parse(`[${list}]`) as readonly string[];
+  } catch {
+    return emptyList;
+  }
+}

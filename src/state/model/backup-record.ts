@@ -1,0 +1,14 @@
+/**
+ * Records of completed backups in the cluster state, so that masters can report an overdue backup.
+ */
+import { list, natural, object, withText, type TextCodec } from "../encoding/codec.js";
+
+export interface BackupRecord {
+  /** Version of the state in the backup. */
+  readonly version: number;
+  /** Wall-clock time at which the completed backup was recorded in the state. */
+  readonly atMs: number;
+}
+export const backupsCodec: TextCodec<readonly BackupRecord[]> = withText(
+  list(object<BackupRecord>({ version: natural, atMs: natural })),
+);
