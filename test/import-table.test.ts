@@ -22,7 +22,7 @@ function isAllowed(from: string, to: string): boolean {
   );
 }
 
-const raft = "src/cluster/raft";
+const raft = "src/cluster/raft-backend";
 
 describe("the import table", () => {
   it.each([
@@ -33,7 +33,7 @@ describe("the import table", () => {
     ["src/cluster/machine/machine.ts", `${raft}/replica/driver.ts`],
     ["src/placement/view/loads.ts", "src/placement/rules/decider.ts"],
     ["src/placement/rules/decider.ts", "src/placement/balancer/planner.ts"],
-    ["src/placement/placing/moves.ts", "src/placement/explain/explain.ts"],
+    ["src/placement/assignment/moves.ts", "src/placement/explain/explain.ts"],
     ["src/net/http2/server-connection.ts", "src/net/grpc/server-call.ts"],
     ["src/state/commands.ts", "src/raft/types.ts"],
   ])("refuses %s -> %s", (from, to) => {

@@ -25,7 +25,7 @@ import { holdsCluster } from "../storage/data-directory.js";
 import { createDisk, systemCode } from "../storage/disk.js";
 import type { Random } from "../base/random.js";
 import type { ClusterMember, MoveAdmin } from "../cluster/member.js";
-import type { OpenDeps } from "../cluster/raft/member-options.js";
+import type { OpenDeps } from "../cluster/raft-backend/member-options.js";
 import type { ProcessLogger } from "../host/logger.js";
 import type { ServerDeps } from "../api/deps.js";
 

@@ -4,9 +4,9 @@
  */
 import { hostPortText } from "../base/host-port.js";
 import type { RunningConfig } from "../config/running.js";
-import { RaftMember } from "../cluster/raft/raft-member.js";
-import type { MemberOptions, OpenDeps } from "../cluster/raft/member-options.js";
-import { WalWatchdog } from "../cluster/raft/replica/disk-watch.js";
+import { RaftMember } from "../cluster/raft-backend/raft-member.js";
+import type { MemberOptions, OpenDeps } from "../cluster/raft-backend/member-options.js";
+import { WalWatchdog } from "../cluster/raft-backend/replica/disk-watch.js";
 import { addressesOf } from "../host/addresses.js";
 import { randomClusterUuid, randomId, randomShortUuid } from "../host/entropy.js";
 import { systemClock, systemClock as clock } from "../host/system-clock.js";

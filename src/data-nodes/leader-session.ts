@@ -15,7 +15,7 @@ import type {
   ShardFigures,
   NodeReportedCopy,
 } from "../placement/view/leader-stats.js";
-import type { DesiredMoves } from "../placement/placing/moves.js";
+import type { DesiredMoves } from "../placement/assignment/moves.js";
 import type { TimerHandle } from "../base/clock.js";
 import type { Subscription, WatchSink } from "../cluster/control-plane.js";
 import type { StateDelta } from "../state/changes.js";

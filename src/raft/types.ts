@@ -1,6 +1,6 @@
 /**
  * The interface between the Raft core (node.ts) and the driver that does its I/O
- * (cluster/raft/replica/driver.ts): messages, outputs ({@link Ready}), options and views. The kinds
+ * (cluster/raft-backend/replica/driver.ts): messages, outputs ({@link Ready}), options and views. The kinds
  * of messages match those of etcd/raft, so that its test suites can run on this core, and names
  * such as MsgApp are etcd's.
  *

@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 
 import { assert, assertDefined } from "../../src/base/assert.js";
 import type { ControlPlane } from "../../src/cluster/control-plane.js";
-import { RaftMember } from "../../src/cluster/raft/raft-member.js";
+import { RaftMember } from "../../src/cluster/raft-backend/raft-member.js";
 import {
   randomClusterUuid,
   randomId,

@@ -7,7 +7,7 @@ import {
   readSnapshot,
   receiveSnapshot,
   writeSnapshot,
-} from "../../src/cluster/raft/persistence/snapshots.js";
+} from "../../src/cluster/raft-backend/persistence/snapshots.js";
 import { encodeNote } from "../../src/cluster/machine/member-directory.js";
 import { encodeEnvelope } from "../../src/cluster/machine/log-entry.js";
 import { encodeLeader, Machine, noEpochLeader } from "../../src/cluster/machine/machine.js";

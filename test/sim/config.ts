@@ -3,7 +3,7 @@
  * Seeds differ in which features and faults they use at all. Small limits make rare paths common.
  */
 import type { Random } from "../../src/base/random.js";
-import type { SnapshotPolicy } from "../../src/cluster/raft/member-options.js";
+import type { SnapshotPolicy } from "../../src/cluster/raft-backend/member-options.js";
 import { faultKinds, type FaultKind } from "./fault-kinds.js";
 import { between, chance, pick, streamOf, wholeBetween } from "./seeded.js";
 

@@ -15,10 +15,10 @@ import type {
   MemberPosition,
   MemberStatus,
   OpenDeps,
-} from "../../src/cluster/raft/member-options.js";
+} from "../../src/cluster/raft-backend/member-options.js";
 import { nameCluster } from "../../src/cluster/name-cluster.js";
-import { RaftMember } from "../../src/cluster/raft/raft-member.js";
-import { WalWatchdog, type WatchedMember } from "../../src/cluster/raft/replica/disk-watch.js";
+import { RaftMember } from "../../src/cluster/raft-backend/raft-member.js";
+import { WalWatchdog, type WatchedMember } from "../../src/cluster/raft-backend/replica/disk-watch.js";
 import { noMember, type MemberId } from "../../src/raft/types.js";
 import type { Disk } from "../../src/storage/disk.js";
 import { failureOf } from "../../src/host/exit.js";

@@ -6,7 +6,7 @@
  * members. No check relies on the product's code.
  */
 import { assertDefined } from "../../src/base/assert.js";
-import type { MemberPosition } from "../../src/cluster/raft/member-options.js";
+import type { MemberPosition } from "../../src/cluster/raft-backend/member-options.js";
 import type { Entry, HardState, MemberId, Message } from "../../src/raft/types.js";
 import type { RecoveredLog } from "../../src/storage/wal/types.js";
 import { LogMirror } from "./log-mirror.js";

@@ -7,7 +7,7 @@ import {
   OperatorOrderChecker,
   type OrderResult,
   type Order,
-} from "../../placement/placing/operator-orders.js";
+} from "../../placement/assignment/operator-orders.js";
 import { holdersOfInSync } from "../../placement/explain/remedies.js";
 import { counted } from "../../base/counted.js";
 import { MasterError } from "../../base/errors.js";

@@ -6,7 +6,7 @@ import {
   type PlacementAnswer,
   type PlacementRequest,
   planPlacement,
-} from "../../placement/placing/operator-orders.js";
+} from "../../placement/assignment/operator-orders.js";
 import { MasterError } from "../../base/errors.js";
 import type { HandlerRequest, HandlerResponse } from "../../net/protocol/methods.js";
 import type { ServerDeps } from "../deps.js";

@@ -6,9 +6,9 @@
  * before the index is created.
  */
 import { type ClusterView, shardKey } from "../../placement/view/cluster-view.js";
-import { DesiredMoves, type PlanBasis } from "../../placement/placing/moves.js";
-import { placeNewIndex, shardsWithoutNodes } from "../../placement/placing/unassigned.js";
-import { nextDecisions, type Plan, type PlannedBatch } from "../../placement/placing/plan.js";
+import { DesiredMoves, type PlanBasis } from "../../placement/assignment/moves.js";
+import { placeNewIndex, shardsWithoutNodes } from "../../placement/assignment/unassigned.js";
+import { nextDecisions, type Plan, type PlannedBatch } from "../../placement/assignment/plan.js";
 import {
   type FeedItem,
   feedOfDelta,

@@ -3,7 +3,7 @@
  * deleted-indices.ts can free space for them. Each call continues the search where the last one
  * stopped.
  */
-import { bestOf } from "../../placement/placing/placement.js";
+import { bestOf } from "../../placement/assignment/placement.js";
 import { decideCopy, decideRemain } from "../../placement/rules/decider.js";
 import type { CopyQuestion } from "../../placement/rules/decision.js";
 import { Loads } from "../../placement/view/loads.js";

@@ -3,7 +3,7 @@ import type { CallOptions, ControlPlane } from "../../cluster/control-plane.js";
 import { decodeEnvelope } from "../../cluster/machine/log-entry.js";
 import { emptyMachineState } from "../../cluster/machine/machine-codec.js";
 import type { MachineState } from "../../cluster/machine/machine.js";
-import type { RaftMember } from "../../cluster/raft/raft-member.js";
+import type { RaftMember } from "../../cluster/raft-backend/raft-member.js";
 
 export interface Recording {
   /**

@@ -8,7 +8,7 @@
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import { pause } from "../../host/pause.js";
 import { exitCode, FatalError, MasterError } from "../../base/errors.js";
-import type { OpenDeps, TakenOver } from "../../cluster/raft/member-options.js";
+import type { OpenDeps, TakenOver } from "../../cluster/raft-backend/member-options.js";
 import type { PeerAddress } from "../../net/peers/types.js";
 import { Backoff } from "../client/retry-after.js";
 import { namesNext } from "../log/log-reservations.js";

@@ -16,7 +16,7 @@ import { reasonOf } from "../rules/rule-table.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
 import { Loads } from "../view/loads.js";
-import { clearer } from "../placing/placement.js";
+import { clearer } from "../assignment/placement.js";
 
 export interface DrainRate {
   readonly copiesPerSecond: number;

@@ -25,8 +25,8 @@ import {
 import { decideMoveCooldown } from "../rules/workload.js";
 import type { LeaderStats, NodeHeat } from "../view/leader-stats.js";
 import { copyCost, copyGain, Loads } from "../view/loads.js";
-import { decideMoveDelay } from "../placing/moves.js";
-import { bestOf, findPlace } from "../placing/placement.js";
+import { decideMoveDelay } from "../assignment/moves.js";
+import { bestOf, findPlace } from "../assignment/placement.js";
 import type { DesiredMove } from "../balancer/planner-port.js";
 
 export interface ShardQuery {

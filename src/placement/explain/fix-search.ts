@@ -9,14 +9,14 @@ import { type Change, changeKey, freeNodeId, suppose } from "./changes.js";
 import { allAnswers, copyAnswers, decideRemain } from "../rules/decider.js";
 import type { CopyQuestion, CopyRef, Decision, NodeQuestion } from "../rules/decision.js";
 import { limits } from "../limits.js";
-import { bestOf } from "../placing/placement.js";
+import { bestOf } from "../assignment/placement.js";
 import { holdersOfInSync, newNodeFor, remediesFor } from "./remedies.js";
 import { Simulation } from "./simulation.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import { nextStep } from "./explain.js";
 import type { LeaderStats } from "../view/leader-stats.js";
-import { nextDecisions } from "../placing/plan.js";
+import { nextDecisions } from "../assignment/plan.js";
 
 export interface Fix {
   readonly changes: readonly Change[];

@@ -13,8 +13,8 @@ import { nextStep } from "./explain.js";
 import type { LeaderStats, WorkloadSummary } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
 import { Loads } from "../view/loads.js";
-import { DesiredMoves } from "../placing/moves.js";
-import { nextDecisions } from "../placing/plan.js";
+import { DesiredMoves } from "../assignment/moves.js";
+import { nextDecisions } from "../assignment/plan.js";
 import { feedOfState, type FeedItem, type PlanResult } from "../balancer/planner-port.js";
 import { Simulation } from "./simulation.js";
 import type {

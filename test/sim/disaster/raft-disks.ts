@@ -3,7 +3,7 @@ import { FatalError, MasterError } from "../../../src/base/errors.js";
 import { openBackup } from "../../../src/cluster/backup/backup-reader.js";
 import { restoreInto } from "../../../src/cluster/backup/restoration.js";
 import type { MachineState } from "../../../src/cluster/machine/machine.js";
-import { readRestartState } from "../../../src/cluster/raft/recovery/revival.js";
+import { readRestartState } from "../../../src/cluster/raft-backend/recovery/revival.js";
 import type { DurablePosition } from "../../../src/net/peers/types.js";
 import {
   dataPaths,

@@ -4,7 +4,7 @@
  */
 import { assertDefined } from "../../../src/base/assert.js";
 import { steadyChecksMin } from "../../../src/cluster/limits.js";
-import type { MemberPosition } from "../../../src/cluster/raft/member-options.js";
+import type { MemberPosition } from "../../../src/cluster/raft-backend/member-options.js";
 import { drawConfig, type SwarmConfig } from "../config.js";
 import type { Outcome } from "../mode.js";
 import { drawPlan } from "../plan.js";

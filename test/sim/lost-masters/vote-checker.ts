@@ -3,7 +3,7 @@
  * the simulator has seen. It does not use the product's observation of the members.
  */
 import { noteOfEntry } from "../../../src/cluster/machine/member-directory.js";
-import type { MemberPosition } from "../../../src/cluster/raft/member-options.js";
+import type { MemberPosition } from "../../../src/cluster/raft-backend/member-options.js";
 import { decodeMembershipChange } from "../../../src/raft/membership.js";
 import type { Entry, MemberId, Message } from "../../../src/raft/types.js";
 import type { EventLoop } from "../event-loop.js";

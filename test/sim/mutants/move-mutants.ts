@@ -16,7 +16,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "damaged-member-takes-over-again",
     mode: "move",
-    file: "cluster/raft/raft-member.ts",
+    file: "cluster/raft-backend/raft-member.ts",
     find: "takeOver !== undefined && this.#identity.replaces === undefined",
     replace: "takeOver !== undefined",
     seedsMax: 200,
@@ -119,7 +119,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "takeover-is-never-marked-as-finished",
     mode: "move",
-    file: "cluster/raft/takeover.ts",
+    file: "cluster/raft-backend/takeover.ts",
     find: "    endTakeover(disk, dataDir);\n    onDurable?.();\n",
     replace: "",
     also: {
@@ -132,7 +132,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "takeover-deletes-the-previous-data",
     mode: "move",
-    file: "cluster/raft/takeover.ts",
+    file: "cluster/raft-backend/takeover.ts",
     find: "    endTakeover(disk, dataDir);\n    onDurable?.();\n",
     replace: "",
     also: {

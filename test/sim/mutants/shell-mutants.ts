@@ -8,7 +8,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     // A crash can lose a vote or an entry that the member has confirmed.
     name: "driver-replies-before-disk",
-    file: "cluster/raft/replica/driver.ts",
+    file: "cluster/raft-backend/replica/driver.ts",
     find: "    const messages = ready.sendAfterPersist;\n",
     replace: "    this.#send(ready.sendAfterPersist);\n    const messages: Message[] = [];\n",
     seedsMax: 10,
@@ -16,7 +16,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     // A sync also confirms the next batch, which a crash can still lose.
     name: "driver-counts-unsynced-as-durable",
-    file: "cluster/raft/replica/driver.ts",
+    file: "cluster/raft-backend/replica/driver.ts",
     find: "mark > seq && !isEmpty",
     replace: "mark > seq + 1 && !isEmpty",
     seedsMax: 20,
@@ -65,7 +65,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     // A crash between the two steps leaves neither the entries nor the snapshot.
     name: "snapshot-after-compaction",
-    file: "cluster/raft/persistence/persistence.ts",
+    file: "cluster/raft-backend/persistence/persistence.ts",
     find: "    const bytes = await this.#write(state);\n",
     replace: "    wal.truncatePrefix(logIndex);\n    const bytes = await this.#write(state);\n",
     seedsMax: 400,
@@ -85,7 +85,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     // A restart applies uncommitted entries, which a leader can still replace.
     name: "restore-commits-what-is-there",
-    file: "cluster/raft/persistence/restore.ts",
+    file: "cluster/raft-backend/persistence/restore.ts",
     find: "Math.max(Math.min(hardState.commit, last), machine.logIndex)",
     replace: "Math.max(last, machine.logIndex)",
     seedsMax: 100,
@@ -93,28 +93,28 @@ export const shellMutants: readonly Mutant[] = [
   {
     // After a restart, the member can vote again in the same term.
     name: "restore-forgets-vote",
-    file: "cluster/raft/persistence/restore.ts",
+    file: "cluster/raft-backend/persistence/restore.ts",
     find: "known ? hardState :",
     replace: "known ? { term: hardState.term, vote: noMember } :",
     seedsMax: 400,
   },
   {
     name: "proposal-tag-not-checked",
-    file: "cluster/raft/replica/proposals.ts",
+    file: "cluster/raft-backend/replica/proposals.ts",
     find: "    if (this.#appendedTags.has(tag)) return { accepted: true };\n",
     replace: "",
     seedsMax: 20,
   },
   {
     name: "proposal-offered-before-decided",
-    file: "cluster/raft/replica/proposals.ts",
+    file: "cluster/raft-backend/replica/proposals.ts",
     find: "        if (this.#route?.leader()?.epoch !== call.epoch) continue;\n",
     replace: "",
     seedsMax: 500,
   },
   {
     name: "proposal-hidden-counts-as-lost",
-    file: "cluster/raft/replica/proposals.ts",
+    file: "cluster/raft-backend/replica/proposals.ts",
     find: 'if (call.epoch !== 0) finish(call, { kind: "hidden" });',
     replace: 'if (call.epoch !== 0) finish(call, { kind: "lost" });',
     seedsMax: 300,
@@ -122,7 +122,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     // The read misses committed writes that the member has not applied yet.
     name: "read-before-applied",
-    file: "cluster/raft/replica/reads.ts",
+    file: "cluster/raft-backend/replica/reads.ts",
     find: "if (answer.logIndex <= (this.#driver?.appliedLogIndex ?? 0)) {",
     replace: "if (answer.logIndex > 0) {",
     seedsMax: 50,
@@ -148,7 +148,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     // The member never accepts writes again after its disk was full.
     name: "writes-stay-refused-when-there-is-room",
-    file: "cluster/raft/replica/disk-watch.ts",
+    file: "cluster/raft-backend/replica/disk-watch.ts",
     find: 'this.#refusal = action.kind === "refuse" ? this.#describe(disks) : undefined;',
     replace: 'if (action.kind === "refuse") this.#refusal = this.#describe(disks);',
     seedsMax: 400,
@@ -209,7 +209,7 @@ export const shellMutants: readonly Mutant[] = [
   {
     // The states of the followers fall behind without an error.
     name: "followers-never-apply",
-    file: "cluster/raft/replica/driver.ts",
+    file: "cluster/raft-backend/replica/driver.ts",
     find: "    this.#unapplied.push(...ready.committed);\n",
     replace:
       '    if (this.#softState.role === "leader") this.#unapplied.push(...ready.committed);\n',

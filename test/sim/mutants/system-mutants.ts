@@ -13,7 +13,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "empty-replica-blocks-its-primary",
-    file: "placement/placing/unassigned.ts",
+    file: "placement/assignment/unassigned.ts",
     find: "const cancellation = cancelEmptyReplica(task);",
     replace: "const cancellation = undefined;",
     foundBy: "liveness",

@@ -2,8 +2,8 @@
 import { assertDefined } from "../../../src/base/assert.js";
 import { exitCode } from "../../../src/base/errors.js";
 import type { LogFields, Logger } from "../../../src/base/log.js";
-import type { MemberOptions, OpenDeps } from "../../../src/cluster/raft/member-options.js";
-import type { RaftMember } from "../../../src/cluster/raft/raft-member.js";
+import type { MemberOptions, OpenDeps } from "../../../src/cluster/raft-backend/member-options.js";
+import type { RaftMember } from "../../../src/cluster/raft-backend/raft-member.js";
 import { ApiLog } from "../../../src/kubernetes/moving/api-log.js";
 import { MoveToKubernetes } from "../../../src/kubernetes/moving/move-to-kubernetes.js";
 import { raftSideOf } from "../../../src/kubernetes/moving/raft-side.js";

@@ -8,24 +8,24 @@ import {
   type Directory,
   foundingDirectory,
 } from "../../../src/cluster/machine/member-directory.js";
-import { MemberWatch } from "../../../src/cluster/raft/membership/member-watch.js";
+import { MemberWatch } from "../../../src/cluster/raft-backend/membership/member-watch.js";
 import {
   type Plan,
   planPromotion,
   planRejoin,
   type PlanView,
-} from "../../../src/cluster/raft/membership/membership-rules.js";
+} from "../../../src/cluster/raft-backend/membership/membership-rules.js";
 import {
   type Decision,
   nextChange,
   type ReplacementInput,
-} from "../../../src/cluster/raft/membership/replacement.js";
-import { emptyDiskProblem } from "../../../src/cluster/raft/membership/spare-rules.js";
+} from "../../../src/cluster/raft-backend/membership/replacement.js";
+import { emptyDiskProblem } from "../../../src/cluster/raft-backend/membership/spare-rules.js";
 import {
   decideFormation,
   type FormationStep,
-} from "../../../src/cluster/raft/recovery/formation.js";
-import type { ProbedAddress } from "../../../src/cluster/raft/recovery/probe-peers.js";
+} from "../../../src/cluster/raft-backend/recovery/formation.js";
+import type { ProbedAddress } from "../../../src/cluster/raft-backend/recovery/probe-peers.js";
 import { steadyChecksMin } from "../../../src/cluster/limits.js";
 import type { FormationRecord, PeerAddress, ProbeAnswer } from "../../../src/net/peers/types.js";
 import { encodeMembershipChange } from "../../../src/raft/membership.js";

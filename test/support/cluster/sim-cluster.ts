@@ -14,8 +14,8 @@ import type {
   MemberStatus,
   OpenDeps,
   SnapshotPolicy,
-} from "../../../src/cluster/raft/member-options.js";
-import { RaftMember } from "../../../src/cluster/raft/raft-member.js";
+} from "../../../src/cluster/raft-backend/member-options.js";
+import { RaftMember } from "../../../src/cluster/raft-backend/raft-member.js";
 import { createDisk, type Disk } from "../../../src/storage/disk.js";
 import { dataPaths, type DataPaths } from "../../../src/storage/data-directory.js";
 import { openInlineWal } from "../../../src/storage/wal/wal.js";

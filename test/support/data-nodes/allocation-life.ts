@@ -4,8 +4,8 @@
  */
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { noLeaderStats, type LeaderStats } from "../../../src/placement/view/leader-stats.js";
-import { DesiredMoves } from "../../../src/placement/placing/moves.js";
-import { nextDecisions, type Plan } from "../../../src/placement/placing/plan.js";
+import { DesiredMoves } from "../../../src/placement/assignment/moves.js";
+import { nextDecisions, type Plan } from "../../../src/placement/assignment/plan.js";
 import {
   feedOfState,
   type DesiredMove,

@@ -2,7 +2,7 @@
  * The part of a leader that follows the state and checks shards, without timers. A test decides
  * when reports are requested, when they arrive, and when marked shards are checked.
  */
-import { nextDecisions } from "../../../src/placement/placing/plan.js";
+import { nextDecisions } from "../../../src/placement/assignment/plan.js";
 import type { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { assertDefined } from "../../../src/base/assert.js";
 import type { LogFields, Logger } from "../../../src/base/log.js";

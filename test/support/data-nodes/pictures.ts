@@ -1,7 +1,7 @@
 /** Builds states and node reports for tests of the controller's pure functions. */
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { noLeaderStats, type LeaderStats } from "../../../src/placement/view/leader-stats.js";
-import { nextDecisions, type Plan } from "../../../src/placement/placing/plan.js";
+import { nextDecisions, type Plan } from "../../../src/placement/assignment/plan.js";
 import { emptyReport, type ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
 import { HeldShards } from "../../../src/data-nodes/health/held-shards.js";
 import type { NodeContext } from "../../../src/data-nodes/requests/shard-fate.js";

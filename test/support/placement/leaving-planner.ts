@@ -2,7 +2,7 @@
  * A simple planner for tests. It moves each copy that must leave to the permitted node with the
  * fewest copies. It does not balance, and is small enough to check by hand.
  */
-import { bestOf } from "../../../src/placement/placing/placement.js";
+import { bestOf } from "../../../src/placement/assignment/placement.js";
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { decideRemain } from "../../../src/placement/rules/decider.js";
 import { noLeaderStats } from "../../../src/placement/view/leader-stats.js";

@@ -9,7 +9,7 @@ import {
   noLeaderStats,
 } from "../../../src/placement/view/leader-stats.js";
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
-import { nextDecisions } from "../../../src/placement/placing/plan.js";
+import { nextDecisions } from "../../../src/placement/assignment/plan.js";
 import type { Command } from "../../../src/state/commands.js";
 import type { NodeRegister } from "../../../src/state/commands/nodes.js";
 import { engineKindField } from "../../../src/state/nodes/engine-kind.js";

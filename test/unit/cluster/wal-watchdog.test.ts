@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { exitCode, type FatalError } from "../../../src/base/errors.js";
 import type { LogFields, Logger } from "../../../src/base/log.js";
 import { syncSlowMs, syncStalledMs, syncWatchIntervalMs } from "../../../src/cluster/limits.js";
-import { WalWatchdog, type WatchedMember } from "../../../src/cluster/raft/replica/disk-watch.js";
+import { WalWatchdog, type WatchedMember } from "../../../src/cluster/raft-backend/replica/disk-watch.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { Lane } from "../../support/cluster/lane.js";
 

@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
 
 import { encodeEnvelope } from "../../../src/cluster/machine/log-entry.js";
-import type { MemberStatus } from "../../../src/cluster/raft/member-options.js";
+import type { MemberStatus } from "../../../src/cluster/raft-backend/member-options.js";
 import type { Entry, Message } from "../../../src/raft/types.js";
 import { type Command, encodeCommand } from "../../../src/state/commands.js";
 import type { CommandResult } from "../../../src/state/outcome.js";

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 
 import { exitCode, type FatalError } from "../../../src/base/errors.js";
 import { syncStalledMs } from "../../../src/cluster/limits.js";
-import { WalWatchdog } from "../../../src/cluster/raft/replica/disk-watch.js";
+import { WalWatchdog } from "../../../src/cluster/raft-backend/replica/disk-watch.js";
 import type { BackgroundDisk } from "../../../src/storage/disk.js";
 import { walPrepareStepBytes } from "../../../src/storage/limits.js";
 import { backgroundWal } from "../../../src/storage/wal/background-wal.js";

@@ -26,7 +26,7 @@ import {
   readSnapshot,
   receiveSnapshot,
   writeSnapshot,
-} from "../../../../src/cluster/raft/persistence/snapshots.js";
+} from "../../../../src/cluster/raft-backend/persistence/snapshots.js";
 import type { Entry, MembershipStep } from "../../../../src/raft/types.js";
 import { hashState } from "../../../../src/state/encoding/hash.js";
 import { itemsOf } from "../../../../src/state/encoding/items.js";

@@ -1,7 +1,7 @@
 /** A slow, silent, outdated or wrong name server never makes a member lose its cluster. */
 import { describe, expect, it } from "vitest";
 
-import { AddressProbe } from "../../../../src/cluster/raft/membership/member-addresses.js";
+import { AddressProbe } from "../../../../src/cluster/raft-backend/membership/member-addresses.js";
 import { nameLookupPatienceMs } from "../../../../src/cluster/limits.js";
 import type { ProbeAnswer } from "../../../../src/net/peers/types.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";

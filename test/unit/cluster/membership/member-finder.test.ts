@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 
 import { memberSearchIntervalMs } from "../../../../src/cluster/limits.js";
-import { MemberFinder } from "../../../../src/cluster/raft/membership/member-addresses.js";
+import { MemberFinder } from "../../../../src/cluster/raft-backend/membership/member-addresses.js";
 import type { ProbeAnswer } from "../../../../src/net/peers/types.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 

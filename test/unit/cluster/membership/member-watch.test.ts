@@ -5,7 +5,7 @@ import { promoteLagEntriesMax, steadyChecksMin } from "../../../../src/cluster/l
 import {
   MemberWatch,
   type Observation,
-} from "../../../../src/cluster/raft/membership/member-watch.js";
+} from "../../../../src/cluster/raft-backend/membership/member-watch.js";
 
 type State = Partial<Omit<Observation, "memberId">>;
 

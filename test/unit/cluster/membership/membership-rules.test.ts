@@ -22,7 +22,7 @@ import {
   subjectOf,
   type Plan,
   type PlanView,
-} from "../../../../src/cluster/raft/membership/membership-rules.js";
+} from "../../../../src/cluster/raft-backend/membership/membership-rules.js";
 import { encodeMembershipChange } from "../../../../src/raft/membership.js";
 import { restoreReason } from "../../../../src/storage/set-aside.js";
 import type {

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import { foundingDirectory } from "../../../../src/cluster/machine/member-directory.js";
-import { RemovalCheck } from "../../../../src/cluster/raft/membership/removal-check.js";
+import { RemovalCheck } from "../../../../src/cluster/raft-backend/membership/removal-check.js";
 import type { PeerAddress, ProbeAnswer } from "../../../../src/net/peers/types.js";
 
 function peer(memberId: number): PeerAddress {

@@ -5,7 +5,7 @@ import type { LogFields } from "../../../../src/base/log.js";
 import { snapshotRetryMs } from "../../../../src/cluster/limits.js";
 import type { MachineState } from "../../../../src/cluster/machine/machine.js";
 import { emptyMachineState } from "../../../../src/cluster/machine/machine-codec.js";
-import { Persistence } from "../../../../src/cluster/raft/persistence/persistence.js";
+import { Persistence } from "../../../../src/cluster/raft-backend/persistence/persistence.js";
 import { SnapshotStore } from "../../../../src/storage/snapshot/snapshot-store.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";

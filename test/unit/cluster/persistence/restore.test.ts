@@ -8,7 +8,7 @@ import {
   restoreMachine,
   type RestoredMachine,
   type SavedStates,
-} from "../../../../src/cluster/raft/persistence/restore.js";
+} from "../../../../src/cluster/raft-backend/persistence/restore.js";
 import type { HardState, Membership } from "../../../../src/raft/types.js";
 import type { RecoveredLog } from "../../../../src/storage/wal/types.js";
 import type { PeerAddress } from "../../../../src/net/peers/types.js";

@@ -6,7 +6,7 @@ import { storeFlushDelayMs } from "../../../../src/cluster/limits.js";
 import {
   StoreWriter,
   type ItemStore,
-} from "../../../../src/cluster/raft/persistence/store-writer.js";
+} from "../../../../src/cluster/raft-backend/persistence/store-writer.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 
 interface Write {

@@ -8,7 +8,7 @@ import { describe, expect, it } from "vitest";
 import { createRandom } from "../../../../src/base/random.js";
 import { hashText } from "../../../../src/cluster/machine/machine-codec.js";
 import { pagesAheadCountMax } from "../../../../src/cluster/limits.js";
-import { ThreadedReading } from "../../../../src/cluster/raft/persistence/restore.js";
+import { ThreadedReading } from "../../../../src/cluster/raft-backend/persistence/restore.js";
 import { hashItems } from "../../../../src/state/encoding/hash.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import { openLevel } from "../../../../src/storage/level-key-value.js";

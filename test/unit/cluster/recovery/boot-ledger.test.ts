@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 
 import { FatalError, exitCode } from "../../../../src/base/errors.js";
 import { createRandom } from "../../../../src/base/random.js";
-import { BootLedger } from "../../../../src/cluster/raft/recovery/boot-ledger.js";
+import { BootLedger } from "../../../../src/cluster/raft-backend/recovery/boot-ledger.js";
 import { bootNoncesMax, bootPeersMax } from "../../../../src/cluster/limits.js";
 import { dataPaths, prepareDataDirectory } from "../../../../src/storage/data-directory.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";

@@ -2,8 +2,8 @@
 import { describe, expect, it } from "vitest";
 
 import { foundingDirectory } from "../../../../src/cluster/machine/member-directory.js";
-import type { MemberOptions } from "../../../../src/cluster/raft/member-options.js";
-import { compareWithDirectory } from "../../../../src/cluster/raft/recovery/cluster-record.js";
+import type { MemberOptions } from "../../../../src/cluster/raft-backend/member-options.js";
+import { compareWithDirectory } from "../../../../src/cluster/raft-backend/recovery/cluster-record.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
 
 /** Members 1 and 2, and member 4, which has the same node ID as member 3. */

@@ -10,9 +10,9 @@ import {
   markSuspectTail,
   openDataDirectory,
   type OpenedDirectory,
-} from "../../../../src/cluster/raft/recovery/data-trust.js";
+} from "../../../../src/cluster/raft-backend/recovery/data-trust.js";
 import { healingProbeIntervalMs } from "../../../../src/cluster/limits.js";
-import type { MemberOptions } from "../../../../src/cluster/raft/member-options.js";
+import type { MemberOptions } from "../../../../src/cluster/raft-backend/member-options.js";
 import {
   dataPaths,
   prepareDataDirectory,

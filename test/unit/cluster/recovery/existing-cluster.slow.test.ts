@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it } from "vitest";
 
 import { FatalError } from "../../../../src/base/errors.js";
-import type { OpenDeps } from "../../../../src/cluster/raft/member-options.js";
+import type { OpenDeps } from "../../../../src/cluster/raft-backend/member-options.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import { planRevival, readOfflineMemberData } from "../../../../src/storage/set-aside.js";
 import { nameWithoutSpares } from "../../../support/cluster/at-a-member.js";

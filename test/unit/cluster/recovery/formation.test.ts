@@ -6,8 +6,8 @@ import {
   awaitFormation,
   decideFormation,
   findCluster,
-} from "../../../../src/cluster/raft/recovery/formation.js";
-import type { ProbedAddress } from "../../../../src/cluster/raft/recovery/probe-peers.js";
+} from "../../../../src/cluster/raft-backend/recovery/formation.js";
+import type { ProbedAddress } from "../../../../src/cluster/raft-backend/recovery/probe-peers.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import { readFormation } from "../../../../src/storage/data-directory.js";
 import type { FormationRecord, ProbeAnswer } from "../../../../src/net/peers/types.js";

@@ -2,8 +2,8 @@
 import { describe, expect, it } from "vitest";
 
 import { healingProbeIntervalMs } from "../../../../src/cluster/limits.js";
-import { awaitLeader, decideHealing } from "../../../../src/cluster/raft/recovery/healing.js";
-import type { ProbedAddress } from "../../../../src/cluster/raft/recovery/probe-peers.js";
+import { awaitLeader, decideHealing } from "../../../../src/cluster/raft-backend/recovery/healing.js";
+import type { ProbedAddress } from "../../../../src/cluster/raft-backend/recovery/probe-peers.js";
 import type { ProbeAnswer } from "../../../../src/net/peers/types.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";

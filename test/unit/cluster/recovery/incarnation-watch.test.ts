@@ -1,8 +1,8 @@
 /** A member that has caught up with a revival under the same ID is no old master. */
 import { expect, it } from "vitest";
 
-import { IncarnationWatch } from "../../../../src/cluster/raft/recovery/incarnation-watch.js";
-import { lineageOf } from "../../../../src/cluster/raft/recovery/lineage.js";
+import { IncarnationWatch } from "../../../../src/cluster/raft-backend/recovery/incarnation-watch.js";
+import { lineageOf } from "../../../../src/cluster/raft-backend/recovery/lineage.js";
 import type { Introduction } from "../../../../src/net/peers/types.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";

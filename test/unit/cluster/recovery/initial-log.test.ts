@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import { emptyMachineState } from "../../../../src/cluster/machine/machine-codec.js";
-import { writeInitialLog } from "../../../../src/cluster/raft/recovery/revival.js";
+import { writeInitialLog } from "../../../../src/cluster/raft-backend/recovery/revival.js";
 import { dataPaths } from "../../../../src/storage/data-directory.js";
 import { openLog } from "../../../../src/storage/wal/recovery.js";
 import { MemoryDisk } from "../../../support/storage/memory-disk.js";

@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 
 import { exitCode } from "../../../../src/base/errors.js";
 import { positionsSaveDelayMs } from "../../../../src/cluster/limits.js";
-import { BootLedger } from "../../../../src/cluster/raft/recovery/boot-ledger.js";
+import { BootLedger } from "../../../../src/cluster/raft-backend/recovery/boot-ledger.js";
 import type { DurablePosition } from "../../../../src/net/peers/types.js";
 import type { Message } from "../../../../src/raft/types.js";
 import { prepareDataDirectory } from "../../../../src/storage/data-directory.js";

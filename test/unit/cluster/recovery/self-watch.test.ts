@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import type { LogFields, Logger } from "../../../../src/base/log.js";
-import { DiskWatch } from "../../../../src/cluster/raft/replica/disk-watch.js";
+import { DiskWatch } from "../../../../src/cluster/raft-backend/replica/disk-watch.js";
 import { undecidedChecksCount } from "../../../../src/cluster/limits.js";
 import {
   comparableHash,
@@ -10,7 +10,7 @@ import {
   type ComparablePosition,
 } from "../../../../src/cluster/machine/machine-codec.js";
 import type { MachineState } from "../../../../src/cluster/machine/machine.js";
-import { SelfCheck } from "../../../../src/cluster/raft/recovery/self-check.js";
+import { SelfCheck } from "../../../../src/cluster/raft-backend/recovery/self-check.js";
 import type { ProgressView, RaftView, Role } from "../../../../src/raft/types.js";
 import type { Suspicion } from "../../../../src/storage/set-aside.js";
 import type { StateReport } from "../../../../src/net/peers/types.js";

@@ -1,7 +1,7 @@
 /** Tests the leader's record of the proposals that it appended. */
 import { describe, expect, it } from "vitest";
 
-import { AppendedTags } from "../../../../src/cluster/raft/replica/proposals.js";
+import { AppendedTags } from "../../../../src/cluster/raft-backend/replica/proposals.js";
 
 describe("the tags of appended proposals", () => {
   it("are distinguished by member, process start and number", () => {

@@ -1,7 +1,7 @@
 /** Tests commit notices: when they are sent, with which messages, and when they are omitted. */
 import { expect, it } from "vitest";
 
-import { CommitNotices } from "../../../../src/cluster/raft/replica/driver.js";
+import { CommitNotices } from "../../../../src/cluster/raft-backend/replica/driver.js";
 import { commitNoticeDelayMs } from "../../../../src/cluster/limits.js";
 import type { Entry, Message } from "../../../../src/raft/types.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";

@@ -9,7 +9,7 @@ import {
   dropsEntries,
   hasQuorumWithSpace,
   selectLeaderAction,
-} from "../../../../src/cluster/raft/replica/disk-watch.js";
+} from "../../../../src/cluster/raft-backend/replica/disk-watch.js";
 import { successorLagEntriesMax, reportFreshMs } from "../../../../src/cluster/limits.js";
 import type { Message, ProgressView, RaftView, Role } from "../../../../src/raft/types.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";

@@ -3,8 +3,8 @@
  */
 import { describe, expect, it, vi } from "vitest";
 
-import { Driver, type DriverEvents } from "../../../../src/cluster/raft/replica/driver.js";
-import { WriteTimer } from "../../../../src/cluster/raft/replica/write-timer.js";
+import { Driver, type DriverEvents } from "../../../../src/cluster/raft-backend/replica/driver.js";
+import { WriteTimer } from "../../../../src/cluster/raft-backend/replica/write-timer.js";
 import { encodeEnvelope } from "../../../../src/cluster/machine/log-entry.js";
 import { Machine } from "../../../../src/cluster/machine/machine.js";
 import { emptyMachineState, hashText } from "../../../../src/cluster/machine/machine-codec.js";

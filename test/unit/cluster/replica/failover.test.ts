@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import { createRandom } from "../../../../src/base/random.js";
-import { Failover } from "../../../../src/cluster/raft/replica/replica.js";
+import { Failover } from "../../../../src/cluster/raft-backend/replica/replica.js";
 import {
   failoverAttemptsMax,
   failoverJitterMs,

@@ -17,7 +17,7 @@ import {
   type TaggedProposal,
   type KnownLeader,
   type ProposalRoute,
-} from "../../../../src/cluster/raft/replica/proposals.js";
+} from "../../../../src/cluster/raft-backend/replica/proposals.js";
 import type { ForwardResult } from "../../../../src/net/peers/types.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 

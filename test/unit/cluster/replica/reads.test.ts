@@ -4,7 +4,7 @@
 import { describe, expect, it } from "vitest";
 
 import { readRetryMs, readRoundPauseMs, readRoundsMax } from "../../../../src/cluster/limits.js";
-import { Reads } from "../../../../src/cluster/raft/replica/reads.js";
+import { Reads } from "../../../../src/cluster/raft-backend/replica/reads.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 
 function harness(): {

@@ -1,7 +1,7 @@
 /** The stages of writes, timed one write after the other. */
 import { expect, it } from "vitest";
 
-import { WriteTimer } from "../../../../src/cluster/raft/replica/write-timer.js";
+import { WriteTimer } from "../../../../src/cluster/raft-backend/replica/write-timer.js";
 
 function timed(): { timer: WriteTimer; stages: string[]; wait: (ms: number) => void } {
   const stages: string[] = [];

@@ -6,7 +6,7 @@ import { MasterError } from "../../../../src/base/errors.js";
 import { emptyMachineState, hashText } from "../../../../src/cluster/machine/machine-codec.js";
 import { Machine, type MachineState } from "../../../../src/cluster/machine/machine.js";
 import type { MoveView } from "../../../../src/cluster/member.js";
-import type { OpenDeps } from "../../../../src/cluster/raft/member-options.js";
+import type { OpenDeps } from "../../../../src/cluster/raft-backend/member-options.js";
 import type { BudgetedPlane } from "../../../support/cluster/budgeted.js";
 import {
   ArrivalCrash,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { OperatorOrderChecker } from "../../../../src/placement/placing/operator-orders.js";
+import { OperatorOrderChecker } from "../../../../src/placement/assignment/operator-orders.js";
 import { decideCoordinationDelay } from "../../../../src/placement/rules/coordination.js";
 import { askCopy, askNode, said } from "../../../support/placement/questions.js";
 import { indexCreate } from "../../../support/state/commands.js";

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { runToEnd } from "../../../../src/base/steps.js";
 import { checkDrainInSteps } from "../../../../src/placement/explain/drain-progress.js";
-import { OperatorOrderChecker } from "../../../../src/placement/placing/operator-orders.js";
+import { OperatorOrderChecker } from "../../../../src/placement/assignment/operator-orders.js";
 import { decideEngineKind } from "../../../../src/placement/rules/node-selection.js";
 import { assertDefined } from "../../../../src/base/assert.js";
 import type { IndexSettings } from "../../../../src/state/model/model.js";

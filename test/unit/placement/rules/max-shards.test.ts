@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { OperatorOrderChecker } from "../../../../src/placement/placing/operator-orders.js";
+import { OperatorOrderChecker } from "../../../../src/placement/assignment/operator-orders.js";
 import { decideMaxShards } from "../../../../src/placement/rules/capacity.js";
 import { askCopy, askNode, register, said } from "../../../support/placement/questions.js";
 import { createIndex, startedOn } from "../../../support/data-nodes/pictures.js";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { OperatorOrderChecker } from "../../../../src/placement/placing/operator-orders.js";
+import { OperatorOrderChecker } from "../../../../src/placement/assignment/operator-orders.js";
 import { decideUnfencedNodeDelay } from "../../../../src/placement/rules/throttle.js";
 import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { askCopy, askNode, said } from "../../../support/placement/questions.js";

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { createRandom } from "../../../../src/base/random.js";
 import { ClusterView } from "../../../../src/placement/view/cluster-view.js";
 import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
-import { nextDecisions } from "../../../../src/placement/placing/plan.js";
+import { nextDecisions } from "../../../../src/placement/assignment/plan.js";
 import type { Command } from "../../../../src/state/commands.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";

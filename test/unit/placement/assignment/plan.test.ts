@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { ClusterView } from "../../../../src/placement/view/cluster-view.js";
 import { limits } from "../../../../src/placement/limits.js";
-import { nextDecisions } from "../../../../src/placement/placing/plan.js";
+import { nextDecisions } from "../../../../src/placement/assignment/plan.js";
 import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { indexAllocationSettings } from "../../../../src/state/settings/allocation-settings.js";
 import { AllocationLife } from "../../../support/data-nodes/allocation-life.js";

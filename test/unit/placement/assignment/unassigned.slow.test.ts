@@ -7,7 +7,7 @@ import { createRandom } from "../../../../src/base/random.js";
 import { ClusterView } from "../../../../src/placement/view/cluster-view.js";
 import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { limits } from "../../../../src/placement/limits.js";
-import { nextDecisions, type Plan } from "../../../../src/placement/placing/plan.js";
+import { nextDecisions, type Plan } from "../../../../src/placement/assignment/plan.js";
 import { apply, type Command } from "../../../../src/state/commands.js";
 import { type ClusterState, initialState } from "../../../../src/state/model/model.js";
 import { AllocationLife } from "../../../support/data-nodes/allocation-life.js";

@@ -1,7 +1,7 @@
 /** An index is placed at its creation as the allocation loop would place it afterwards. */
 import { describe, expect, it } from "vitest";
-import { placeNewIndex } from "../../../../src/placement/placing/unassigned.js";
-import { nextDecisions } from "../../../../src/placement/placing/plan.js";
+import { placeNewIndex } from "../../../../src/placement/assignment/unassigned.js";
+import { nextDecisions } from "../../../../src/placement/assignment/plan.js";
 import type { Placement } from "../../../../src/placement/view/loads.js";
 import { createRandom, type Random } from "../../../../src/base/random.js";
 import type { IndexCreate } from "../../../../src/state/commands/indices.js";
