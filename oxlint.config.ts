@@ -136,7 +136,7 @@ export default defineConfig({
   categories: { correctness: "off" },
   options: { typeAware: true, reportUnusedDisableDirectives: "error" },
   env: { builtin: true, node: true },
-  ignorePatterns: ["src/net/protocol/gen/"],
+  ignorePatterns: ["src/generated/"],
   overrides: [
     { files: ["src/**/*.{ts,tsx}", "test/**/*.ts"], rules },
     { files: ["src/config/**/*.ts"], rules: banned() },

@@ -32,7 +32,7 @@ import { apply, type Command } from "../src/state/commands.js";
 import { clusterHealth } from "../src/state/health.js";
 import { itemDelta } from "../src/state/encoding/items.js";
 import { type ClusterState, intentKey } from "../src/state/model/model.js";
-import type { ClusterStateResponse__Output } from "../src/net/protocol/gen/quidditch/master/ClusterStateResponse.js";
+import type { ClusterStateResponse__Output } from "../src/generated/quidditch/master/ClusterStateResponse.js";
 import { codeOf } from "./contract/control-plane.suite.js";
 import { PlannedCluster } from "./support/placement/planned-cluster.js";
 import { settle } from "./support/placement/random-clusters.js";

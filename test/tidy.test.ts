@@ -12,7 +12,7 @@ import ts from "typescript";
 import { describe, expect, it } from "vitest";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
-const generated = "src/net/protocol/gen/";
+const generated = "src/generated/";
 
 /** Files below `folder`, relative to the root; none when it does not exist. */
 function filesBelow(folder: string): readonly string[] {

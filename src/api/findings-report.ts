@@ -7,7 +7,7 @@ import { type Finding, severityOf } from "../base/finding.js";
 import type {
   Finding as Message,
   Finding__Output,
-} from "../net/protocol/gen/quidditch/master/Finding.js";
+} from "../generated/quidditch/master/Finding.js";
 import type { PendingOperation } from "./pending-operations.js";
 
 export interface TimedFinding extends Omit<Finding, "startedMs"> {

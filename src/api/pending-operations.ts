@@ -2,7 +2,7 @@
 import { counted } from "../base/counted.js";
 import { compareStrings } from "../base/sorted.js";
 import type { WaitingMaster } from "../cluster/member.js";
-import type { PendingOperation__Output as PendingOperation } from "../net/protocol/gen/quidditch/master/PendingOperation.js";
+import type { PendingOperation__Output as PendingOperation } from "../generated/quidditch/master/PendingOperation.js";
 import { isEmptying } from "../placement/rules/node-selection.js";
 import { type ClusterState, intentKey, type NodeIntent } from "../state/model/model.js";
 import { parseRollout, recordPrefix } from "../state/model/rollout-record.js";

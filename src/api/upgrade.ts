@@ -5,7 +5,7 @@
  * that the member supports, or undefined if the member is not connected.
  */
 import type { UpgradeView } from "../cluster/member.js";
-import type { Upgrade } from "../net/protocol/gen/quidditch/master/Upgrade.js";
+import type { Upgrade } from "../generated/quidditch/master/Upgrade.js";
 
 export function toUpgrade({ featureVersion, newest, waitsFor }: UpgradeView): Upgrade {
   return {

@@ -1,26 +1,26 @@
 /** The calls with which reference nodes serve and copy documents, as interfaces. */
-import type { GetDocumentRequest__Output } from "../net/protocol/gen/quidditch/devnode/GetDocumentRequest.js";
-import type { GetDocumentResponse } from "../net/protocol/gen/quidditch/devnode/GetDocumentResponse.js";
-import type { ListDocumentsRequest__Output } from "../net/protocol/gen/quidditch/devnode/ListDocumentsRequest.js";
-import type { ListDocumentsResponse } from "../net/protocol/gen/quidditch/devnode/ListDocumentsResponse.js";
-import type { PutDocumentRequest__Output } from "../net/protocol/gen/quidditch/devnode/PutDocumentRequest.js";
-import type { PutDocumentResponse } from "../net/protocol/gen/quidditch/devnode/PutDocumentResponse.js";
+import type { GetDocumentRequest__Output } from "../generated/quidditch/devnode/GetDocumentRequest.js";
+import type { GetDocumentResponse } from "../generated/quidditch/devnode/GetDocumentResponse.js";
+import type { ListDocumentsRequest__Output } from "../generated/quidditch/devnode/ListDocumentsRequest.js";
+import type { ListDocumentsResponse } from "../generated/quidditch/devnode/ListDocumentsResponse.js";
+import type { PutDocumentRequest__Output } from "../generated/quidditch/devnode/PutDocumentRequest.js";
+import type { PutDocumentResponse } from "../generated/quidditch/devnode/PutDocumentResponse.js";
 import type {
   RecoverChunk,
   RecoverChunk__Output,
-} from "../net/protocol/gen/quidditch/devnode/RecoverChunk.js";
+} from "../generated/quidditch/devnode/RecoverChunk.js";
 import type {
   RecoverRequest,
   RecoverRequest__Output,
-} from "../net/protocol/gen/quidditch/devnode/RecoverRequest.js";
+} from "../generated/quidditch/devnode/RecoverRequest.js";
 import type {
   ReplicateDocumentRequest,
   ReplicateDocumentRequest__Output,
-} from "../net/protocol/gen/quidditch/devnode/ReplicateDocumentRequest.js";
+} from "../generated/quidditch/devnode/ReplicateDocumentRequest.js";
 import type {
   ReplicateDocumentResponse,
   ReplicateDocumentResponse__Output,
-} from "../net/protocol/gen/quidditch/devnode/ReplicateDocumentResponse.js";
+} from "../generated/quidditch/devnode/ReplicateDocumentResponse.js";
 import type { CallLimits, NodeBehaviour, UnaryCall } from "../node-library/network/calls.js";
 
 export interface PeerLinks {

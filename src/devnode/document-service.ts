@@ -2,7 +2,7 @@
 import type { handleServerStreamingCall, Server, ServerWritableStream } from "@grpc/grpc-js";
 
 import { statusText } from "../base/status-text.js";
-import type { DocumentServiceHandlers } from "../net/protocol/gen/quidditch/devnode/DocumentService.js";
+import type { DocumentServiceHandlers } from "../generated/quidditch/devnode/DocumentService.js";
 import { wire } from "../net/protocol/load.js";
 import { statusOf, textOf } from "../node-library/call-error.js";
 import { type Gate, unaryHandler } from "../node-library/network/server.js";

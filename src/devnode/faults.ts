@@ -7,7 +7,7 @@ import { status } from "@grpc/grpc-js";
 
 import type { Clock } from "../base/clock.js";
 import { pause } from "../host/pause.js";
-import type { SetFaultsRequest__Output } from "../net/protocol/gen/quidditch/devnode/SetFaultsRequest.js";
+import type { SetFaultsRequest__Output } from "../generated/quidditch/devnode/SetFaultsRequest.js";
 import { CallError } from "../node-library/call-error.js";
 
 export type CrashStep = (typeof crashSteps)[number];

@@ -15,9 +15,9 @@ import { join } from "node:path";
 import { status } from "@grpc/grpc-js";
 
 import type { Logger } from "../base/log.js";
-import type { DataNodeStats } from "../net/protocol/gen/quidditch/data/DataNodeStats.js";
-import type { ShardInfo } from "../net/protocol/gen/quidditch/data/ShardInfo.js";
-import type { ShardStats } from "../net/protocol/gen/quidditch/data/ShardStats.js";
+import type { DataNodeStats } from "../generated/quidditch/data/DataNodeStats.js";
+import type { ShardInfo } from "../generated/quidditch/data/ShardInfo.js";
+import type { ShardStats } from "../generated/quidditch/data/ShardStats.js";
 import { Mutex } from "../node-library/async.js";
 import { CallError } from "../node-library/call-error.js";
 import type { NodeFiles } from "../node-library/files.js";

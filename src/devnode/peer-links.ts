@@ -1,9 +1,9 @@
 /** gRPC connections of a reference node to other reference nodes. They never repeat a call. */
-import type { DocumentServiceClient } from "../net/protocol/gen/quidditch/devnode/DocumentService.js";
-import type { RecoverChunk__Output } from "../net/protocol/gen/quidditch/devnode/RecoverChunk.js";
-import type { RecoverRequest } from "../net/protocol/gen/quidditch/devnode/RecoverRequest.js";
-import type { ReplicateDocumentRequest } from "../net/protocol/gen/quidditch/devnode/ReplicateDocumentRequest.js";
-import type { ReplicateDocumentResponse__Output } from "../net/protocol/gen/quidditch/devnode/ReplicateDocumentResponse.js";
+import type { DocumentServiceClient } from "../generated/quidditch/devnode/DocumentService.js";
+import type { RecoverChunk__Output } from "../generated/quidditch/devnode/RecoverChunk.js";
+import type { RecoverRequest } from "../generated/quidditch/devnode/RecoverRequest.js";
+import type { ReplicateDocumentRequest } from "../generated/quidditch/devnode/ReplicateDocumentRequest.js";
+import type { ReplicateDocumentResponse__Output } from "../generated/quidditch/devnode/ReplicateDocumentResponse.js";
 import { wire } from "../net/protocol/load.js";
 import { CallError } from "../node-library/call-error.js";
 import type { CallLimits } from "../node-library/network/calls.js";

@@ -10,7 +10,7 @@ import type { Server } from "@grpc/grpc-js";
 import { exitCode, FatalError } from "../base/errors.js";
 import { hostPortText } from "../base/host-port.js";
 import type { Logger } from "../base/log.js";
-import type { RegisterNodeRequest } from "../net/protocol/gen/quidditch/master/RegisterNodeRequest.js";
+import type { RegisterNodeRequest } from "../generated/quidditch/master/RegisterNodeRequest.js";
 import { openLevel } from "../storage/level-key-value.js";
 import { acquireProcessLock, type ProcessLock } from "../storage/process-lock.js";
 import { createDeferred, nodeClock } from "./async.js";

@@ -8,7 +8,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import { credentials } from "@grpc/grpc-js";
 
 import { assertDefined } from "../../src/base/assert.js";
-import type { TransferLeadershipResponse__Output } from "../../src/net/protocol/gen/quidditch/master/TransferLeadershipResponse.js";
+import type { TransferLeadershipResponse__Output } from "../../src/generated/quidditch/master/TransferLeadershipResponse.js";
 import { wire } from "../../src/net/protocol/load.js";
 import { longestGap } from "../chaos/recorder.js";
 import { unary, type MasterClient } from "../support/master-client.js";

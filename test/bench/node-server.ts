@@ -7,7 +7,7 @@ import { createServer, type AddressInfo } from "node:net";
 
 import { NativeServer, type NativeServerOptions } from "../../src/net/grpc/server.js";
 import { systemClock } from "../../src/host/system-clock.js";
-import type { DataServiceHandlers } from "../../src/net/protocol/gen/quidditch/data/DataService.js";
+import type { DataServiceHandlers } from "../../src/generated/quidditch/data/DataService.js";
 import { wire } from "../../src/net/protocol/load.js";
 
 const messageBytesMax = 64 * 2 ** 20;

@@ -1,11 +1,11 @@
 /** The calls of a chaos run's clients, each to one member, and their results. */
 import { assertDefined } from "../../src/base/assert.js";
-import type { ClusterStateResponse__Output } from "../../src/net/protocol/gen/quidditch/master/ClusterStateResponse.js";
-import type { CreateIndexResponse__Output } from "../../src/net/protocol/gen/quidditch/master/CreateIndexResponse.js";
-import type { DeleteIndexResponse__Output } from "../../src/net/protocol/gen/quidditch/master/DeleteIndexResponse.js";
-import type { IndexMetadata__Output } from "../../src/net/protocol/gen/quidditch/master/IndexMetadata.js";
-import type { IndexMetadataResponse__Output } from "../../src/net/protocol/gen/quidditch/master/IndexMetadataResponse.js";
-import type { UpdateIndexSettingsResponse__Output } from "../../src/net/protocol/gen/quidditch/master/UpdateIndexSettingsResponse.js";
+import type { ClusterStateResponse__Output } from "../../src/generated/quidditch/master/ClusterStateResponse.js";
+import type { CreateIndexResponse__Output } from "../../src/generated/quidditch/master/CreateIndexResponse.js";
+import type { DeleteIndexResponse__Output } from "../../src/generated/quidditch/master/DeleteIndexResponse.js";
+import type { IndexMetadata__Output } from "../../src/generated/quidditch/master/IndexMetadata.js";
+import type { IndexMetadataResponse__Output } from "../../src/generated/quidditch/master/IndexMetadataResponse.js";
+import type { UpdateIndexSettingsResponse__Output } from "../../src/generated/quidditch/master/UpdateIndexSettingsResponse.js";
 import type {
   IndexInput,
   IndexOutput,

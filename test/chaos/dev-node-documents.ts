@@ -7,8 +7,8 @@ import { setTimeout as wait } from "node:timers/promises";
 
 import { assertDefined } from "../../src/base/assert.js";
 import { createRandom, type Random } from "../../src/base/random.js";
-import type { ClusterStateResponse__Output } from "../../src/net/protocol/gen/quidditch/master/ClusterStateResponse.js";
-import type { ShardRouting__Output } from "../../src/net/protocol/gen/quidditch/master/ShardRouting.js";
+import type { ClusterStateResponse__Output } from "../../src/generated/quidditch/master/ClusterStateResponse.js";
+import type { ShardRouting__Output } from "../../src/generated/quidditch/master/ShardRouting.js";
 import { DocumentClient } from "../support/document-client.js";
 import { MasterClient, unary } from "../support/master-client.js";
 import { eventually } from "../support/processes.js";

@@ -1,10 +1,10 @@
 /** An operator's AdminService calls in a chaos run, sent through any member. */
 import { credentials, type ServiceError } from "@grpc/grpc-js";
 
-import type { ListMembersResponse__Output } from "../../src/net/protocol/gen/quidditch/master/ListMembersResponse.js";
-import type { Member__Output } from "../../src/net/protocol/gen/quidditch/master/Member.js";
-import type { ReplaceMemberResponse__Output } from "../../src/net/protocol/gen/quidditch/master/ReplaceMemberResponse.js";
-import type { TransferLeadershipResponse__Output } from "../../src/net/protocol/gen/quidditch/master/TransferLeadershipResponse.js";
+import type { ListMembersResponse__Output } from "../../src/generated/quidditch/master/ListMembersResponse.js";
+import type { Member__Output } from "../../src/generated/quidditch/master/Member.js";
+import type { ReplaceMemberResponse__Output } from "../../src/generated/quidditch/master/ReplaceMemberResponse.js";
+import type { TransferLeadershipResponse__Output } from "../../src/generated/quidditch/master/TransferLeadershipResponse.js";
 import { wire } from "../../src/net/protocol/load.js";
 import { unary } from "../support/master-client.js";
 import { grpcAddress, raftAddress } from "./cluster.js";

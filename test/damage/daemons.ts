@@ -11,7 +11,7 @@ import { createRandom } from "../../src/base/random.js";
 import { MasterClient, unary } from "../support/master-client.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, type Exit } from "../support/processes.js";
-import type { CreateIndexResponse__Output } from "../../src/net/protocol/gen/quidditch/master/CreateIndexResponse.js";
+import type { CreateIndexResponse__Output } from "../../src/generated/quidditch/master/CreateIndexResponse.js";
 import { applyFlip, chooseFlip, flipText, type Flip } from "./flip.js";
 import { judgeUnnoticed } from "./unnoticed.js";
 import { failed, judgeExit, judgeRunning, type Verdict } from "./verdict.js";

@@ -1,7 +1,7 @@
 /** A small, realistic cluster: masters, data nodes with disks and load, and indices. */
 import { credentials } from "@grpc/grpc-js";
 
-import type { SetFaultsRequest } from "../../src/net/protocol/gen/quidditch/devnode/SetFaultsRequest.js";
+import type { SetFaultsRequest } from "../../src/generated/quidditch/devnode/SetFaultsRequest.js";
 import { wire } from "../../src/net/protocol/load.js";
 import { AllocationClient } from "../support/allocation-client.js";
 import { MasterClient, unary } from "../support/master-client.js";

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
 
 import { assertDefined } from "../../src/base/assert.js";
-import type { ClusterStateResponse__Output } from "../../src/net/protocol/gen/quidditch/master/ClusterStateResponse.js";
+import type { ClusterStateResponse__Output } from "../../src/generated/quidditch/master/ClusterStateResponse.js";
 import { noApiServer, RealServer } from "../support/kubernetes/real-server.js";
 import { DocumentClient } from "../support/document-client.js";
 import { MasterClient } from "../support/master-client.js";

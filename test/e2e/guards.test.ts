@@ -13,7 +13,7 @@ import { afterEach, expect, it } from "vitest";
 import { hashOfSecret } from "../../src/security/access/tokens.js";
 import { exitCode } from "../../src/base/errors.js";
 import { CertificateAuthority, fileNames } from "../../src/security/tls/authority.js";
-import type { ClusterStateEvent__Output } from "../../src/net/protocol/gen/quidditch/master/ClusterStateEvent.js";
+import type { ClusterStateEvent__Output } from "../../src/generated/quidditch/master/ClusterStateEvent.js";
 import { runAdmin } from "../support/admin-program.js";
 import { MasterClient } from "../support/master-client.js";
 import { blockText } from "../support/page-commands.js";

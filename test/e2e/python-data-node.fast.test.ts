@@ -6,8 +6,8 @@ import { Client, credentials } from "@grpc/grpc-js";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 
-import type { ShardCopy__Output } from "../../src/net/protocol/gen/quidditch/master/ShardCopy.js";
-import type { DataNodeStats__Output } from "../../src/net/protocol/gen/quidditch/data/DataNodeStats.js";
+import type { ShardCopy__Output } from "../../src/generated/quidditch/master/ShardCopy.js";
+import type { DataNodeStats__Output } from "../../src/generated/quidditch/data/DataNodeStats.js";
 import { wire } from "../../src/net/protocol/load.js";
 import { MasterClient, unary } from "../support/master-client.js";
 import { ProcessCluster } from "../support/process-cluster.js";

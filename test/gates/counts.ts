@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { unclearPercentMax } from "./limits.js";
 import { sentencesOf } from "./plain-words.js";
 
-const generated = "src/net/protocol/gen";
+const generated = "src/generated";
 /** Unclear sentences that a failure lists. */
 const examplesCount = 30;
 

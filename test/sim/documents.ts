@@ -4,7 +4,7 @@
  * copies at the end.
  */
 import { isActive, primaryOf, type IndexRecord, type ShardCopy } from "../../src/state/model/model.js";
-import type { PutDocumentRequest } from "../../src/net/protocol/gen/quidditch/devnode/PutDocumentRequest.js";
+import type { PutDocumentRequest } from "../../src/generated/quidditch/devnode/PutDocumentRequest.js";
 import { limitedCall } from "../support/limited-call.js";
 import type { DataNodes } from "./data-nodes.js";
 import { FirstDocuments } from "./first-documents.js";

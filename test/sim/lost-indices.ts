@@ -5,8 +5,8 @@
  */
 import type { ShardRecord } from "../../src/node-library/copies/ordered-copy.js";
 import type { NodeRecord } from "../../src/state/model/model.js";
-import type { AdoptIndexRequest } from "../../src/net/protocol/gen/quidditch/master/AdoptIndexRequest.js";
-import type { DiscardIndexRequest } from "../../src/net/protocol/gen/quidditch/master/DiscardIndexRequest.js";
+import type { AdoptIndexRequest } from "../../src/generated/quidditch/master/AdoptIndexRequest.js";
+import type { DiscardIndexRequest } from "../../src/generated/quidditch/master/DiscardIndexRequest.js";
 import { limitedCall } from "../support/limited-call.js";
 import type { DataNodes } from "./data-nodes.js";
 import type { Acknowledged } from "./documents.js";

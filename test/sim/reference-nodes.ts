@@ -5,7 +5,7 @@
  */
 import type { Random } from "../../src/base/random.js";
 import { ShardRegistry } from "../../src/devnode/shard-registry.js";
-import type { CreateShardRequest } from "../../src/net/protocol/gen/quidditch/data/CreateShardRequest.js";
+import type { CreateShardRequest } from "../../src/generated/quidditch/data/CreateShardRequest.js";
 import { silentLogger } from "../support/cluster/silent-logger.js";
 import { MemoryFiles } from "../support/devnode/memory-files.js";
 import {

@@ -1,11 +1,11 @@
 /** A client of AllocationAdmin with promises and a deadline on each call. */
 import { credentials, type ClientReadableStream } from "@grpc/grpc-js";
 
-import type { AllocationAdminClient } from "../../src/net/protocol/gen/quidditch/master/AllocationAdmin.js";
-import type { ListDataNodesResponse__Output } from "../../src/net/protocol/gen/quidditch/master/ListDataNodesResponse.js";
-import type { ListMovesResponse__Output } from "../../src/net/protocol/gen/quidditch/master/ListMovesResponse.js";
-import type { MoveEntry__Output } from "../../src/net/protocol/gen/quidditch/master/MoveEntry.js";
-import type { WatchDrainResponse__Output } from "../../src/net/protocol/gen/quidditch/master/WatchDrainResponse.js";
+import type { AllocationAdminClient } from "../../src/generated/quidditch/master/AllocationAdmin.js";
+import type { ListDataNodesResponse__Output } from "../../src/generated/quidditch/master/ListDataNodesResponse.js";
+import type { ListMovesResponse__Output } from "../../src/generated/quidditch/master/ListMovesResponse.js";
+import type { MoveEntry__Output } from "../../src/generated/quidditch/master/MoveEntry.js";
+import type { WatchDrainResponse__Output } from "../../src/generated/quidditch/master/WatchDrainResponse.js";
 import { wire } from "../../src/net/protocol/load.js";
 import { unary } from "./master-client.js";
 

@@ -1,7 +1,7 @@
 /** Writes and reads documents on a reference data node. */
-import type { DocumentServiceClient } from "../../src/net/protocol/gen/quidditch/devnode/DocumentService.js";
-import type { ListDocumentsResponse__Output } from "../../src/net/protocol/gen/quidditch/devnode/ListDocumentsResponse.js";
-import type { PutDocumentResponse__Output } from "../../src/net/protocol/gen/quidditch/devnode/PutDocumentResponse.js";
+import type { DocumentServiceClient } from "../../src/generated/quidditch/devnode/DocumentService.js";
+import type { ListDocumentsResponse__Output } from "../../src/generated/quidditch/devnode/ListDocumentsResponse.js";
+import type { PutDocumentResponse__Output } from "../../src/generated/quidditch/devnode/PutDocumentResponse.js";
 import { wire } from "../../src/net/protocol/load.js";
 import { credentialsOf, type OutgoingSecurity } from "../../src/net/protocol/security.js";
 import { unary } from "./master-client.js";

@@ -1,10 +1,10 @@
 /** A client of MasterService with promises, plain request objects and a deadline on each call. */
 import type { ServiceError } from "@grpc/grpc-js";
 
-import type { ClusterStateResponse__Output } from "../../src/net/protocol/gen/quidditch/master/ClusterStateResponse.js";
-import type { CreateIndexResponse__Output } from "../../src/net/protocol/gen/quidditch/master/CreateIndexResponse.js";
-import type { DeleteIndexResponse__Output } from "../../src/net/protocol/gen/quidditch/master/DeleteIndexResponse.js";
-import type { MasterServiceClient } from "../../src/net/protocol/gen/quidditch/master/MasterService.js";
+import type { ClusterStateResponse__Output } from "../../src/generated/quidditch/master/ClusterStateResponse.js";
+import type { CreateIndexResponse__Output } from "../../src/generated/quidditch/master/CreateIndexResponse.js";
+import type { DeleteIndexResponse__Output } from "../../src/generated/quidditch/master/DeleteIndexResponse.js";
+import type { MasterServiceClient } from "../../src/generated/quidditch/master/MasterService.js";
 import { wire } from "../../src/net/protocol/load.js";
 import { credentialsOf, type OutgoingSecurity } from "../../src/net/protocol/security.js";
 

@@ -4,8 +4,8 @@
  */
 import { setTimeout as pause } from "node:timers/promises";
 
-import type { ClusterStateResponse__Output } from "../../src/net/protocol/gen/quidditch/master/ClusterStateResponse.js";
-import type { ShardRouting__Output } from "../../src/net/protocol/gen/quidditch/master/ShardRouting.js";
+import type { ClusterStateResponse__Output } from "../../src/generated/quidditch/master/ClusterStateResponse.js";
+import type { ShardRouting__Output } from "../../src/generated/quidditch/master/ShardRouting.js";
 import { DocumentClient } from "../support/document-client.js";
 import { MasterClient } from "../support/master-client.js";
 

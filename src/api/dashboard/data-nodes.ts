@@ -9,8 +9,8 @@ import { allocationSettings, type AllocationSettings } from "../../state/setting
 import type { ClusterState, NodeRecord } from "../../state/model/model.js";
 import { addressOf } from "../../state/nodes/node-attributes.js";
 import { watermarkBytes } from "../../state/settings/setting-values.js";
-import type { NodeIntentStatus__Output } from "../../net/protocol/gen/quidditch/master/NodeIntentStatus.js";
-import type { DataNode__Output } from "../../net/protocol/gen/quidditch/master/DataNode.js";
+import type { NodeIntentStatus__Output } from "../../generated/quidditch/master/NodeIntentStatus.js";
+import type { DataNode__Output } from "../../generated/quidditch/master/DataNode.js";
 import type { NodeFiguresById } from "../rest/figures.js";
 import type { DataNodeRow, DiskStage, Intent, NodeOrder, NodeTotals } from "./answers.js";
 

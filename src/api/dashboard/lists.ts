@@ -33,7 +33,7 @@ import {
   rowsPerPageCount,
 } from "./limits.js";
 import { limits as stateLimits } from "../../state/limits.js";
-import type { ListRecoveriesResponse__Output } from "../../net/protocol/gen/quidditch/master/ListRecoveriesResponse.js";
+import type { ListRecoveriesResponse__Output } from "../../generated/quidditch/master/ListRecoveriesResponse.js";
 
 /** Selects a page by the position of its first row (`from`) and a search text (`find`). */
 export interface ListSelection {

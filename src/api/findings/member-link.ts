@@ -1,6 +1,6 @@
 /** The calls with which monitor.ts fetches the findings of other masters. */
-import type { Finding__Output } from "../../net/protocol/gen/quidditch/master/Finding.js";
-import type { ListFindingsResponse__Output } from "../../net/protocol/gen/quidditch/master/ListFindingsResponse.js";
+import type { Finding__Output } from "../../generated/quidditch/master/Finding.js";
+import type { ListFindingsResponse__Output } from "../../generated/quidditch/master/ListFindingsResponse.js";
 
 export type MemberReport =
   | {

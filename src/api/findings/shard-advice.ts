@@ -6,7 +6,7 @@ import { Cache } from "../../base/cache.js";
 import type { Clock } from "../../base/clock.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
 import { clusterHealth } from "../../state/health.js";
-import type { ExplainShardResponse__Output } from "../../net/protocol/gen/quidditch/master/ExplainShardResponse.js";
+import type { ExplainShardResponse__Output } from "../../generated/quidditch/master/ExplainShardResponse.js";
 
 export interface Shard {
   readonly indexName: string;

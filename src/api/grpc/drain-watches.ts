@@ -2,8 +2,8 @@
 import { Metadata, type ServerWritableStream } from "@grpc/grpc-js";
 
 import { type ErrorCode, MasterError } from "../../base/errors.js";
-import type { DrainProgress__Output as DrainProgress } from "../../net/protocol/gen/quidditch/master/DrainProgress.js";
-import type { NodeIntentStatus__Output as NodeIntentStatus } from "../../net/protocol/gen/quidditch/master/NodeIntentStatus.js";
+import type { DrainProgress__Output as DrainProgress } from "../../generated/quidditch/master/DrainProgress.js";
+import type { NodeIntentStatus__Output as NodeIntentStatus } from "../../generated/quidditch/master/NodeIntentStatus.js";
 import type { HandlerRequest, HandlerResponse, ResponseOf } from "../../net/protocol/methods.js";
 import {
   drainWatchCallMs,

@@ -3,9 +3,9 @@ import { Metadata, type MethodDefinition, type ServiceError, status } from "@grp
 
 import type { Clock } from "../../base/clock.js";
 import type { FindingKind } from "../../base/finding-kinds.js";
-import type { Finding__Output } from "../../net/protocol/gen/quidditch/master/Finding.js";
-import type { ListFindingsResponse__Output } from "../../net/protocol/gen/quidditch/master/ListFindingsResponse.js";
-import type { ListMembersResponse__Output } from "../../net/protocol/gen/quidditch/master/ListMembersResponse.js";
+import type { Finding__Output } from "../../generated/quidditch/master/Finding.js";
+import type { ListFindingsResponse__Output } from "../../generated/quidditch/master/ListFindingsResponse.js";
+import type { ListMembersResponse__Output } from "../../generated/quidditch/master/ListMembersResponse.js";
 import { unaryCall } from "../../net/protocol/grpc-client.js";
 import { wire } from "../../net/protocol/load.js";
 import type { OutgoingSecurity } from "../../net/protocol/security.js";

@@ -12,8 +12,8 @@ import {
   type NodeRecord,
   type ShardRecord,
 } from "../../state/model/model.js";
-import type { ClusterStateChange } from "../../net/protocol/gen/quidditch/master/ClusterStateChange.js";
-import type { _quidditch_master_ClusterStateEvent_EventType__Output as EventType } from "../../net/protocol/gen/quidditch/master/ClusterStateEvent.js";
+import type { ClusterStateChange } from "../../generated/quidditch/master/ClusterStateChange.js";
+import type { _quidditch_master_ClusterStateEvent_EventType__Output as EventType } from "../../generated/quidditch/master/ClusterStateEvent.js";
 import { messages } from "../../net/protocol/load.js";
 import {
   differenceLengthMax,

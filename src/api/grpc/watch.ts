@@ -10,7 +10,7 @@ import { MasterError, errorTable } from "../../base/errors.js";
 import type { ResumingSink, Subscription } from "../../cluster/control-plane.js";
 import type { PastDelta } from "../../state/changes.js";
 import type { ClusterState } from "../../state/model/model.js";
-import type { ClusterStateEvent } from "../../net/protocol/gen/quidditch/master/ClusterStateEvent.js";
+import type { ClusterStateEvent } from "../../generated/quidditch/master/ClusterStateEvent.js";
 import type { HandlerRequest } from "../../net/protocol/methods.js";
 import type { ServerDeps } from "../deps.js";
 import {

@@ -19,11 +19,11 @@ import type {
   NodeIntentKind,
   ShardRecord,
 } from "../../state/model/model.js";
-import type { AdvisedChange__Output as AdvisedChange } from "../../net/protocol/gen/quidditch/master/AdvisedChange.js";
-import type { AllocationAdvice__Output as AllocationAdvice } from "../../net/protocol/gen/quidditch/master/AllocationAdvice.js";
-import type { AllocationDecision__Output as AllocationDecision } from "../../net/protocol/gen/quidditch/master/AllocationDecision.js";
-import type { NodeIntent__Output as NodeIntentMessage } from "../../net/protocol/gen/quidditch/master/NodeIntent.js";
-import type { NodeIntentKind__Output } from "../../net/protocol/gen/quidditch/master/NodeIntentKind.js";
+import type { AdvisedChange__Output as AdvisedChange } from "../../generated/quidditch/master/AdvisedChange.js";
+import type { AllocationAdvice__Output as AllocationAdvice } from "../../generated/quidditch/master/AllocationAdvice.js";
+import type { AllocationDecision__Output as AllocationDecision } from "../../generated/quidditch/master/AllocationDecision.js";
+import type { NodeIntent__Output as NodeIntentMessage } from "../../generated/quidditch/master/NodeIntent.js";
+import type { NodeIntentKind__Output } from "../../generated/quidditch/master/NodeIntentKind.js";
 import { indexNotFound } from "./convert.js";
 
 const kindNames = {

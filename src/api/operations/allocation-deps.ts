@@ -2,7 +2,7 @@
  * Dependencies of the gRPC service AllocationAdmin and of the HTTP API, and the cache of previewed
  * plans.
  */
-import type { DrainProgress__Output as DrainProgress } from "../../net/protocol/gen/quidditch/master/DrainProgress.js";
+import type { DrainProgress__Output as DrainProgress } from "../../generated/quidditch/master/DrainProgress.js";
 import type { ServerDeps } from "../deps.js";
 import { drainProgressCaching, planKeptMs, plansKeptCountMax } from "../limits.js";
 import type { Reader } from "../read-policy.js";

@@ -7,7 +7,7 @@
 import { MasterError } from "../../base/errors.js";
 import { compareStrings, sortedStrings } from "../../base/sorted.js";
 import type { LeaderView, ReadView } from "../../cluster/control-plane.js";
-import type { Consistency__Output } from "../../net/protocol/gen/quidditch/master/Consistency.js";
+import type { Consistency__Output } from "../../generated/quidditch/master/Consistency.js";
 import { messages } from "../../net/protocol/load.js";
 import type { HandlerRequest } from "../../net/protocol/methods.js";
 import {

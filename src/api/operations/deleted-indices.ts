@@ -4,7 +4,7 @@
  */
 import { counted } from "../../base/counted.js";
 import { MasterError } from "../../base/errors.js";
-import type { DeletedIndex__Output as DeletedIndex } from "../../net/protocol/gen/quidditch/master/DeletedIndex.js";
+import type { DeletedIndex__Output as DeletedIndex } from "../../generated/quidditch/master/DeletedIndex.js";
 import {
   countLostShards,
   restorableIndex,

@@ -16,10 +16,10 @@ import { type ClusterView, shardKey } from "../../placement/view/cluster-view.js
 import { counted } from "../../base/counted.js";
 import { MasterError } from "../../base/errors.js";
 import { sortedStrings } from "../../base/sorted.js";
-import type { CopyExplanation__Output as CopyMessage } from "../../net/protocol/gen/quidditch/master/CopyExplanation.js";
-import type { NextStep__Output as NextStepMessage } from "../../net/protocol/gen/quidditch/master/NextStep.js";
-import type { NodeExplanation__Output as NodeMessage } from "../../net/protocol/gen/quidditch/master/NodeExplanation.js";
-import type { ShardAtRisk as ShardAtRiskMessage } from "../../net/protocol/gen/quidditch/master/ShardAtRisk.js";
+import type { CopyExplanation__Output as CopyMessage } from "../../generated/quidditch/master/CopyExplanation.js";
+import type { NextStep__Output as NextStepMessage } from "../../generated/quidditch/master/NextStep.js";
+import type { NodeExplanation__Output as NodeMessage } from "../../generated/quidditch/master/NodeExplanation.js";
+import type { ShardAtRisk as ShardAtRiskMessage } from "../../generated/quidditch/master/ShardAtRisk.js";
 import type { LeaderQueries } from "../../data-nodes/controller.js";
 import type { HandlerRequest, HandlerResponse, ResponseOf } from "../../net/protocol/methods.js";
 import {
@@ -34,7 +34,7 @@ import type { AtLeader } from "./leader-calls.js";
 import { requireCount } from "./convert.js";
 import { Slicer } from "../slicer.js";
 import type { ClusterState } from "../../state/model/model.js";
-import type { UnservedCopy__Output as UnservedCopy } from "../../net/protocol/gen/quidditch/master/UnservedCopy.js";
+import type { UnservedCopy__Output as UnservedCopy } from "../../generated/quidditch/master/UnservedCopy.js";
 
 interface ExplainDeps extends Pick<AllocationDeps, "clock"> {
   readonly leaderQueries: Pick<LeaderQueries, "reportedCopies">;

@@ -12,7 +12,7 @@ import {
   isActive,
   type NodeRecord,
 } from "../../state/model/model.js";
-import type { IndexSettings__Output } from "../../net/protocol/gen/quidditch/master/IndexSettings.js";
+import type { IndexSettings__Output } from "../../generated/quidditch/master/IndexSettings.js";
 import {
   changedIndexSettings,
   hasReplicas,

@@ -20,7 +20,7 @@ import {
   type ShardRecord,
 } from "../../state/model/model.js";
 import { addressOf } from "../../state/nodes/node-attributes.js";
-import type { DataNode } from "../../net/protocol/gen/quidditch/master/DataNode.js";
+import type { DataNode } from "../../generated/quidditch/master/DataNode.js";
 import { wire } from "../../net/protocol/load.js";
 import type { HandlerRequest, HandlerResponse, ResponseOf } from "../../net/protocol/methods.js";
 import {
@@ -42,15 +42,15 @@ import {
 } from "./convert.js";
 import { encodedParts } from "./encoded-records.js";
 import type { AtLeader } from "./leader-calls.js";
-import type { IndexFigures__Output as IndexFigures } from "../../net/protocol/gen/quidditch/master/IndexFigures.js";
-import type { Recovery__Output as Recovery } from "../../net/protocol/gen/quidditch/master/Recovery.js";
+import type { IndexFigures__Output as IndexFigures } from "../../generated/quidditch/master/IndexFigures.js";
+import type { Recovery__Output as Recovery } from "../../generated/quidditch/master/Recovery.js";
 import { indexHealth } from "../../state/health.js";
-import type { IndexSummary } from "../../net/protocol/gen/quidditch/master/IndexSummary.js";
+import type { IndexSummary } from "../../generated/quidditch/master/IndexSummary.js";
 import type { CallContext } from "../call-context.js";
 import { writeOptions } from "./indices.js";
 import { clusterSettingsAgainst, isEmptying } from "../../placement/rules/node-selection.js";
 import { movesOfShard, movesSince } from "../../placement/explain/history.js";
-import type { MoveEntry } from "../../net/protocol/gen/quidditch/master/MoveEntry.js";
+import type { MoveEntry } from "../../generated/quidditch/master/MoveEntry.js";
 
 export function listDataNodes(
   request: HandlerRequest<"ListDataNodes">,

@@ -15,8 +15,8 @@ import type {
 } from "../../cluster/member.js";
 import type { CallOptions } from "../../cluster/control-plane.js";
 import { clusterMovedRejection } from "../../state/outcome.js";
-import type { Member } from "../../net/protocol/gen/quidditch/master/Member.js";
-import type { Members } from "../../net/protocol/gen/quidditch/master/Members.js";
+import type { Member } from "../../generated/quidditch/master/Member.js";
+import type { Members } from "../../generated/quidditch/master/Members.js";
 import type { HandlerRequest, HandlerResponse, MethodName } from "../../net/protocol/methods.js";
 import { loggedLevels, type ServerDeps } from "../deps.js";
 import { toMessage, toTimedMessage } from "../findings-report.js";

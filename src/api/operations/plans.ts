@@ -15,9 +15,9 @@ import { limits } from "../../state/limits.js";
 import { textProblem } from "../../state/validation.js";
 import type { ItemResult } from "../../state/outcome.js";
 import { type ClusterState, intentKey } from "../../state/model/model.js";
-import type { AllocationPlan } from "../../net/protocol/gen/quidditch/master/AllocationPlan.js";
-import type { Hypothetical__Output } from "../../net/protocol/gen/quidditch/master/Hypothetical.js";
-import type { RerouteAnswer } from "../../net/protocol/gen/quidditch/master/RerouteAnswer.js";
+import type { AllocationPlan } from "../../generated/quidditch/master/AllocationPlan.js";
+import type { Hypothetical__Output } from "../../generated/quidditch/master/Hypothetical.js";
+import type { RerouteAnswer } from "../../generated/quidditch/master/RerouteAnswer.js";
 import type { HandlerRequest, HandlerResponse } from "../../net/protocol/methods.js";
 import { rejectedCommandsListedMax, planAssumptionsMax } from "../limits.js";
 import { requireShard, toDecision } from "./allocation-convert.js";
@@ -32,7 +32,7 @@ import type { AtLeader, LeaderContext } from "./leader-calls.js";
 import { requireCount, requireText } from "./convert.js";
 import { sortedStrings } from "../../base/sorted.js";
 import { indexFields, indexSettings } from "../../state/settings/settings-table.js";
-import type { LastingChange } from "../../net/protocol/gen/quidditch/master/LastingChange.js";
+import type { LastingChange } from "../../generated/quidditch/master/LastingChange.js";
 
 export async function planAllocation(
   request: HandlerRequest<"PlanAllocation">,

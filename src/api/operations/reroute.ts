@@ -17,8 +17,8 @@ import { limits } from "../../state/limits.js";
 import type { ItemResult } from "../../state/outcome.js";
 import type { ShardAssign } from "../../state/commands/shard-assign.js";
 import type { ClusterState, IndexRecord, ShardRecord, ShardRef } from "../../state/model/model.js";
-import type { RerouteAnswer__Output as RerouteAnswer } from "../../net/protocol/gen/quidditch/master/RerouteAnswer.js";
-import type { RerouteCommand__Output } from "../../net/protocol/gen/quidditch/master/RerouteCommand.js";
+import type { RerouteAnswer__Output as RerouteAnswer } from "../../generated/quidditch/master/RerouteAnswer.js";
+import type { RerouteCommand__Output } from "../../generated/quidditch/master/RerouteCommand.js";
 import type { HandlerRequest, ResponseOf } from "../../net/protocol/methods.js";
 import {
   operatorTextLengthMax,

@@ -7,7 +7,7 @@ import { hashOfSecret, newSecret } from "../../security/access/tokens.js";
 import { MasterError } from "../../base/errors.js";
 import type { AccessToken } from "../../state/model/access-token.js";
 import { limits } from "../../state/limits.js";
-import type { AccessToken as TokenMessage } from "../../net/protocol/gen/quidditch/master/AccessToken.js";
+import type { AccessToken as TokenMessage } from "../../generated/quidditch/master/AccessToken.js";
 import type { HandlerRequest, HandlerResponse } from "../../net/protocol/methods.js";
 import type { CallContext } from "../call-context.js";
 import { writeOptions, type WriteDeps } from "./indices.js";

@@ -17,8 +17,8 @@ import {
 } from "../limits.js";
 import type { LocalApi } from "../operations/local-api.js";
 import { Slicer } from "../slicer.js";
-import type { DataNode__Output } from "../../net/protocol/gen/quidditch/master/DataNode.js";
-import type { IndexFigures__Output } from "../../net/protocol/gen/quidditch/master/IndexFigures.js";
+import type { DataNode__Output } from "../../generated/quidditch/master/DataNode.js";
+import type { IndexFigures__Output } from "../../generated/quidditch/master/IndexFigures.js";
 
 interface FiguresDeps {
   readonly api: LocalApi;

@@ -1,5 +1,5 @@
 /** Implements the `token` commands, which create, list and revoke access tokens. */
-import type { AccessToken__Output } from "../../net/protocol/gen/quidditch/master/AccessToken.js";
+import type { AccessToken__Output } from "../../generated/quidditch/master/AccessToken.js";
 import { callBudgetMs, changeCall, type CommandContext, confirmed, show } from "../context.js";
 import { renderTable, timeText } from "../output/table.js";
 

@@ -16,8 +16,8 @@ import {
 } from "../../cluster/backup/backup-file.js";
 import { openBackup } from "../../cluster/backup/backup-reader.js";
 import type { Disk } from "../../storage/disk.js";
-import type { BackupSummary__Output } from "../../net/protocol/gen/quidditch/master/BackupSummary.js";
-import type { ReadBackupResponse__Output } from "../../net/protocol/gen/quidditch/master/ReadBackupResponse.js";
+import type { BackupSummary__Output } from "../../generated/quidditch/master/BackupSummary.js";
+import type { ReadBackupResponse__Output } from "../../generated/quidditch/master/ReadBackupResponse.js";
 import { type RunContext, toJson } from "../context.js";
 import { sizeText } from "../output/table.js";
 

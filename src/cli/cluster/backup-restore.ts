@@ -14,7 +14,7 @@ import { restoreInto } from "../../cluster/backup/restoration.js";
 import { writeError } from "../../cluster/backup/backup-file.js";
 import type { Clock } from "../../base/clock.js";
 import type { OutgoingSecurity } from "../../net/protocol/security.js";
-import type { ListMembersResponse__Output } from "../../net/protocol/gen/quidditch/master/ListMembersResponse.js";
+import type { ListMembersResponse__Output } from "../../generated/quidditch/master/ListMembersResponse.js";
 import { durationText } from "../../config/values.js";
 import { dataPaths, readIdentity } from "../../storage/data-directory.js";
 import { createDisk, type Disk, writeFailure } from "../../storage/disk.js";

@@ -6,7 +6,7 @@
  */
 import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
 import { pause } from "../../host/pause.js";
-import type { MoveClusterResponse__Output } from "../../net/protocol/gen/quidditch/master/MoveClusterResponse.js";
+import type { MoveClusterResponse__Output } from "../../generated/quidditch/master/MoveClusterResponse.js";
 import { changeCall, say, show, type CommandContext } from "../context.js";
 import {
   followCallMsMax,

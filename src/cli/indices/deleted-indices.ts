@@ -1,6 +1,6 @@
 /** Implements `index deleted`, `index undelete` and `index purge`. */
 import { counted } from "../../base/counted.js";
-import type { DeletedIndex__Output } from "../../net/protocol/gen/quidditch/master/DeletedIndex.js";
+import type { DeletedIndex__Output } from "../../generated/quidditch/master/DeletedIndex.js";
 import { callBudgetMs, changeCall, type CommandContext, confirmed, show, warn } from "../context.js";
 import { renderTable, timeText } from "../output/table.js";
 

@@ -5,9 +5,9 @@ import { exitCode, FatalError } from "../../base/errors.js";
 import type {
   IndexSettings,
   IndexSettings__Output,
-} from "../../net/protocol/gen/quidditch/master/IndexSettings.js";
-import type { IndexSummary__Output } from "../../net/protocol/gen/quidditch/master/IndexSummary.js";
-import type { ListIndicesResponse__Output } from "../../net/protocol/gen/quidditch/master/ListIndicesResponse.js";
+} from "../../generated/quidditch/master/IndexSettings.js";
+import type { IndexSummary__Output } from "../../generated/quidditch/master/IndexSummary.js";
+import type { ListIndicesResponse__Output } from "../../generated/quidditch/master/ListIndicesResponse.js";
 import type { SettingChange } from "../command-line/setting-arguments.js";
 import { indexFields } from "../../state/settings/settings-table.js";
 import {
@@ -22,8 +22,8 @@ import {
 import { adviceLines, decisionText } from "../shards/explain-view.js";
 import { indicesPerPageCount, pagesCountMax } from "../limits.js";
 import { counted } from "../../base/counted.js";
-import type { ShardCopy__Output } from "../../net/protocol/gen/quidditch/master/ShardCopy.js";
-import type { ShardRouting__Output } from "../../net/protocol/gen/quidditch/master/ShardRouting.js";
+import type { ShardCopy__Output } from "../../generated/quidditch/master/ShardCopy.js";
+import type { ShardRouting__Output } from "../../generated/quidditch/master/ShardRouting.js";
 import { type Column, orDash, renderTable, timeText } from "../output/table.js";
 
 const shardsKey = indexFields.numberOfShards.key;

@@ -6,8 +6,8 @@
 import { counted } from "../../base/counted.js";
 import { FatalError, refusedExit } from "../../base/errors.js";
 import { sortedBy } from "../../base/sorted.js";
-import type { Member__Output } from "../../net/protocol/gen/quidditch/master/Member.js";
-import type { Members__Output } from "../../net/protocol/gen/quidditch/master/Members.js";
+import type { Member__Output } from "../../generated/quidditch/master/Member.js";
+import type { Members__Output } from "../../generated/quidditch/master/Members.js";
 import { removedIdsShownCount } from "../limits.js";
 import { orDash, renderTable, span, type Column } from "../output/table.js";
 

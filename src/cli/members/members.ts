@@ -2,9 +2,9 @@
 import { counted } from "../../base/counted.js";
 import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
 import { pause } from "../../host/pause.js";
-import type { ListMembersResponse__Output } from "../../net/protocol/gen/quidditch/master/ListMembersResponse.js";
-import type { Member__Output } from "../../net/protocol/gen/quidditch/master/Member.js";
-import type { Members__Output } from "../../net/protocol/gen/quidditch/master/Members.js";
+import type { ListMembersResponse__Output } from "../../generated/quidditch/master/ListMembersResponse.js";
+import type { Member__Output } from "../../generated/quidditch/master/Member.js";
+import type { Members__Output } from "../../generated/quidditch/master/Members.js";
 import {
   callBudgetMs,
   changeCall,

@@ -2,7 +2,7 @@
  * Implements `status`: the health of the cluster, and findings (problems with advice to fix them).
  */
 import { FatalError, unhealthyExit } from "../../base/errors.js";
-import type { Members__Output } from "../../net/protocol/gen/quidditch/master/Members.js";
+import type { Members__Output } from "../../generated/quidditch/master/Members.js";
 import { callBudgetMs, type CommandContext, show } from "../context.js";
 import { allDataNodes, isStopped, withStopped } from "../nodes/nodes.js";
 import { healthOf } from "../indices/indices.js";
@@ -14,9 +14,9 @@ import { type FindingKind, hasFlag } from "../../base/finding-kinds.js";
 import { type Finding, type Heading, headingOf, severityOf } from "../../base/finding.js";
 import { orDash, timeText } from "../output/table.js";
 import type { Colour } from "../output/terminal.js";
-import type { Finding__Output } from "../../net/protocol/gen/quidditch/master/Finding.js";
-import type { ListFindingsResponse__Output } from "../../net/protocol/gen/quidditch/master/ListFindingsResponse.js";
-import type { PendingOperation__Output } from "../../net/protocol/gen/quidditch/master/PendingOperation.js";
+import type { Finding__Output } from "../../generated/quidditch/master/Finding.js";
+import type { ListFindingsResponse__Output } from "../../generated/quidditch/master/ListFindingsResponse.js";
+import type { PendingOperation__Output } from "../../generated/quidditch/master/PendingOperation.js";
 import { pause } from "../../host/pause.js";
 
 /** @throws FatalError with exit code 10 if an operator must act now. */

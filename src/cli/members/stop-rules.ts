@@ -3,7 +3,7 @@
  * (obstacles), both derived from facts that upgrade.ts collects from the masters.
  */
 import { counted } from "../../base/counted.js";
-import type { Upgrade__Output } from "../../net/protocol/gen/quidditch/master/Upgrade.js";
+import type { Upgrade__Output } from "../../generated/quidditch/master/Upgrade.js";
 
 export interface MasterFacts {
   readonly nodeId: string;

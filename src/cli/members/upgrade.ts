@@ -7,11 +7,11 @@ import { status, type ServiceError } from "@grpc/grpc-js";
 
 import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
 import { pause } from "../../host/pause.js";
-import type { ListMembersResponse__Output } from "../../net/protocol/gen/quidditch/master/ListMembersResponse.js";
-import type { Member__Output } from "../../net/protocol/gen/quidditch/master/Member.js";
-import type { Members__Output } from "../../net/protocol/gen/quidditch/master/Members.js";
-import type { Upgrade__Output } from "../../net/protocol/gen/quidditch/master/Upgrade.js";
-import type { UpgradeObstacle__Output } from "../../net/protocol/gen/quidditch/master/UpgradeObstacle.js";
+import type { ListMembersResponse__Output } from "../../generated/quidditch/master/ListMembersResponse.js";
+import type { Member__Output } from "../../generated/quidditch/master/Member.js";
+import type { Members__Output } from "../../generated/quidditch/master/Members.js";
+import type { Upgrade__Output } from "../../generated/quidditch/master/Upgrade.js";
+import type { UpgradeObstacle__Output } from "../../generated/quidditch/master/UpgradeObstacle.js";
 import { rejection } from "../connection/call-failures.js";
 import {
   callBudgetMs,

@@ -5,8 +5,8 @@
 import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
 import { sortedBy } from "../../base/sorted.js";
 import { nearestKey } from "../../base/edit-distance.js";
-import type { NodeIntentKind } from "../../net/protocol/gen/quidditch/master/NodeIntentKind.js";
-import type { WatchDrainResponse__Output } from "../../net/protocol/gen/quidditch/master/WatchDrainResponse.js";
+import type { NodeIntentKind } from "../../generated/quidditch/master/NodeIntentKind.js";
+import type { WatchDrainResponse__Output } from "../../generated/quidditch/master/WatchDrainResponse.js";
 import {
   callBudgetMs,
   changeCall,
@@ -19,16 +19,16 @@ import {
 import { pause } from "../../host/pause.js";
 import { drainRetryMs, drainTimeoutDefaultMs, nodesPerPageCount, pagesCountMax } from "../limits.js";
 import { orDash, renderTable, sizeText, span, timeText, type Column } from "../output/table.js";
-import type { ListDataNodesResponse__Output } from "../../net/protocol/gen/quidditch/master/ListDataNodesResponse.js";
-import type { DataNode__Output } from "../../net/protocol/gen/quidditch/master/DataNode.js";
+import type { ListDataNodesResponse__Output } from "../../generated/quidditch/master/ListDataNodesResponse.js";
+import type { DataNode__Output } from "../../generated/quidditch/master/DataNode.js";
 import { counted } from "../../base/counted.js";
-import type { NodeIntentStatus__Output } from "../../net/protocol/gen/quidditch/master/NodeIntentStatus.js";
-import type { LastCopy__Output } from "../../net/protocol/gen/quidditch/master/LastCopy.js";
-import type { DrainProgress__Output } from "../../net/protocol/gen/quidditch/master/DrainProgress.js";
-import type { StuckCopy__Output } from "../../net/protocol/gen/quidditch/master/StuckCopy.js";
+import type { NodeIntentStatus__Output } from "../../generated/quidditch/master/NodeIntentStatus.js";
+import type { LastCopy__Output } from "../../generated/quidditch/master/LastCopy.js";
+import type { DrainProgress__Output } from "../../generated/quidditch/master/DrainProgress.js";
+import type { StuckCopy__Output } from "../../generated/quidditch/master/StuckCopy.js";
 import { adviceLines, commandLines, decisionText } from "../shards/explain-view.js";
-import type { SafeToRestartResponse__Output } from "../../net/protocol/gen/quidditch/master/SafeToRestartResponse.js";
-import type { NodeIntent__Output } from "../../net/protocol/gen/quidditch/master/NodeIntent.js";
+import type { SafeToRestartResponse__Output } from "../../generated/quidditch/master/SafeToRestartResponse.js";
+import type { NodeIntent__Output } from "../../generated/quidditch/master/NodeIntent.js";
 
 export interface IntentOptions {
   readonly intent: "drain" | "exclude" | "restart" | "replace";

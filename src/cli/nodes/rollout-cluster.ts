@@ -7,9 +7,9 @@
 import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
 import { splitAddress } from "../../base/host-port.js";
 import { pause } from "../../host/pause.js";
-import type { DataNode__Output } from "../../net/protocol/gen/quidditch/master/DataNode.js";
-import type { NodeIntent__Output } from "../../net/protocol/gen/quidditch/master/NodeIntent.js";
-import type { SafeToRestartResponse__Output } from "../../net/protocol/gen/quidditch/master/SafeToRestartResponse.js";
+import type { DataNode__Output } from "../../generated/quidditch/master/DataNode.js";
+import type { NodeIntent__Output } from "../../generated/quidditch/master/NodeIntent.js";
+import type { SafeToRestartResponse__Output } from "../../generated/quidditch/master/SafeToRestartResponse.js";
 import { recordPrefix, type RolloutRecord } from "../../state/model/rollout-record.js";
 import { callBudgetMs, type CommandContext } from "../context.js";
 import {

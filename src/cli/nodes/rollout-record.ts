@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 
 import { FatalError, refusedExit } from "../../base/errors.js";
-import type { SettingChange } from "../../net/protocol/gen/quidditch/master/SettingChange.js";
+import type { SettingChange } from "../../generated/quidditch/master/SettingChange.js";
 import { shortValueLimits } from "../../state/value-limits.js";
 import { parseRollout, recordPrefix, type RolloutRecord } from "../../state/model/rollout-record.js";
 

@@ -6,7 +6,7 @@ import { counted } from "../../base/counted.js";
 import type { Clock } from "../../base/clock.js";
 import { type ExitCode, refusedExit, unhealthyExit } from "../../base/errors.js";
 import { sortedStrings } from "../../base/sorted.js";
-import type { NodeRestart__Output } from "../../net/protocol/gen/quidditch/master/NodeRestart.js";
+import type { NodeRestart__Output } from "../../generated/quidditch/master/NodeRestart.js";
 import { rolloutLimits } from "../limits.js";
 import {
   nodesText,

@@ -1,13 +1,13 @@
 /** Renders the output of `shard explain`, and allocation advice for other commands. */
 import { counted } from "../../base/counted.js";
-import type { AllocationAdvice__Output } from "../../net/protocol/gen/quidditch/master/AllocationAdvice.js";
-import type { AllocationDecision__Output } from "../../net/protocol/gen/quidditch/master/AllocationDecision.js";
-import type { CopyExplanation__Output } from "../../net/protocol/gen/quidditch/master/CopyExplanation.js";
-import type { ExplainShardResponse__Output } from "../../net/protocol/gen/quidditch/master/ExplainShardResponse.js";
-import type { MoveEntry__Output } from "../../net/protocol/gen/quidditch/master/MoveEntry.js";
-import type { NextStep__Output } from "../../net/protocol/gen/quidditch/master/NextStep.js";
-import type { NodeExplanation__Output } from "../../net/protocol/gen/quidditch/master/NodeExplanation.js";
-import type { UnservedCopy__Output } from "../../net/protocol/gen/quidditch/master/UnservedCopy.js";
+import type { AllocationAdvice__Output } from "../../generated/quidditch/master/AllocationAdvice.js";
+import type { AllocationDecision__Output } from "../../generated/quidditch/master/AllocationDecision.js";
+import type { CopyExplanation__Output } from "../../generated/quidditch/master/CopyExplanation.js";
+import type { ExplainShardResponse__Output } from "../../generated/quidditch/master/ExplainShardResponse.js";
+import type { MoveEntry__Output } from "../../generated/quidditch/master/MoveEntry.js";
+import type { NextStep__Output } from "../../generated/quidditch/master/NextStep.js";
+import type { NodeExplanation__Output } from "../../generated/quidditch/master/NodeExplanation.js";
+import type { UnservedCopy__Output } from "../../generated/quidditch/master/UnservedCopy.js";
 import { orDash, renderTable, span, timeText, type Column } from "../output/table.js";
 
 export function renderExplanation(answer: ExplainShardResponse__Output): string[] {

@@ -5,9 +5,9 @@
  */
 
 import { counted } from "../../base/counted.js";
-import type { AllocationPlan__Output } from "../../net/protocol/gen/quidditch/master/AllocationPlan.js";
-import type { LastingChange__Output } from "../../net/protocol/gen/quidditch/master/LastingChange.js";
-import type { PlanStep__Output } from "../../net/protocol/gen/quidditch/master/PlanStep.js";
+import type { AllocationPlan__Output } from "../../generated/quidditch/master/AllocationPlan.js";
+import type { LastingChange__Output } from "../../generated/quidditch/master/LastingChange.js";
+import type { PlanStep__Output } from "../../generated/quidditch/master/PlanStep.js";
 import { callBudgetMs, changeCall, type CommandContext, show } from "../context.js";
 import { decisionText, nodesOf } from "./explain-view.js";
 import { planTimeoutDefaultMs } from "../limits.js";

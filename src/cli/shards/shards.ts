@@ -1,6 +1,6 @@
 /** Implements the `shard` commands, which explain and change the allocation of copies. */
 import { counted } from "../../base/counted.js";
-import type { ExplainShardResponse__Output } from "../../net/protocol/gen/quidditch/master/ExplainShardResponse.js";
+import type { ExplainShardResponse__Output } from "../../generated/quidditch/master/ExplainShardResponse.js";
 import {
   callBudgetMs,
   changeCall,
@@ -11,14 +11,14 @@ import {
 } from "../context.js";
 import { decisionText, nodesOf, renderExplanation } from "./explain-view.js";
 import { summaryOf } from "../indices/indices.js";
-import type { ListMovesResponse__Output } from "../../net/protocol/gen/quidditch/master/ListMovesResponse.js";
+import type { ListMovesResponse__Output } from "../../generated/quidditch/master/ListMovesResponse.js";
 import { listedRowsMax, pagesCountMax } from "../limits.js";
-import type { ListRecoveriesResponse__Output } from "../../net/protocol/gen/quidditch/master/ListRecoveriesResponse.js";
+import type { ListRecoveriesResponse__Output } from "../../generated/quidditch/master/ListRecoveriesResponse.js";
 import { type Column, orDash, renderTable, sizeText, timeText } from "../output/table.js";
 import { FatalError, refusedExit } from "../../base/errors.js";
-import type { RerouteRequest } from "../../net/protocol/gen/quidditch/master/RerouteRequest.js";
-import type { RerouteCommand } from "../../net/protocol/gen/quidditch/master/RerouteCommand.js";
-import type { RerouteAnswer__Output } from "../../net/protocol/gen/quidditch/master/RerouteAnswer.js";
+import type { RerouteRequest } from "../../generated/quidditch/master/RerouteRequest.js";
+import type { RerouteCommand } from "../../generated/quidditch/master/RerouteCommand.js";
+import type { RerouteAnswer__Output } from "../../generated/quidditch/master/RerouteAnswer.js";
 
 export interface NamedShard {
   readonly indexName: string;

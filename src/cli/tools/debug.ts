@@ -8,7 +8,7 @@ import { gzipSync } from "node:zlib";
 import { writeError } from "../../cluster/backup/backup-file.js";
 import { hostPortText, splitAddress } from "../../base/host-port.js";
 import { FatalError, refusedExit } from "../../base/errors.js";
-import type { ListMembersResponse__Output } from "../../net/protocol/gen/quidditch/master/ListMembersResponse.js";
+import type { ListMembersResponse__Output } from "../../generated/quidditch/master/ListMembersResponse.js";
 import { httpPortDefault } from "../connection/connection.js";
 import { bundleMovesCount, callTimeoutDefaultMs, ownViewMs, pagesCountMax } from "../limits.js";
 import { httpGet } from "./api.js";

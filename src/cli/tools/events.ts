@@ -1,6 +1,6 @@
 /** Implements `events`, which watches the cluster state and prints each change. */
 import { exitCode, FatalError } from "../../base/errors.js";
-import type { ClusterStateEvent__Output } from "../../net/protocol/gen/quidditch/master/ClusterStateEvent.js";
+import type { ClusterStateEvent__Output } from "../../generated/quidditch/master/ClusterStateEvent.js";
 import { messages } from "../../net/protocol/load.js";
 import { pause } from "../../host/pause.js";
 import { messageLine, type CommandContext } from "../context.js";
@@ -8,9 +8,9 @@ import { callTimeoutDefaultMs, eventsListedDefault, eventsRetryMs } from "../lim
 import type { MasterClient } from "../connection/master-client.js";
 import type { Terminal } from "../output/terminal.js";
 import { counted } from "../../base/counted.js";
-import type { ClusterStateChange__Output } from "../../net/protocol/gen/quidditch/master/ClusterStateChange.js";
-import type { NodeInfo__Output } from "../../net/protocol/gen/quidditch/master/NodeInfo.js";
-import type { ShardChange__Output } from "../../net/protocol/gen/quidditch/master/ShardChange.js";
+import type { ClusterStateChange__Output } from "../../generated/quidditch/master/ClusterStateChange.js";
+import type { NodeInfo__Output } from "../../generated/quidditch/master/NodeInfo.js";
+import type { ShardChange__Output } from "../../generated/quidditch/master/ShardChange.js";
 
 interface EventsOptions {
   /**

@@ -10,12 +10,12 @@ import { exitCode, FatalError } from "../../base/errors.js";
 import { hostPortText } from "../../base/host-port.js";
 import { compareStrings } from "../../base/sorted.js";
 import type { HostPort } from "../../config/model.js";
-import type { ClusterStateResponse__Output } from "../../net/protocol/gen/quidditch/master/ClusterStateResponse.js";
-import type { IndexMetadata__Output } from "../../net/protocol/gen/quidditch/master/IndexMetadata.js";
+import type { ClusterStateResponse__Output } from "../../generated/quidditch/master/ClusterStateResponse.js";
+import type { IndexMetadata__Output } from "../../generated/quidditch/master/IndexMetadata.js";
 import { wire } from "../../net/protocol/load.js";
 import { channelOptions, reasonOf } from "../connection/call-failures.js";
-import type { DataNodeStats__Output } from "../../net/protocol/gen/quidditch/data/DataNodeStats.js";
-import type { SearchResponse__Output } from "../../net/protocol/gen/quidditch/data/SearchResponse.js";
+import type { DataNodeStats__Output } from "../../generated/quidditch/data/DataNodeStats.js";
+import type { SearchResponse__Output } from "../../generated/quidditch/data/SearchResponse.js";
 
 export interface GoIndex {
   readonly name: string;

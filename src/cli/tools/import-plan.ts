@@ -15,7 +15,7 @@ import {
 } from "./go-cluster.js";
 import { hostPortText } from "../../base/host-port.js";
 import type { HostPort } from "../../config/model.js";
-import type { NodeInfo__Output } from "../../net/protocol/gen/quidditch/master/NodeInfo.js";
+import type { NodeInfo__Output } from "../../generated/quidditch/master/NodeInfo.js";
 
 export type PlannedIndex =
   | { readonly action: "take"; readonly nodeIds: readonly string[] }

@@ -31,8 +31,8 @@ import {
 } from "../limits.js";
 import type { MasterClient } from "../connection/master-client.js";
 import { type Column, orDash, renderTable } from "../output/table.js";
-import type { IndexSummary__Output } from "../../net/protocol/gen/quidditch/master/IndexSummary.js";
-import type { NodeInfo__Output } from "../../net/protocol/gen/quidditch/master/NodeInfo.js";
+import type { IndexSummary__Output } from "../../generated/quidditch/master/IndexSummary.js";
+import type { NodeInfo__Output } from "../../generated/quidditch/master/NodeInfo.js";
 import type { HostPort } from "../../config/model.js";
 
 interface ImportOptions {

@@ -11,20 +11,20 @@ import type {
   NodeConnectionProblem,
   NodeHeat,
 } from "../../placement/view/leader-stats.js";
-import type { ConnectionProblem__Output } from "../../net/protocol/gen/quidditch/data/ConnectionProblem.js";
-import type { CopyLoad__Output } from "../../net/protocol/gen/quidditch/data/CopyLoad.js";
-import type { CreateShardRequest } from "../../net/protocol/gen/quidditch/data/CreateShardRequest.js";
-import type { CreateShardResponse__Output } from "../../net/protocol/gen/quidditch/data/CreateShardResponse.js";
-import type { DataNodeStats__Output } from "../../net/protocol/gen/quidditch/data/DataNodeStats.js";
-import type { DeleteShardRequest } from "../../net/protocol/gen/quidditch/data/DeleteShardRequest.js";
-import type { DeleteShardResponse__Output } from "../../net/protocol/gen/quidditch/data/DeleteShardResponse.js";
-import type { GetNodeStatsRequest } from "../../net/protocol/gen/quidditch/data/GetNodeStatsRequest.js";
-import type { GetShardInfoRequest } from "../../net/protocol/gen/quidditch/data/GetShardInfoRequest.js";
-import type { PeerCopy } from "../../net/protocol/gen/quidditch/data/PeerCopy.js";
-import type { ShardInfo__Output } from "../../net/protocol/gen/quidditch/data/ShardInfo.js";
-import type { ShardOrder } from "../../net/protocol/gen/quidditch/data/ShardOrder.js";
-import type { UpdateShardRequest } from "../../net/protocol/gen/quidditch/data/UpdateShardRequest.js";
-import type { UpdateShardResponse__Output } from "../../net/protocol/gen/quidditch/data/UpdateShardResponse.js";
+import type { ConnectionProblem__Output } from "../../generated/quidditch/data/ConnectionProblem.js";
+import type { CopyLoad__Output } from "../../generated/quidditch/data/CopyLoad.js";
+import type { CreateShardRequest } from "../../generated/quidditch/data/CreateShardRequest.js";
+import type { CreateShardResponse__Output } from "../../generated/quidditch/data/CreateShardResponse.js";
+import type { DataNodeStats__Output } from "../../generated/quidditch/data/DataNodeStats.js";
+import type { DeleteShardRequest } from "../../generated/quidditch/data/DeleteShardRequest.js";
+import type { DeleteShardResponse__Output } from "../../generated/quidditch/data/DeleteShardResponse.js";
+import type { GetNodeStatsRequest } from "../../generated/quidditch/data/GetNodeStatsRequest.js";
+import type { GetShardInfoRequest } from "../../generated/quidditch/data/GetShardInfoRequest.js";
+import type { PeerCopy } from "../../generated/quidditch/data/PeerCopy.js";
+import type { ShardInfo__Output } from "../../generated/quidditch/data/ShardInfo.js";
+import type { ShardOrder } from "../../generated/quidditch/data/ShardOrder.js";
+import type { UpdateShardRequest } from "../../generated/quidditch/data/UpdateShardRequest.js";
+import type { UpdateShardResponse__Output } from "../../generated/quidditch/data/UpdateShardResponse.js";
 import {
   type CreateOrder,
   isSameCondition,

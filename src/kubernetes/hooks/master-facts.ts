@@ -1,5 +1,5 @@
 /** What a revision of the chart wants of the masters, and what its Job sees of them. */
-import type { Member__Output as Member } from "../../net/protocol/gen/quidditch/master/Member.js";
+import type { Member__Output as Member } from "../../generated/quidditch/master/Member.js";
 
 export type { Member };
 export type Mode = "raft" | "k8s";

@@ -1,8 +1,8 @@
 /** The calls that the hooks of the chart send to the masters. */
 import type { MasterClient } from "../../cli/connection/master-client.js";
-import type { DataNode__Output as DataNode } from "../../net/protocol/gen/quidditch/master/DataNode.js";
-import type { DrainProgress__Output as Progress } from "../../net/protocol/gen/quidditch/master/DrainProgress.js";
-import type { NodeIntent__Output as Intent } from "../../net/protocol/gen/quidditch/master/NodeIntent.js";
+import type { DataNode__Output as DataNode } from "../../generated/quidditch/master/DataNode.js";
+import type { DrainProgress__Output as Progress } from "../../generated/quidditch/master/DrainProgress.js";
+import type { NodeIntent__Output as Intent } from "../../generated/quidditch/master/NodeIntent.js";
 
 export type { DataNode, Progress };
 export type Client = Pick<MasterClient, "read" | "change">;

@@ -5,19 +5,19 @@
 import type {
   DurablePosition as WirePosition,
   DurablePosition__Output,
-} from "../protocol/gen/quidditch/raft/DurablePosition.js";
+} from "../../generated/quidditch/raft/DurablePosition.js";
 import type {
   Incarnation as WireIncarnation,
   Incarnation__Output,
-} from "../protocol/gen/quidditch/raft/Incarnation.js";
+} from "../../generated/quidditch/raft/Incarnation.js";
 import type {
   Introduction as WireIntroduction,
   Introduction__Output,
-} from "../protocol/gen/quidditch/raft/Introduction.js";
+} from "../../generated/quidditch/raft/Introduction.js";
 import type {
   Lineage as WireLineage,
   Lineage__Output,
-} from "../protocol/gen/quidditch/raft/Lineage.js";
+} from "../../generated/quidditch/raft/Lineage.js";
 import { checkedTexts, malformed, memberId, position, text } from "./message-codec.js";
 import type { DurablePosition, Incarnation, Introduction, Lineage } from "./types.js";
 

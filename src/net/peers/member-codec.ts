@@ -8,33 +8,33 @@ import type { MemberId } from "../../raft/types.js";
 import type {
   AdministerRequest,
   AdministerRequest__Output,
-} from "../protocol/gen/quidditch/raft/AdministerRequest.js";
+} from "../../generated/quidditch/raft/AdministerRequest.js";
 import type {
   AdministerResponse,
   AdministerResponse__Output,
-} from "../protocol/gen/quidditch/raft/AdministerResponse.js";
-import type { Formation, Formation__Output } from "../protocol/gen/quidditch/raft/Formation.js";
+} from "../../generated/quidditch/raft/AdministerResponse.js";
+import type { Formation, Formation__Output } from "../../generated/quidditch/raft/Formation.js";
 import type {
   MemberAddress,
   MemberAddress__Output,
-} from "../protocol/gen/quidditch/raft/MemberAddress.js";
+} from "../../generated/quidditch/raft/MemberAddress.js";
 import type {
   MemberDescription as WireMember,
   MemberDescription__Output,
-} from "../protocol/gen/quidditch/raft/MemberDescription.js";
-import type { MembersDescription__Output } from "../protocol/gen/quidditch/raft/MembersDescription.js";
+} from "../../generated/quidditch/raft/MemberDescription.js";
+import type { MembersDescription__Output } from "../../generated/quidditch/raft/MembersDescription.js";
 import type {
   ProbeRequest,
   ProbeRequest__Output,
-} from "../protocol/gen/quidditch/raft/ProbeRequest.js";
+} from "../../generated/quidditch/raft/ProbeRequest.js";
 import type {
   ProbeResponse,
   ProbeResponse__Output,
-} from "../protocol/gen/quidditch/raft/ProbeResponse.js";
+} from "../../generated/quidditch/raft/ProbeResponse.js";
 import type {
   StateReport as WireReport,
   StateReport__Output,
-} from "../protocol/gen/quidditch/raft/StateReport.js";
+} from "../../generated/quidditch/raft/StateReport.js";
 import { wire as protocol } from "../protocol/load.js";
 import { administerBudgetMsMax, membersCountMax, removedCountMax } from "./limits.js";
 import {

@@ -6,16 +6,16 @@
 import { assertNever } from "../../base/assert.js";
 import { MasterError } from "../../base/errors.js";
 import type { Entry, MemberId, Membership, Message, SnapshotMeta } from "../../raft/types.js";
-import type { ForwardProposalRequest__Output } from "../protocol/gen/quidditch/raft/ForwardProposalRequest.js";
-import type { RaftEntry } from "../protocol/gen/quidditch/raft/RaftEntry.js";
+import type { ForwardProposalRequest__Output } from "../../generated/quidditch/raft/ForwardProposalRequest.js";
+import type { RaftEntry } from "../../generated/quidditch/raft/RaftEntry.js";
 import type {
   RaftMessage,
   RaftMessage__Output,
-} from "../protocol/gen/quidditch/raft/RaftMessage.js";
+} from "../../generated/quidditch/raft/RaftMessage.js";
 import type {
   SnapshotDescription,
   SnapshotDescription__Output,
-} from "../protocol/gen/quidditch/raft/SnapshotDescription.js";
+} from "../../generated/quidditch/raft/SnapshotDescription.js";
 import { frameMessagesMax, membersCountMax, memberTextCharsMax } from "./limits.js";
 import type { ForwardRequest } from "./types.js";
 

@@ -13,7 +13,7 @@ import type { Clock, TimerHandle } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
 import type { MemberId, Message } from "../../raft/types.js";
-import type { PeerServiceClient } from "../protocol/gen/quidditch/raft/PeerService.js";
+import type { PeerServiceClient } from "../../generated/quidditch/raft/PeerService.js";
 import { unaryCall } from "../protocol/grpc-client.js";
 import { wire } from "../protocol/load.js";
 import {

@@ -1,19 +1,19 @@
 /**
  * Loads the gRPC services in proto/ for all clients and servers. Field names are the same as in the
  * .proto files, int64 is a number, and enums are strings. `npm run gen:wire` generates the types in
- * gen/.
+ * src/generated/.
  */
 import { fileURLToPath } from "node:url";
 
 import { loadPackageDefinition } from "@grpc/grpc-js";
 import { loadSync } from "@grpc/proto-loader";
 
-import type { ProtoGrpcType as AdminTypes } from "./gen/admin.js";
-import type { ProtoGrpcType as AllocationTypes } from "./gen/allocation.js";
-import type { ProtoGrpcType as DataTypes } from "./gen/data.js";
-import type { ProtoGrpcType as DevnodeTypes } from "./gen/devnode.js";
-import type { ProtoGrpcType as MasterTypes } from "./gen/master.js";
-import type { ProtoGrpcType as RaftTypes } from "./gen/raft.js";
+import type { ProtoGrpcType as AdminTypes } from "../../generated/admin.js";
+import type { ProtoGrpcType as AllocationTypes } from "../../generated/allocation.js";
+import type { ProtoGrpcType as DataTypes } from "../../generated/data.js";
+import type { ProtoGrpcType as DevnodeTypes } from "../../generated/devnode.js";
+import type { ProtoGrpcType as MasterTypes } from "../../generated/master.js";
+import type { ProtoGrpcType as RaftTypes } from "../../generated/raft.js";
 
 /** This path is valid from src/ and from dist/. */
 const protoDirectory: string = fileURLToPath(new URL("../../../proto", import.meta.url));

@@ -1,7 +1,7 @@
 /** The facts and types of each method of the masters' three gRPC services. */
-import type { AdminServiceHandlers } from "./gen/quidditch/master/AdminService.js";
-import type { AllocationAdminHandlers } from "./gen/quidditch/master/AllocationAdmin.js";
-import type { MasterServiceHandlers } from "./gen/quidditch/master/MasterService.js";
+import type { AdminServiceHandlers } from "../../generated/quidditch/master/AdminService.js";
+import type { AllocationAdminHandlers } from "../../generated/quidditch/master/AllocationAdmin.js";
+import type { MasterServiceHandlers } from "../../generated/quidditch/master/MasterService.js";
 import { wire } from "./load.js";
 
 type Definitions = typeof wire.MasterService.service &

@@ -2,11 +2,11 @@
 import { status } from "@grpc/grpc-js";
 
 import type { Clock } from "../../base/clock.js";
-import type { DataNodeStats } from "../../net/protocol/gen/quidditch/data/DataNodeStats.js";
-import type { LoadReport } from "../../net/protocol/gen/quidditch/data/LoadReport.js";
-import type { ShardInfo } from "../../net/protocol/gen/quidditch/data/ShardInfo.js";
-import type { ShardStats } from "../../net/protocol/gen/quidditch/data/ShardStats.js";
-import type { NodeStats } from "../../net/protocol/gen/quidditch/master/NodeStats.js";
+import type { DataNodeStats } from "../../generated/quidditch/data/DataNodeStats.js";
+import type { LoadReport } from "../../generated/quidditch/data/LoadReport.js";
+import type { ShardInfo } from "../../generated/quidditch/data/ShardInfo.js";
+import type { ShardStats } from "../../generated/quidditch/data/ShardStats.js";
+import type { NodeStats } from "../../generated/quidditch/master/NodeStats.js";
 import { CallError } from "../call-error.js";
 import type { HostLoad } from "../host-load.js";
 import { reportedLoadsCountMax } from "../limits.js";

@@ -5,7 +5,7 @@
  */
 import { status } from "@grpc/grpc-js";
 
-import type { ReportShardFailedRequest } from "../../net/protocol/gen/quidditch/master/ReportShardFailedRequest.js";
+import type { ReportShardFailedRequest } from "../../generated/quidditch/master/ReportShardFailedRequest.js";
 import { CallError } from "../call-error.js";
 import { failReplicaBudgetMs } from "../limits.js";
 import type { Masters } from "../network/masters.js";

@@ -8,10 +8,10 @@
 import { status } from "@grpc/grpc-js";
 
 import type { Clock } from "../../base/clock.js";
-import type { CreateShardRequest__Output } from "../../net/protocol/gen/quidditch/data/CreateShardRequest.js";
-import type { DeleteShardRequest__Output } from "../../net/protocol/gen/quidditch/data/DeleteShardRequest.js";
-import type { ShardOrder__Output } from "../../net/protocol/gen/quidditch/data/ShardOrder.js";
-import type { UpdateShardRequest__Output } from "../../net/protocol/gen/quidditch/data/UpdateShardRequest.js";
+import type { CreateShardRequest__Output } from "../../generated/quidditch/data/CreateShardRequest.js";
+import type { DeleteShardRequest__Output } from "../../generated/quidditch/data/DeleteShardRequest.js";
+import type { ShardOrder__Output } from "../../generated/quidditch/data/ShardOrder.js";
+import type { UpdateShardRequest__Output } from "../../generated/quidditch/data/UpdateShardRequest.js";
 import { CallError } from "../call-error.js";
 import { deletedIdsCountMax } from "../limits.js";
 import type { CopyRegistry, FoundDocuments } from "./copy-registry.js";

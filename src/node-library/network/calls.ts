@@ -2,25 +2,25 @@
  * The gRPC calls between a data node and the masters as interfaces. Tests replace gRPC with a
  * simulated network. A failed call throws an error with a gRPC status (call-error.ts).
  */
-import type { CreateShardRequest__Output } from "../../net/protocol/gen/quidditch/data/CreateShardRequest.js";
-import type { CreateShardResponse } from "../../net/protocol/gen/quidditch/data/CreateShardResponse.js";
-import type { DataNodeStats } from "../../net/protocol/gen/quidditch/data/DataNodeStats.js";
-import type { DeleteShardRequest__Output } from "../../net/protocol/gen/quidditch/data/DeleteShardRequest.js";
-import type { DeleteShardResponse } from "../../net/protocol/gen/quidditch/data/DeleteShardResponse.js";
-import type { FlushShardRequest__Output } from "../../net/protocol/gen/quidditch/data/FlushShardRequest.js";
-import type { FlushShardResponse } from "../../net/protocol/gen/quidditch/data/FlushShardResponse.js";
-import type { GetNodeStatsRequest__Output } from "../../net/protocol/gen/quidditch/data/GetNodeStatsRequest.js";
-import type { GetShardInfoRequest__Output } from "../../net/protocol/gen/quidditch/data/GetShardInfoRequest.js";
-import type { GetShardStatsRequest__Output } from "../../net/protocol/gen/quidditch/data/GetShardStatsRequest.js";
-import type { RefreshShardRequest__Output } from "../../net/protocol/gen/quidditch/data/RefreshShardRequest.js";
-import type { RefreshShardResponse } from "../../net/protocol/gen/quidditch/data/RefreshShardResponse.js";
-import type { SearchRequest__Output } from "../../net/protocol/gen/quidditch/data/SearchRequest.js";
-import type { SearchResponse } from "../../net/protocol/gen/quidditch/data/SearchResponse.js";
-import type { ShardInfo } from "../../net/protocol/gen/quidditch/data/ShardInfo.js";
-import type { ShardStats } from "../../net/protocol/gen/quidditch/data/ShardStats.js";
-import type { UpdateShardRequest__Output } from "../../net/protocol/gen/quidditch/data/UpdateShardRequest.js";
-import type { UpdateShardResponse } from "../../net/protocol/gen/quidditch/data/UpdateShardResponse.js";
-import type { NodeStats } from "../../net/protocol/gen/quidditch/master/NodeStats.js";
+import type { CreateShardRequest__Output } from "../../generated/quidditch/data/CreateShardRequest.js";
+import type { CreateShardResponse } from "../../generated/quidditch/data/CreateShardResponse.js";
+import type { DataNodeStats } from "../../generated/quidditch/data/DataNodeStats.js";
+import type { DeleteShardRequest__Output } from "../../generated/quidditch/data/DeleteShardRequest.js";
+import type { DeleteShardResponse } from "../../generated/quidditch/data/DeleteShardResponse.js";
+import type { FlushShardRequest__Output } from "../../generated/quidditch/data/FlushShardRequest.js";
+import type { FlushShardResponse } from "../../generated/quidditch/data/FlushShardResponse.js";
+import type { GetNodeStatsRequest__Output } from "../../generated/quidditch/data/GetNodeStatsRequest.js";
+import type { GetShardInfoRequest__Output } from "../../generated/quidditch/data/GetShardInfoRequest.js";
+import type { GetShardStatsRequest__Output } from "../../generated/quidditch/data/GetShardStatsRequest.js";
+import type { RefreshShardRequest__Output } from "../../generated/quidditch/data/RefreshShardRequest.js";
+import type { RefreshShardResponse } from "../../generated/quidditch/data/RefreshShardResponse.js";
+import type { SearchRequest__Output } from "../../generated/quidditch/data/SearchRequest.js";
+import type { SearchResponse } from "../../generated/quidditch/data/SearchResponse.js";
+import type { ShardInfo } from "../../generated/quidditch/data/ShardInfo.js";
+import type { ShardStats } from "../../generated/quidditch/data/ShardStats.js";
+import type { UpdateShardRequest__Output } from "../../generated/quidditch/data/UpdateShardRequest.js";
+import type { UpdateShardResponse } from "../../generated/quidditch/data/UpdateShardResponse.js";
+import type { NodeStats } from "../../generated/quidditch/master/NodeStats.js";
 import type { MethodName, MethodWith, RequestOf, ResponseOf } from "../../net/protocol/methods.js";
 
 export interface CallLimits {

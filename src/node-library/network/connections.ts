@@ -8,9 +8,9 @@ import {
 } from "@grpc/grpc-js";
 
 import type { Logger } from "../../base/log.js";
-import type { ClusterStateEvent__Output } from "../../net/protocol/gen/quidditch/master/ClusterStateEvent.js";
-import type { MasterServiceClient } from "../../net/protocol/gen/quidditch/master/MasterService.js";
-import type { WatchClusterStateRequest } from "../../net/protocol/gen/quidditch/master/WatchClusterStateRequest.js";
+import type { ClusterStateEvent__Output } from "../../generated/quidditch/master/ClusterStateEvent.js";
+import type { MasterServiceClient } from "../../generated/quidditch/master/MasterService.js";
+import type { WatchClusterStateRequest } from "../../generated/quidditch/master/WatchClusterStateRequest.js";
 import { freshAddressOptions, FreshConnection, unaryCall } from "../../net/protocol/grpc-client.js";
 import { wire } from "../../net/protocol/load.js";
 import { credentialsOf, type OutgoingSecurity } from "../../net/protocol/security.js";

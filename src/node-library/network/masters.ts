@@ -7,7 +7,7 @@ import { status } from "@grpc/grpc-js";
 import { assert, assertDefined } from "../../base/assert.js";
 import type { Clock } from "../../base/clock.js";
 import { pause } from "../../host/pause.js";
-import type { NodeHeartbeatRequest } from "../../net/protocol/gen/quidditch/master/NodeHeartbeatRequest.js";
+import type { NodeHeartbeatRequest } from "../../generated/quidditch/master/NodeHeartbeatRequest.js";
 import { isRejection, statusOf } from "../call-error.js";
 import { reportDeadlineMs, reportRetryMs } from "../limits.js";
 import type { CallLimits, MasterCalls, MasterLink } from "./calls.js";

@@ -9,9 +9,9 @@ import type { Clock } from "../../base/clock.js";
 import { exitCode, FatalError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
 import { pause } from "../../host/pause.js";
-import type { NodeStats } from "../../net/protocol/gen/quidditch/master/NodeStats.js";
-import type { RegisterNodeRequest } from "../../net/protocol/gen/quidditch/master/RegisterNodeRequest.js";
-import type { UnregisterNodeRequest } from "../../net/protocol/gen/quidditch/master/UnregisterNodeRequest.js";
+import type { NodeStats } from "../../generated/quidditch/master/NodeStats.js";
+import type { RegisterNodeRequest } from "../../generated/quidditch/master/RegisterNodeRequest.js";
+import type { UnregisterNodeRequest } from "../../generated/quidditch/master/UnregisterNodeRequest.js";
 import { statusOf, textOf } from "../call-error.js";
 import {
   heartbeatDeadlineMs,

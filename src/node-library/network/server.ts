@@ -10,7 +10,7 @@ import type { Logger } from "../../base/log.js";
 import { statusText } from "../../base/status-text.js";
 import { NativeServer, type NativeServerOptions } from "../../net/grpc/server.js";
 import { BoundedListener } from "../../net/protocol/bounded-listener.js";
-import type { DataServiceHandlers } from "../../net/protocol/gen/quidditch/data/DataService.js";
+import type { DataServiceHandlers } from "../../generated/quidditch/data/DataService.js";
 import { wire } from "../../net/protocol/load.js";
 import type { IncomingSecurity } from "../../net/protocol/security.js";
 import { nodeClock } from "../async.js";

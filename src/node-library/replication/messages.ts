@@ -1,7 +1,7 @@
 /** The messages of proto/replication.proto, and their conversion to the types of an engine. */
 import { status } from "@grpc/grpc-js";
 
-import type { ProtoGrpcType } from "../../net/protocol/gen/replication.js";
+import type { ProtoGrpcType } from "../../generated/replication.js";
 import { loadProtos } from "../../net/protocol/load.js";
 import { CallError } from "../call-error.js";
 import type { LogRecord, StoredDocument } from "../engine.js";

@@ -13,7 +13,7 @@ import { status } from "@grpc/grpc-js";
 import type { Clock } from "../../base/clock.js";
 import type { Logger } from "../../base/log.js";
 import { pause } from "../../host/pause.js";
-import type { NodeStats } from "../../net/protocol/gen/quidditch/master/NodeStats.js";
+import type { NodeStats } from "../../generated/quidditch/master/NodeStats.js";
 import { CallError, textOf } from "../call-error.js";
 import { Fence } from "../copies/fence.js";
 import { capabilities, dataCallsOf } from "../copies/master-calls.js";

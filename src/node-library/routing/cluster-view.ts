@@ -1,9 +1,9 @@
 /** The part of the cluster state that a data node needs, built from the changes of a watch. */
 import { hostPortText } from "../../base/host-port.js";
-import type { AliasOptions__Output as AliasOptions } from "../../net/protocol/gen/quidditch/master/AliasOptions.js";
-import type { ClusterStateChange__Output as Change } from "../../net/protocol/gen/quidditch/master/ClusterStateChange.js";
-import type { IndexMetadata__Output as IndexMetadata } from "../../net/protocol/gen/quidditch/master/IndexMetadata.js";
-import type { ShardRouting__Output as ShardRouting } from "../../net/protocol/gen/quidditch/master/ShardRouting.js";
+import type { AliasOptions__Output as AliasOptions } from "../../generated/quidditch/master/AliasOptions.js";
+import type { ClusterStateChange__Output as Change } from "../../generated/quidditch/master/ClusterStateChange.js";
+import type { IndexMetadata__Output as IndexMetadata } from "../../generated/quidditch/master/IndexMetadata.js";
+import type { ShardRouting__Output as ShardRouting } from "../../generated/quidditch/master/ShardRouting.js";
 import type { IndexRoute, Routing } from "./routing.js";
 
 type Settings = Readonly<Record<string, string>>;

@@ -2,8 +2,8 @@
 import type { Clock } from "../../base/clock.js";
 import type { Logger } from "../../base/log.js";
 import { pause } from "../../host/pause.js";
-import type { ClusterStateChange__Output as Change } from "../../net/protocol/gen/quidditch/master/ClusterStateChange.js";
-import type { ClusterStateEvent__Output as StateEvent } from "../../net/protocol/gen/quidditch/master/ClusterStateEvent.js";
+import type { ClusterStateChange__Output as Change } from "../../generated/quidditch/master/ClusterStateChange.js";
+import type { ClusterStateEvent__Output as StateEvent } from "../../generated/quidditch/master/ClusterStateEvent.js";
 import { messages } from "../../net/protocol/load.js";
 import { textOf } from "../call-error.js";
 import { catchUpMsMax, watchRetryMs } from "../replication/limits.js";

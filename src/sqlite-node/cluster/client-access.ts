@@ -4,7 +4,7 @@ import { Cache } from "../../base/cache.js";
 import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import { pause } from "../../host/pause.js";
-import type { GetAccessResponse__Output as Access } from "../../net/protocol/gen/quidditch/master/GetAccessResponse.js";
+import type { GetAccessResponse__Output as Access } from "../../generated/quidditch/master/GetAccessResponse.js";
 import { textOf } from "../../node-library/call-error.js";
 import type { Credentials, NodePermission } from "../../node-library/network/call-access.js";
 import { type Caller, denialOf, isAllowed, plainCaller } from "../../security/access/callers.js";

@@ -3,14 +3,14 @@
  * whichever node that is, because Go coordination nodes repeat no call.
  */
 import { assertDefined } from "../../base/assert.js";
-import type { BulkIndexRequest__Output as BulkIndexRequest } from "../../net/protocol/gen/quidditch/data/BulkIndexRequest.js";
-import type { BulkIndexResponse } from "../../net/protocol/gen/quidditch/data/BulkIndexResponse.js";
-import type { DeleteDocumentRequest__Output as DeleteDocumentRequest } from "../../net/protocol/gen/quidditch/data/DeleteDocumentRequest.js";
-import type { DeleteDocumentResponse } from "../../net/protocol/gen/quidditch/data/DeleteDocumentResponse.js";
-import type { GetDocumentRequest__Output as GetDocumentRequest } from "../../net/protocol/gen/quidditch/data/GetDocumentRequest.js";
-import type { GetDocumentResponse } from "../../net/protocol/gen/quidditch/data/GetDocumentResponse.js";
-import type { IndexDocumentRequest__Output as IndexDocumentRequest } from "../../net/protocol/gen/quidditch/data/IndexDocumentRequest.js";
-import type { IndexDocumentResponse } from "../../net/protocol/gen/quidditch/data/IndexDocumentResponse.js";
+import type { BulkIndexRequest__Output as BulkIndexRequest } from "../../generated/quidditch/data/BulkIndexRequest.js";
+import type { BulkIndexResponse } from "../../generated/quidditch/data/BulkIndexResponse.js";
+import type { DeleteDocumentRequest__Output as DeleteDocumentRequest } from "../../generated/quidditch/data/DeleteDocumentRequest.js";
+import type { DeleteDocumentResponse } from "../../generated/quidditch/data/DeleteDocumentResponse.js";
+import type { GetDocumentRequest__Output as GetDocumentRequest } from "../../generated/quidditch/data/GetDocumentRequest.js";
+import type { GetDocumentResponse } from "../../generated/quidditch/data/GetDocumentResponse.js";
+import type { IndexDocumentRequest__Output as IndexDocumentRequest } from "../../generated/quidditch/data/IndexDocumentRequest.js";
+import type { IndexDocumentResponse } from "../../generated/quidditch/data/IndexDocumentResponse.js";
 import type { IndexView } from "../../node-library/routing/cluster-view.js";
 import { shardOf } from "../../node-library/routing/routing.js";
 import { sourceOf, textOf } from "../documents/body.js";

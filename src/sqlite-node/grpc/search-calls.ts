@@ -1,10 +1,10 @@
 /** The calls of DataService that search one shard. */
 import { RestError } from "../../api/rest/errors.js";
-import type { CountRequest__Output as CountRequest } from "../../net/protocol/gen/quidditch/data/CountRequest.js";
-import type { CountResponse } from "../../net/protocol/gen/quidditch/data/CountResponse.js";
-import type { SearchRequest__Output as SearchRequest } from "../../net/protocol/gen/quidditch/data/SearchRequest.js";
-import type { SearchResponse } from "../../net/protocol/gen/quidditch/data/SearchResponse.js";
-import type { SearchHit } from "../../net/protocol/gen/quidditch/data/SearchHit.js";
+import type { CountRequest__Output as CountRequest } from "../../generated/quidditch/data/CountRequest.js";
+import type { CountResponse } from "../../generated/quidditch/data/CountResponse.js";
+import type { SearchRequest__Output as SearchRequest } from "../../generated/quidditch/data/SearchRequest.js";
+import type { SearchResponse } from "../../generated/quidditch/data/SearchResponse.js";
+import type { SearchHit } from "../../generated/quidditch/data/SearchHit.js";
 import { wire } from "../../net/protocol/load.js";
 import { coordinationMessageBytesMax, hitsMax } from "../limits.js";
 import { encodeRequest, type Hit, type ShardRequest } from "../queries/messages.js";

@@ -1,7 +1,7 @@
 /** Converts between JSON and google.protobuf.Struct, whose numbers are doubles. */
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
-import type { Struct, Struct__Output } from "../../net/protocol/gen/google/protobuf/Struct.js";
-import type { Value, Value__Output } from "../../net/protocol/gen/google/protobuf/Value.js";
+import type { Struct, Struct__Output } from "../../generated/google/protobuf/Struct.js";
+import type { Value, Value__Output } from "../../generated/google/protobuf/Value.js";
 import { sourceLevelsMax, structLevelsMax } from "../limits.js";
 import { illegalArgument } from "../requests/errors.js";
 

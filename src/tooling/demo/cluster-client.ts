@@ -1,9 +1,9 @@
 /** The gRPC client of the demo, which reads the cluster state and creates the demo index. */
 import { status, type ServiceError } from "@grpc/grpc-js";
 
-import type { ClusterStateResponse__Output } from "../../net/protocol/gen/quidditch/master/ClusterStateResponse.js";
-import type { MasterServiceClient } from "../../net/protocol/gen/quidditch/master/MasterService.js";
-import type { ShardCopy__Output } from "../../net/protocol/gen/quidditch/master/ShardCopy.js";
+import type { ClusterStateResponse__Output } from "../../generated/quidditch/master/ClusterStateResponse.js";
+import type { MasterServiceClient } from "../../generated/quidditch/master/MasterService.js";
+import type { ShardCopy__Output } from "../../generated/quidditch/master/ShardCopy.js";
 import { wire } from "../../net/protocol/load.js";
 import { credentialsOf, type OutgoingSecurity } from "../../net/protocol/security.js";
 import type { ClusterView, CopyView, ShardView } from "./cluster-view.js";

@@ -6,7 +6,7 @@ import { afterEach, describe, expect, it } from "vitest";
 
 import type { BackupPiece, RunningBackup } from "../../../src/cluster/member.js";
 import { backupsMax, backupSilenceMs } from "../../../src/api/limits.js";
-import type { ReadBackupResponse__Output } from "../../../src/net/protocol/gen/quidditch/master/ReadBackupResponse.js";
+import type { ReadBackupResponse__Output } from "../../../src/generated/quidditch/master/ReadBackupResponse.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { eventually } from "../../support/processes.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";

@@ -3,7 +3,7 @@ import { status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { featureVersionMax } from "../../../src/state/versions.js";
-import type { RegisterNodeRequest } from "../../../src/net/protocol/gen/quidditch/master/RegisterNodeRequest.js";
+import type { RegisterNodeRequest } from "../../../src/generated/quidditch/master/RegisterNodeRequest.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { indexCreate, nodeRegister } from "../../support/state/commands.js";
 

@@ -4,7 +4,7 @@
  */
 import type { Random } from "../../../src/base/random.js";
 import { leaseWitnessMs, outageMs, restoreMinMs } from "../../../src/kubernetes/limits.js";
-import type { DataNodeStats } from "../../../src/net/protocol/gen/quidditch/data/DataNodeStats.js";
+import type { DataNodeStats } from "../../../src/generated/quidditch/data/DataNodeStats.js";
 import { homeOf } from "../../../src/state/model/model.js";
 import type { Backup } from "../../support/kubernetes/model-server.js";
 import { moveTo } from "../move/moves.js";

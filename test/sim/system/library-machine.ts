@@ -5,7 +5,7 @@ import type { Clock } from "../../../src/base/clock.js";
 import type { SimulatedHardware } from "../../../src/devnode/equipment.js";
 import type { Faults } from "../../../src/devnode/faults.js";
 import { pause } from "../../../src/host/pause.js";
-import type { PutDocumentRequest } from "../../../src/net/protocol/gen/quidditch/devnode/PutDocumentRequest.js";
+import type { PutDocumentRequest } from "../../../src/generated/quidditch/devnode/PutDocumentRequest.js";
 import { CallError } from "../../../src/node-library/call-error.js";
 import type { StoredDocument } from "../../../src/node-library/engine.js";
 import type { HostLoad } from "../../../src/node-library/host-load.js";

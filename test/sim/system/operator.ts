@@ -3,8 +3,8 @@
  * kinds of commands, so a new one does not compile without an entry.
  */
 import type { wire } from "../../../src/net/protocol/load.js";
-import type { ListSettingsHistoryResponse__Output } from "../../../src/net/protocol/gen/quidditch/master/ListSettingsHistoryResponse.js";
-import type { PlanAllocationResponse__Output } from "../../../src/net/protocol/gen/quidditch/master/PlanAllocationResponse.js";
+import type { ListSettingsHistoryResponse__Output } from "../../../src/generated/quidditch/master/ListSettingsHistoryResponse.js";
+import type { PlanAllocationResponse__Output } from "../../../src/generated/quidditch/master/PlanAllocationResponse.js";
 import type { MethodName } from "../../../src/net/protocol/methods.js";
 import type { Command } from "../../../src/state/commands.js";
 import { isActive } from "../../../src/state/model/model.js";

@@ -1,7 +1,7 @@
 /** Compares `status` and `node list` with the truth. */
 import type { FindingsReport } from "../../../src/api/findings-report.js";
 import { headingOf } from "../../../src/base/finding.js";
-import type { ListDataNodesResponse__Output } from "../../../src/net/protocol/gen/quidditch/master/ListDataNodesResponse.js";
+import type { ListDataNodesResponse__Output } from "../../../src/generated/quidditch/master/ListDataNodesResponse.js";
 import { isActive } from "../../../src/state/model/model.js";
 import { recordPrefix } from "../../../src/state/model/rollout-record.js";
 import { floodBlockSetting } from "../../../src/state/settings/settings-table.js";

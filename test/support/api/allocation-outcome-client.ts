@@ -3,7 +3,7 @@ import { credentials, Metadata } from "@grpc/grpc-js";
 import type { ServiceError } from "@grpc/grpc-js";
 
 import { wire } from "../../../src/net/protocol/load.js";
-import type { WatchDrainResponse__Output } from "../../../src/net/protocol/gen/quidditch/master/WatchDrainResponse.js";
+import type { WatchDrainResponse__Output } from "../../../src/generated/quidditch/master/WatchDrainResponse.js";
 
 type Definition = typeof wire.AllocationAdmin.service;
 type MethodName =

@@ -28,9 +28,9 @@ import { createGrpcServer, type GrpcServer } from "../../../src/api/grpc/server.
 import { createMetrics } from "../../../src/api/metrics.js";
 import { Reader } from "../../../src/api/read-policy.js";
 import { requestIdMaker } from "../../../src/api/request-origin.js";
-import type { ClusterStateChange__Output } from "../../../src/net/protocol/gen/quidditch/master/ClusterStateChange.js";
-import type { ClusterStateEvent__Output } from "../../../src/net/protocol/gen/quidditch/master/ClusterStateEvent.js";
-import type { WatchClusterStateRequest } from "../../../src/net/protocol/gen/quidditch/master/WatchClusterStateRequest.js";
+import type { ClusterStateChange__Output } from "../../../src/generated/quidditch/master/ClusterStateChange.js";
+import type { ClusterStateEvent__Output } from "../../../src/generated/quidditch/master/ClusterStateEvent.js";
+import type { WatchClusterStateRequest } from "../../../src/generated/quidditch/master/WatchClusterStateRequest.js";
 import { descriptorSetFile, messages, wire } from "../../../src/net/protocol/load.js";
 import type { ConnectionSecurity } from "../../../src/net/protocol/security.js";
 import { mustMakeLine } from "../log-lines.js";

@@ -8,7 +8,7 @@ import type { DataNodeExchanges } from "../../../src/data-nodes/requests/data-no
 import { clientOver, failureOf } from "../../../src/data-nodes/requests/data-node-wire.js";
 import { answerOf } from "./wire-answer.js";
 import { statusOf, textOf } from "../../../src/node-library/call-error.js";
-import type { DataNodeStats__Output } from "../../../src/net/protocol/gen/quidditch/data/DataNodeStats.js";
+import type { DataNodeStats__Output } from "../../../src/generated/quidditch/data/DataNodeStats.js";
 import type { NodeNetwork } from "../devnode/node-network.js";
 import { limitedCall } from "../limited-call.js";
 

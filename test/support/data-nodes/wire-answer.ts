@@ -1,8 +1,8 @@
 /** Converts a decoded response of GetNodeStats to the controller's types. */
 import type { NodeAnswer, ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
 import { answerWith } from "../../../src/data-nodes/requests/data-node-wire.js";
-import type { DataNodeStats__Output } from "../../../src/net/protocol/gen/quidditch/data/DataNodeStats.js";
-import type { ShardStats__Output } from "../../../src/net/protocol/gen/quidditch/data/ShardStats.js";
+import type { DataNodeStats__Output } from "../../../src/generated/quidditch/data/DataNodeStats.js";
+import type { ShardStats__Output } from "../../../src/generated/quidditch/data/ShardStats.js";
 
 const phases = new Map<string | undefined, ReportedShard["phase"]>([
   ["SHARD_STATE_INITIALIZING", "initializing"],

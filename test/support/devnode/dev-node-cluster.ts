@@ -24,7 +24,7 @@ import {
   type ClusterState,
   type ShardRecord,
 } from "../../../src/state/model/model.js";
-import type { PutDocumentRequest } from "../../../src/net/protocol/gen/quidditch/devnode/PutDocumentRequest.js";
+import type { PutDocumentRequest } from "../../../src/generated/quidditch/devnode/PutDocumentRequest.js";
 import { FakeControlPlane } from "../fake-control-plane.js";
 import { createNetworkDataNodeClient } from "../data-nodes/network-data-node-client.js";
 import { silentLogger } from "../cluster/silent-logger.js";

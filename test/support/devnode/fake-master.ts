@@ -12,12 +12,12 @@ import {
   type sendUnaryData,
 } from "@grpc/grpc-js";
 
-import type { NodeHeartbeatRequest__Output } from "../../../src/net/protocol/gen/quidditch/master/NodeHeartbeatRequest.js";
-import type { NodeStats__Output } from "../../../src/net/protocol/gen/quidditch/master/NodeStats.js";
-import type { RegisterNodeRequest__Output } from "../../../src/net/protocol/gen/quidditch/master/RegisterNodeRequest.js";
-import type { ReportShardFailedRequest__Output } from "../../../src/net/protocol/gen/quidditch/master/ReportShardFailedRequest.js";
-import type { ReportShardStartedRequest__Output } from "../../../src/net/protocol/gen/quidditch/master/ReportShardStartedRequest.js";
-import type { UnregisterNodeRequest__Output } from "../../../src/net/protocol/gen/quidditch/master/UnregisterNodeRequest.js";
+import type { NodeHeartbeatRequest__Output } from "../../../src/generated/quidditch/master/NodeHeartbeatRequest.js";
+import type { NodeStats__Output } from "../../../src/generated/quidditch/master/NodeStats.js";
+import type { RegisterNodeRequest__Output } from "../../../src/generated/quidditch/master/RegisterNodeRequest.js";
+import type { ReportShardFailedRequest__Output } from "../../../src/generated/quidditch/master/ReportShardFailedRequest.js";
+import type { ReportShardStartedRequest__Output } from "../../../src/generated/quidditch/master/ReportShardStartedRequest.js";
+import type { UnregisterNodeRequest__Output } from "../../../src/generated/quidditch/master/UnregisterNodeRequest.js";
 import { wire } from "../../../src/net/protocol/load.js";
 
 /** Response of a method: OK, "not acknowledged", or a gRPC status. */

@@ -11,10 +11,10 @@ import type {
   MasterCalls,
   MasterLink,
 } from "../../../src/node-library/network/calls.js";
-import type { RecoverChunk__Output } from "../../../src/net/protocol/gen/quidditch/devnode/RecoverChunk.js";
-import type { RecoverRequest } from "../../../src/net/protocol/gen/quidditch/devnode/RecoverRequest.js";
-import type { ReplicateDocumentRequest } from "../../../src/net/protocol/gen/quidditch/devnode/ReplicateDocumentRequest.js";
-import type { ReplicateDocumentResponse__Output } from "../../../src/net/protocol/gen/quidditch/devnode/ReplicateDocumentResponse.js";
+import type { RecoverChunk__Output } from "../../../src/generated/quidditch/devnode/RecoverChunk.js";
+import type { RecoverRequest } from "../../../src/generated/quidditch/devnode/RecoverRequest.js";
+import type { ReplicateDocumentRequest } from "../../../src/generated/quidditch/devnode/ReplicateDocumentRequest.js";
+import type { ReplicateDocumentResponse__Output } from "../../../src/generated/quidditch/devnode/ReplicateDocumentResponse.js";
 import { limitedCall } from "../limited-call.js";
 
 export interface NetworkCall {

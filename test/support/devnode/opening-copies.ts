@@ -1,5 +1,5 @@
 /** Imitates a data node that opens its copies slowly. The reference node opens them before it registers. */
-import type { DataNodeStats__Output } from "../../../src/net/protocol/gen/quidditch/data/DataNodeStats.js";
+import type { DataNodeStats__Output } from "../../../src/generated/quidditch/data/DataNodeStats.js";
 import type { SimulatedNode } from "./simulated-node.js";
 
 export function reportAsOpening(node: SimulatedNode, isOpening: () => boolean): void {

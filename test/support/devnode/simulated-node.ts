@@ -16,10 +16,10 @@ import { FaultGate, type Faults, noFaults } from "../../../src/devnode/faults.js
 import { openGoNode } from "../../../src/devnode/go-node.js";
 import { registerLikeGo } from "../../../src/devnode/go-registration.js";
 import { openReferenceNode, ReferenceNode } from "../../../src/devnode/reference-node.js";
-import type { DataNodeStats } from "../../../src/net/protocol/gen/quidditch/data/DataNodeStats.js";
-import type { ListDocumentsResponse } from "../../../src/net/protocol/gen/quidditch/devnode/ListDocumentsResponse.js";
-import type { RecoverChunk } from "../../../src/net/protocol/gen/quidditch/devnode/RecoverChunk.js";
-import type { RecoverRequest__Output } from "../../../src/net/protocol/gen/quidditch/devnode/RecoverRequest.js";
+import type { DataNodeStats } from "../../../src/generated/quidditch/data/DataNodeStats.js";
+import type { ListDocumentsResponse } from "../../../src/generated/quidditch/devnode/ListDocumentsResponse.js";
+import type { RecoverChunk } from "../../../src/generated/quidditch/devnode/RecoverChunk.js";
+import type { RecoverRequest__Output } from "../../../src/generated/quidditch/devnode/RecoverRequest.js";
 import type { HostLoad } from "../../../src/node-library/host-load.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { CallError } from "../../../src/node-library/call-error.js";

@@ -1,8 +1,8 @@
 /** A client that writes test data to a data node in Go mode. */
 import { credentials } from "@grpc/grpc-js";
 
-import type { CreateShardResponse__Output } from "../../../src/net/protocol/gen/quidditch/data/CreateShardResponse.js";
-import type { SearchResponse__Output } from "../../../src/net/protocol/gen/quidditch/data/SearchResponse.js";
+import type { CreateShardResponse__Output } from "../../../src/generated/quidditch/data/CreateShardResponse.js";
+import type { SearchResponse__Output } from "../../../src/generated/quidditch/data/SearchResponse.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { DocumentClient } from "../document-client.js";
 import { unary } from "../master-client.js";

@@ -14,8 +14,8 @@ import { join } from "node:path";
 
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 
-import type { ClusterStateResponse } from "../../../src/net/protocol/gen/quidditch/master/ClusterStateResponse.js";
-import type { ClusterStateResponse__Output } from "../../../src/net/protocol/gen/quidditch/master/ClusterStateResponse.js";
+import type { ClusterStateResponse } from "../../../src/generated/quidditch/master/ClusterStateResponse.js";
+import type { ClusterStateResponse__Output } from "../../../src/generated/quidditch/master/ClusterStateResponse.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { MasterClient } from "../master-client.js";
 import { devnodeProgram, eventually, freePorts, ManagedProcess } from "../processes.js";

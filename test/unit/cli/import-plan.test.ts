@@ -9,8 +9,8 @@ import {
   type PlannedNode,
   planNodes,
 } from "../../../src/cli/tools/import-plan.js";
-import type { IndexMetadata__Output } from "../../../src/net/protocol/gen/quidditch/master/IndexMetadata.js";
-import type { NodeInfo__Output } from "../../../src/net/protocol/gen/quidditch/master/NodeInfo.js";
+import type { IndexMetadata__Output } from "../../../src/generated/quidditch/master/IndexMetadata.js";
+import type { NodeInfo__Output } from "../../../src/generated/quidditch/master/NodeInfo.js";
 
 type Shards = Readonly<Record<string, number>>;
 

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { toJson } from "../../../src/cli/context.js";
 import { readGoCluster } from "../../../src/cli/tools/go-cluster.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
-import type { ClusterStateResponse } from "../../../src/net/protocol/gen/quidditch/master/ClusterStateResponse.js";
+import type { ClusterStateResponse } from "../../../src/generated/quidditch/master/ClusterStateResponse.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { runAdmin } from "../../support/cli/run-admin.js";

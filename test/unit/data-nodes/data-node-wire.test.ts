@@ -3,8 +3,8 @@ import { describe, expect, it } from "vitest";
 import { createRandom, type Random } from "../../../src/base/random.js";
 import { answerOf } from "../../support/data-nodes/wire-answer.js";
 import { NodeAnswerReader } from "../../../src/data-nodes/requests/data-node-wire.js";
-import type { DataNodeStats } from "../../../src/net/protocol/gen/quidditch/data/DataNodeStats.js";
-import type { ShardStats } from "../../../src/net/protocol/gen/quidditch/data/ShardStats.js";
+import type { DataNodeStats } from "../../../src/generated/quidditch/data/DataNodeStats.js";
+import type { ShardStats } from "../../../src/generated/quidditch/data/ShardStats.js";
 import { wire } from "../../../src/net/protocol/load.js";
 
 const { responseSerialize, responseDeserialize } = wire.DataService.service.GetNodeStats;

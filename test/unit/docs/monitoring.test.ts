@@ -9,7 +9,7 @@ import { describe, expect, it } from "vitest";
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 const folder = join(root, "config/monitoring");
 const sources = readdirSync(join(root, "src"), { recursive: true, encoding: "utf8" })
-  .filter((file) => file.endsWith(".ts") && !file.startsWith("wire/gen"))
+  .filter((file) => file.endsWith(".ts") && !file.startsWith("generated"))
   .map((file) => readFileSync(join(root, "src", file), "utf8"))
   .join("\n");
 const groups = [

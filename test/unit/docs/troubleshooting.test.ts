@@ -11,7 +11,7 @@ import { errorTable, exitCode, grpcStatus } from "../../../src/base/errors.js";
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 const page = readFileSync(join(root, "docs/troubleshooting.md"), "utf8");
 const sources = readdirSync(join(root, "src"), { recursive: true, encoding: "utf8" })
-  .filter((file) => file.endsWith(".ts") && !file.startsWith("net/protocol/gen"))
+  .filter((file) => file.endsWith(".ts") && !file.startsWith("generated"))
   .map((file) => readFileSync(join(root, "src", file), "utf8"));
 
 /** The rows of the table under a heading, cell by cell. */

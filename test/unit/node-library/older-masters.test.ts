@@ -1,7 +1,7 @@
 import { status } from "@grpc/grpc-js";
 import { expect, it } from "vitest";
 
-import type { RegisterNodeRequest } from "../../../src/net/protocol/gen/quidditch/master/RegisterNodeRequest.js";
+import type { RegisterNodeRequest } from "../../../src/generated/quidditch/master/RegisterNodeRequest.js";
 import { CallError } from "../../../src/node-library/call-error.js";
 import type { MasterLink } from "../../../src/node-library/network/calls.js";
 import { Masters } from "../../../src/node-library/network/masters.js";

@@ -3,8 +3,8 @@ import { status } from "@grpc/grpc-js";
 import { describe, expect, it, vi } from "vitest";
 
 import { CallError } from "../../../src/node-library/call-error.js";
-import type { ListDataNodesResponse__Output as Nodes } from "../../../src/net/protocol/gen/quidditch/master/ListDataNodesResponse.js";
-import type { ListDeletedIndicesResponse__Output as Deleted } from "../../../src/net/protocol/gen/quidditch/master/ListDeletedIndicesResponse.js";
+import type { ListDataNodesResponse__Output as Nodes } from "../../../src/generated/quidditch/master/ListDataNodesResponse.js";
+import type { ListDeletedIndicesResponse__Output as Deleted } from "../../../src/generated/quidditch/master/ListDeletedIndicesResponse.js";
 import { clusterHealth } from "../../../src/state/health.js";
 import { findMassLoss, recordedLoss } from "../../../src/state/nodes/mass-loss.js";
 import { inBackground } from "../../support/cli/simulated-rollout.js";

@@ -1,7 +1,7 @@
 /** `index.auto_expand_replicas`, and the documents of a read-only cluster. */
 import { expect, it } from "vitest";
 
-import type { ListRecoveriesResponse__Output as Recoveries } from "../../../src/net/protocol/gen/quidditch/master/ListRecoveriesResponse.js";
+import type { ListRecoveriesResponse__Output as Recoveries } from "../../../src/generated/quidditch/master/ListRecoveriesResponse.js";
 import { clusterHealth } from "../../../src/state/health.js";
 import { featureVersionMax, featureVersions } from "../../../src/state/versions.js";
 import { OperatedCluster } from "../../support/devnode/operated-cluster.js";

@@ -2,9 +2,9 @@
 import { describe, expect, it } from "vitest";
 
 import { createRandom } from "../../../src/base/random.js";
-import type { DrainProgress__Output as Progress } from "../../../src/net/protocol/gen/quidditch/master/DrainProgress.js";
-import type { ListDeletedIndicesResponse__Output as Deleted } from "../../../src/net/protocol/gen/quidditch/master/ListDeletedIndicesResponse.js";
-import type { ListNodeIntentsResponse__Output as Intents } from "../../../src/net/protocol/gen/quidditch/master/ListNodeIntentsResponse.js";
+import type { DrainProgress__Output as Progress } from "../../../src/generated/quidditch/master/DrainProgress.js";
+import type { ListDeletedIndicesResponse__Output as Deleted } from "../../../src/generated/quidditch/master/ListDeletedIndicesResponse.js";
+import type { ListNodeIntentsResponse__Output as Intents } from "../../../src/generated/quidditch/master/ListNodeIntentsResponse.js";
 import { inBackground } from "../../support/cli/simulated-rollout.js";
 import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
 

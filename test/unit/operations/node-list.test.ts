@@ -1,7 +1,7 @@
 /** The mean load in `node list` and in the balancer, while a node must stay empty. */
 import { describe, expect, it } from "vitest";
 
-import type { ListDataNodesResponse__Output as Nodes } from "../../../src/net/protocol/gen/quidditch/master/ListDataNodesResponse.js";
+import type { ListDataNodesResponse__Output as Nodes } from "../../../src/generated/quidditch/master/ListDataNodesResponse.js";
 import { serviceOf } from "../../support/cli/simulated-rollout.js";
 import { BusyCluster } from "../../support/data-nodes/busy-cluster.js";
 import { intentSet } from "../../support/state/commands.js";

@@ -3,7 +3,7 @@
  * deciders, for the explain and reroute APIs. A rule without such a decider keeps its name, and
  * appears only if its decision is NO or THROTTLE.
  */
-import type { AllocationDecision__Output } from "../../../net/protocol/gen/quidditch/master/AllocationDecision.js";
+import type { AllocationDecision__Output } from "../../../generated/quidditch/master/AllocationDecision.js";
 import { rules } from "../../../placement/rules/rule-table.js";
 import { openSearchDeciders } from "../../../placement/rules/rule.js";
 

@@ -9,10 +9,10 @@ import { allocationSettings } from "../../../state/settings/allocation-settings.
 import { massLossDelayMs } from "../../../state/nodes/mass-loss.js";
 import type { ClusterState } from "../../../state/model/model.js";
 import { clusterSettings } from "../../../state/settings/settings-table.js";
-import type { AllocationDecision__Output } from "../../../net/protocol/gen/quidditch/master/AllocationDecision.js";
-import type { CopyExplanation__Output } from "../../../net/protocol/gen/quidditch/master/CopyExplanation.js";
-import type { ExplainShardResponse__Output } from "../../../net/protocol/gen/quidditch/master/ExplainShardResponse.js";
-import type { NodeExplanation__Output } from "../../../net/protocol/gen/quidditch/master/NodeExplanation.js";
+import type { AllocationDecision__Output } from "../../../generated/quidditch/master/AllocationDecision.js";
+import type { CopyExplanation__Output } from "../../../generated/quidditch/master/CopyExplanation.js";
+import type { ExplainShardResponse__Output } from "../../../generated/quidditch/master/ExplainShardResponse.js";
+import type { NodeExplanation__Output } from "../../../generated/quidditch/master/NodeExplanation.js";
 import { isJsonObject } from "../../../base/canonical-json.js";
 import { keysOf } from "../../../base/large-json.js";
 import { shown } from "../../rest/body.js";

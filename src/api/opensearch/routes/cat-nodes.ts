@@ -3,7 +3,7 @@
  * with them, such as data nodes.
  */
 import { splitAddress } from "../../../base/host-port.js";
-import type { DataNode__Output } from "../../../net/protocol/gen/quidditch/master/DataNode.js";
+import type { DataNode__Output } from "../../../generated/quidditch/master/DataNode.js";
 import { statisticColumns } from "../responses/cat-statistics.js";
 import {
   Figure,

@@ -5,8 +5,8 @@
 import { isJsonObject, type JsonObject } from "../../../base/canonical-json.js";
 import { keysOf } from "../../../base/large-json.js";
 import { mapSteps, type Steps } from "../../../base/steps.js";
-import type { RerouteAnswer__Output } from "../../../net/protocol/gen/quidditch/master/RerouteAnswer.js";
-import type { RerouteCommand__Output } from "../../../net/protocol/gen/quidditch/master/RerouteCommand.js";
+import type { RerouteAnswer__Output } from "../../../generated/quidditch/master/RerouteAnswer.js";
+import type { RerouteCommand__Output } from "../../../generated/quidditch/master/RerouteCommand.js";
 import { primaryOf, type ClusterState, type ShardRecord } from "../../../state/model/model.js";
 import { shown } from "../../rest/body.js";
 import { contentError, flagField, integerField, textField } from "../requests/content-fields.js";

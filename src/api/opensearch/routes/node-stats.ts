@@ -3,7 +3,7 @@
  * this master (`own`) or reported by data nodes (`figures`).
  */
 import { MasterError } from "../../../base/errors.js";
-import type { DataNode__Output } from "../../../net/protocol/gen/quidditch/master/DataNode.js";
+import type { DataNode__Output } from "../../../generated/quidditch/master/DataNode.js";
 import { isActive, type ShardRecord } from "../../../state/model/model.js";
 import { sumsByNode, type CopyFigures, type ShardFiguresByIndex } from "../../rest/figures.js";
 import { hasFields, indexMetrics, IndexStatistics } from "../responses/index-statistics.js";

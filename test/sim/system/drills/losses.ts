@@ -1,5 +1,5 @@
 /** Drills in which nodes or copies are lost. */
-import type { SafeToRestartResponse__Output } from "../../../../src/net/protocol/gen/quidditch/master/SafeToRestartResponse.js";
+import type { SafeToRestartResponse__Output } from "../../../../src/generated/quidditch/master/SafeToRestartResponse.js";
 import { checkLosses } from "../../../../src/placement/explain/loss-check.js";
 import type { ClusterView } from "../../../../src/placement/view/cluster-view.js";
 import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js";

@@ -1,5 +1,5 @@
 /** A drill in which a script waits for the end of the moves that its change causes. */
-import type { ListRecoveriesResponse__Output as Recoveries } from "../../../../src/net/protocol/gen/quidditch/master/ListRecoveriesResponse.js";
+import type { ListRecoveriesResponse__Output as Recoveries } from "../../../../src/generated/quidditch/master/ListRecoveriesResponse.js";
 import { clusterHealth } from "../../../../src/state/health.js";
 import { chance, pick } from "../../seeded.js";
 import { changeLeader } from "../faults.js";

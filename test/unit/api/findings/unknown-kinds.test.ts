@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 
 import { fromMessage, toMessage } from "../../../../src/api/findings-report.js";
 import { hasFlag } from "../../../../src/base/finding-kinds.js";
-import type { Finding__Output } from "../../../../src/net/protocol/gen/quidditch/master/Finding.js";
+import type { Finding__Output } from "../../../../src/generated/quidditch/master/Finding.js";
 
 it.each(["kind_of_a_newer_release", "constructor"])("passes on the unknown kind %s", (kind) => {
   const content = { kind, subjects: ["m1"], text: "New", advice: "Wait", since_ms: 7 };

@@ -26,7 +26,7 @@ import {
 import { hashState } from "../../../../src/state/encoding/hash.js";
 import type { ClusterState } from "../../../../src/state/model/model.js";
 import { SnapshotEncoder } from "../../../../src/storage/snapshot/format.js";
-import type { ReadBackupResponse__Output } from "../../../../src/net/protocol/gen/quidditch/master/ReadBackupResponse.js";
+import type { ReadBackupResponse__Output } from "../../../../src/generated/quidditch/master/ReadBackupResponse.js";
 import { RecordedTerminal } from "../../../support/cli/recorded-terminal.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 import { indexCreate } from "../../../support/state/commands.js";
