@@ -11,7 +11,7 @@ const pure = [
   "src/raft/**/*.ts",
   "src/placement/**/*.ts",
   "src/data-nodes/health/liveness.ts",
-  "src/data-nodes/requests/shard-fate.ts",
+  "src/data-nodes/requests/keep-or-delete.ts",
   "src/data-nodes/requests/shard-reconciler.ts",
 ];
 

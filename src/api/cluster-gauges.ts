@@ -11,8 +11,8 @@ import { clusterHealth, indexHealth, type ShardTotals } from "../state/health.js
 import type { ClusterState, IndexRecord } from "../state/model/model.js";
 import type { ShardFigures } from "../placement/view/leader-stats.js";
 import type { LossRisk } from "../placement/explain/loss-check.js";
-import type { SelfCheckFigures } from "../cluster/member.js";
-import type { KubernetesFigures, ServerDeps, WalFigures } from "./deps.js";
+import type { SelfCheckStats } from "../cluster/member.js";
+import type { KubernetesStats, ServerDeps, WalFigures } from "./deps.js";
 import { Slicer } from "./slicer.js";
 import { metricIndicesMax, metricShardsMax, metricVersionsMax } from "./limits.js";
 import { canFinish } from "./upgrade.js";
@@ -20,7 +20,7 @@ import { compareNumbers, compareStrings } from "../base/sorted.js";
 
 const otherLabel = "_other";
 
-type MemberLag = SelfCheckFigures["lags"][number];
+type MemberLag = SelfCheckStats["lags"][number];
 
 type Deps = Pick<
   ServerDeps,
@@ -272,13 +272,13 @@ interface ShardSeries extends Pick<ShardFigures, "indexName" | "docsCount" | "si
 }
 
 async function readShards(
-  figures: Iterable<readonly ShardFigures[]>,
+  stats: Iterable<readonly ShardFigures[]>,
   slicer: Slicer,
 ): Promise<readonly ShardSeries[]> {
   const each: ShardSeries[] = [];
   const rest = { indexName: otherLabel, shard: otherLabel, docsCount: 0, sizeBytes: 0 };
   let restCount = 0;
-  for (const ofIndex of figures) {
+  for (const ofIndex of stats) {
     for (const { indexName, shard, docsCount, sizeBytes } of ofIndex) {
       if (each.length < metricShardsMax) {
         each.push({ indexName, shard: String(shard), docsCount, sizeBytes });
@@ -308,17 +308,17 @@ function exposeRaft({ controlPlane, raftStatus, metrics }: RaftDeps): void {
     "Raft messages that this member has dropped since the process started",
     () => raftStatus().droppedMessages,
   );
-  const wal = (name: string, help: string, value: (figures: WalFigures) => number): void => {
+  const wal = (name: string, help: string, value: (stats: WalFigures) => number): void => {
     gauge({ name: `quidditch_master_wal_${name}`, help, registers }, () => {
-      const figures = raftStatus().wal;
-      return figures === undefined ? 0 : value(figures);
+      const stats = raftStatus().wal;
+      return stats === undefined ? 0 : value(stats);
     });
   };
-  wal("batches", "WAL batches synced since startup", (figures) => figures.batchesCount);
-  wal("written_bytes", "Bytes written to the WAL since startup", (figures) => figures.writtenBytes);
-  wal("queued", "WAL appends waiting to be written to disk", (figures) => figures.queuedCount);
-  wal("last_sync_seconds", "Last WAL sync duration", (figures) => figures.lastSyncMs / 1000);
-  wal("max_sync_seconds", "Longest WAL sync since startup", (figures) => figures.maxSyncMs / 1000);
+  wal("batches", "WAL batches synced since startup", (stats) => stats.batchesCount);
+  wal("written_bytes", "Bytes written to the WAL since startup", (stats) => stats.writtenBytes);
+  wal("queued", "WAL appends waiting to be written to disk", (stats) => stats.queuedCount);
+  wal("last_sync_seconds", "Last WAL sync duration", (stats) => stats.lastSyncMs / 1000);
+  wal("max_sync_seconds", "Longest WAL sync since startup", (stats) => stats.maxSyncMs / 1000);
   of("leader_known", "1 if this member knows the current leader", () =>
     Number(controlPlane.leader().nodeId !== ""),
   );
@@ -326,7 +326,7 @@ function exposeRaft({ controlPlane, raftStatus, metrics }: RaftDeps): void {
 
 function exposeSelfChecks({ raftStatus, metrics }: RaftDeps): void {
   const registers = [metrics.registry];
-  const of = (name: string, help: string, value: (care: SelfCheckFigures) => number): void => {
+  const of = (name: string, help: string, value: (care: SelfCheckStats) => number): void => {
     gauge({ name: `quidditch_${name}`, help, registers }, () => {
       const { care } = raftStatus();
       return care === undefined ? 0 : value(care);
@@ -464,15 +464,15 @@ type KubernetesDeps = Pick<ServerDeps, "memberStatus" | "metrics"> &
 /** These gauges have no value until this member takes part in the cluster. */
 function exposeKubernetes({ memberStatus, kubernetesFigures, metrics }: KubernetesDeps): void {
   const registers = [metrics.registry];
-  const of = (name: string, help: string, value: (figures: KubernetesFigures) => number): void => {
+  const of = (name: string, help: string, value: (stats: KubernetesStats) => number): void => {
     new Gauge({
       name: `quidditch_master_kubernetes_${name}`,
       help,
       registers,
       collect() {
-        const figures = kubernetesFigures();
-        if (figures === undefined) this.remove();
-        else this.set(value(figures));
+        const stats = kubernetesFigures();
+        if (stats === undefined) this.remove();
+        else this.set(value(stats));
       },
     });
   };

@@ -8,19 +8,19 @@ import type { LeaderStats } from "../placement/view/leader-stats.js";
 import type { PlannedRelocation } from "../placement/explain/what-if.js";
 import type { UsageSample } from "../placement/explain/growth.js";
 import type { LossReport } from "../placement/explain/loss-check.js";
-import type { Hypothetical, WhatIfAnswer } from "../placement/explain/what-if-types.js";
+import type { Hypothetical, WhatIfResponse } from "../placement/explain/what-if-types.js";
 import type { Audit } from "../security/audit/audit-log.js";
 import type { Clock } from "../base/clock.js";
 import type { Finding } from "../base/finding.js";
 import type { Logger } from "../base/log.js";
 import type {
   BackupAdmin,
-  SelfCheckFigures,
+  SelfCheckStats,
   LogAdmin,
   MemberAdmin,
   MoveAdmin,
   UpgradeAdmin,
-  WriteFigures,
+  WriteStats,
 } from "../cluster/member.js";
 import type { ControlPlane } from "../cluster/control-plane.js";
 import type { Controller, LeaderQueries } from "../data-nodes/controller.js";
@@ -48,7 +48,7 @@ export interface WhatIfRunner {
       readonly hypothetical: Hypothetical;
     },
     signal: CancelSignal,
-  ): Promise<WhatIfAnswer>;
+  ): Promise<WhatIfResponse>;
   /**
    * Returns the moves that would balance the indices in `indexNames`, or all indices if that list
    * is empty.
@@ -93,7 +93,7 @@ export interface MemberStatus {
    * Results of a Raft member's checks of its disk, its state and the lag of its followers.
    * Undefined in Kubernetes mode, and before the member has joined.
    */
-  readonly care: SelfCheckFigures | undefined;
+  readonly care: SelfCheckStats | undefined;
 }
 
 export interface RaftStatus extends MemberStatus {
@@ -104,9 +104,9 @@ export interface RaftStatus extends MemberStatus {
   readonly droppedMessages: number;
 }
 
-export interface KubernetesFigures {
+export interface KubernetesStats {
   readonly epoch: number;
-  readonly writes: WriteFigures;
+  readonly writes: WriteStats;
 }
 
 /** Statistics of Raft's write-ahead log (WAL) since the process started. */
@@ -190,7 +190,7 @@ export interface ServerDeps {
   /** Omitted in Kubernetes mode. */
   readonly raftStatus?: () => RaftStatus;
   /** Omitted in a Raft cluster. Returns undefined before the member takes part in the cluster. */
-  readonly kubernetesFigures?: () => KubernetesFigures | undefined;
+  readonly kubernetesFigures?: () => KubernetesStats | undefined;
   readonly memberAdmin?: MemberAdmin;
   readonly upgradeAdmin?: UpgradeAdmin;
   /** Present only in Kubernetes mode, where all masters share one log. */

@@ -8,7 +8,7 @@ import { MasterError } from "../base/errors.js";
 import type { Subscription } from "../cluster/control-plane.js";
 import type { MoveAdmin } from "../cluster/member.js";
 import { isPending } from "../state/backend-move.js";
-import type { Home } from "../state/model/model.js";
+import type { Backend } from "../state/model/model.js";
 import { clusterMovedRejection } from "../state/outcome.js";
 import type { ServerDeps } from "./deps.js";
 import { retirementCheckMs, retirementIdleCheckMs, retirementWarningMs } from "./limits.js";
@@ -18,7 +18,7 @@ interface RetirementDeps extends Pick<ServerDeps, "controlPlane"> {
 }
 
 /** Returns the new backend of the cluster, or undefined if this master is not retired. */
-export function retiredTo({ controlPlane, moveAdmin }: RetirementDeps): Home | undefined {
+export function retiredTo({ controlPlane, moveAdmin }: RetirementDeps): Backend | undefined {
   const { movedTo } = controlPlane.leader();
   if (movedTo === undefined || moveAdmin?.isMoving !== false) return undefined;
   const move = controlPlane.local().state.backendMove;
@@ -28,7 +28,7 @@ export function retiredTo({ controlPlane, moveAdmin }: RetirementDeps): Home | u
   return move?.to === "kubernetes" && isPending(move) ? undefined : movedTo;
 }
 
-export function clusterMovedError(home: Home): MasterError {
+export function clusterMovedError(home: Backend): MasterError {
   const { message, details } = clusterMovedRejection(home);
   return new MasterError("cluster_moved", message, details);
 }
@@ -56,7 +56,7 @@ export function errorForClient(thrown: unknown): MasterError {
  */
 export function whileRetired(
   deps: RetirementDeps & Pick<ServerDeps, "clock">,
-  onCheck: (home: Home, checksCount: number) => void,
+  onCheck: (home: Backend, checksCount: number) => void,
 ): Subscription {
   const { controlPlane, clock } = deps;
   if (deps.moveAdmin === undefined) return { close: () => undefined };
@@ -93,7 +93,7 @@ export function logRetirement(
   });
 }
 
-const retiredTexts: Readonly<Record<Home, string>> = {
+const retiredTexts: Readonly<Record<Backend, string>> = {
   raft:
     "this master is not ready, because its cluster has moved to masters in Raft mode. To run " +
     "those, use `helm upgrade` with controlPlane.mode=raft. Without the chart, set " +

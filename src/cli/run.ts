@@ -37,7 +37,7 @@ export async function runCommand(
   const { form, json, isConfirmed, connection } = invocation;
   const needsOutputConversion = form !== "table" && form !== "json";
   const terminal = needsOutputConversion
-    ? (await import("./output/forms.js")).withOutputFormat(screen, form)
+    ? (await import("./output/output-formats.js")).withOutputFormat(screen, form)
     : screen;
   const context = { clock, terminal, json, isConfirmed, endMs: undefined };
   if (!invocation.isOnline) return invocation.run({ ...context, scriptOf });

@@ -8,7 +8,7 @@ import { type CommandResult } from "../state/outcome.js";
 import type { CancelSignal } from "../base/cancel-signal.js";
 import type { PastDelta, StateDelta } from "../state/changes.js";
 import type { Command } from "../state/commands.js";
-import type { ClusterState, Home } from "../state/model/model.js";
+import type { ClusterState, Backend } from "../state/model/model.js";
 
 export interface CallOptions {
   /**
@@ -55,7 +55,7 @@ export interface LeaderView {
    * New backend (Raft or Kubernetes) of the state, set after `cluster move` has moved it there.
    * This member then reports no leader, and `local` reads return the last applied state.
    */
-  readonly movedTo?: Home;
+  readonly movedTo?: Backend;
 }
 
 export const unknownLeader: LeaderView = {

@@ -4,7 +4,7 @@
  * between the two backends, backups and repair of the log. Unless a method says otherwise, every
  * member accepts them and finds the leader itself.
  */
-import type { Home } from "../state/model/model.js";
+import type { Backend } from "../state/model/model.js";
 import type { CallOptions, ControlPlane } from "./control-plane.js";
 
 export type Suffrage = "voter" | "learner";
@@ -104,7 +104,7 @@ export interface MembersView {
   /** Node ID of the member whose view this is. Absent in the view of the leader. */
   readonly seenBy?: string;
   /** Backend that stores the cluster state. Absent for Raft. */
-  readonly home?: Home;
+  readonly home?: Backend;
 }
 
 export type MemberOperation =
@@ -222,7 +222,7 @@ export interface LogAdmin {
 
 export interface MoveView {
   /** Backend that stores the cluster state, as far as this member knows. */
-  readonly home: Home;
+  readonly home: Backend;
   /** True once the cluster has a leader on the new backend. */
   readonly isDone: boolean;
   readonly text: string;
@@ -248,7 +248,7 @@ export interface MoveAdmin {
    * @throws MasterError `not_leader` if only another member can do it; `wrong_state` if the cluster
    *   cannot move, or has already moved away from this member.
    */
-  move(to: Home, options: MoveOptions): Promise<MoveView>;
+  move(to: Backend, options: MoveOptions): Promise<MoveView>;
   /**
    * Cancels a move: the cluster stays on the backend of this member. Only a result with `isDone`
    * confirms that. After any other result or a timeout, the cancellation may still take effect.
@@ -337,7 +337,7 @@ export interface OldMaster {
 /**
  * Results of the checks that a member of a Raft cluster runs on its disk, its state and its peers.
  */
-export interface SelfCheckFigures {
+export interface SelfCheckStats {
   /** Free space of the data directory, or undefined if unknown. */
   readonly diskFreeBytes: number | undefined;
   readonly diskLow: boolean;
@@ -355,7 +355,7 @@ export interface SelfCheckFigures {
 }
 
 /** Outcomes of writes to the log in the Kubernetes API. */
-export interface WriteFigures {
+export interface WriteStats {
   readonly writtenCount: number;
   /** Writes to a log position that another master had already written. */
   readonly takenCount: number;

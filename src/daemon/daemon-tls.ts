@@ -22,7 +22,7 @@ import { callerOfChain } from "../security/tls/client-chain.js";
 import { Dialer } from "../security/tls/dialer.js";
 import { DistrustedPeers } from "../security/tls/distrust.js";
 import { roles } from "../security/tls/identity.js";
-import { judge, problemText, readText, type TlsPaths } from "../security/tls/material.js";
+import { parseTlsFiles, problemText, readText, type TlsPaths } from "../security/tls/tls-files.js";
 import { type GateOptions, TlsGate } from "../security/tls/tls-gate.js";
 import { FatalError } from "../base/errors.js";
 import { validityProblems } from "../security/tls/certificate-checks.js";
@@ -256,9 +256,9 @@ export async function checkTlsFiles(
     }
     if (!hasAllFiles) continue;
     await attempt(async () => {
-      const material = judge(paths, texts);
-      await checkerOf(listener, config, () => nowMs)(paths, material);
-      for (const problem of validityProblems(paths, material, nowMs)) {
+      const tlsFiles = parseTlsFiles(paths, texts);
+      await checkerOf(listener, config, () => nowMs)(paths, tlsFiles);
+      for (const problem of validityProblems(paths, tlsFiles, nowMs)) {
         warnings.add(problemText(problem));
       }
     });

@@ -60,7 +60,7 @@ import { withFindings } from "../api/operations/with-findings.js";
 import { requestIdMaker } from "../api/request-origin.js";
 import { withLeaderLink } from "../api/grpc/leader-link.js";
 import { refusalsOf } from "../api/refused-nodes.js";
-import { createGrpcServer, type GrpcServer } from "../api/grpc/server.js";
+import { createGrpcServer, type GrpcApiServer } from "../api/grpc/server.js";
 import { createHttpServer, type HttpServer } from "../api/http/server.js";
 import { createMetrics, exposeWarnings, type ClusterMetrics } from "../api/metrics.js";
 import { isCollectingGarbage } from "../api/slicer.js";
@@ -219,7 +219,7 @@ function reload(running: RunningConfig, log: ProcessLogger): void {
 interface Daemon extends JoinProgress {
   readonly audit: AuditLog | undefined;
   readonly opened: OpenedMember;
-  readonly grpc: GrpcServer;
+  readonly grpc: GrpcApiServer;
   readonly http: HttpServer;
   readonly controller: Controller;
   readonly kubectl: Kubectl;
@@ -239,7 +239,7 @@ async function startDaemon(
   const advertiseHost = await advertiseHostOf(config, log);
   const random = systemRandom();
   const clock = systemClock;
-  const servers: { grpc?: GrpcServer; http?: HttpServer } = {};
+  const servers: { grpc?: GrpcApiServer; http?: HttpServer } = {};
   const metrics = createMetrics(() => log.droppedCount);
   const arrivals = new PendingRegistrations();
   const modeDeps: ModeDeps = {

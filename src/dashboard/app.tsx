@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { useEffect, useId, useState } from "preact/hooks";
 
-import type { Overview } from "../api/dashboard/answers.js";
+import type { Overview } from "../api/dashboard/responses.js";
 import { DataNodesSection } from "./data-nodes.js";
 import { headingColours, HealthSection, showInTab } from "./health.js";
 import { HistorySection } from "./history.js";

@@ -13,7 +13,7 @@ import type {
   NodeOrder,
   NodeTotals,
   Page,
-} from "../api/dashboard/answers.js";
+} from "../api/dashboard/responses.js";
 import { useList } from "./live.js";
 import {
   bytes,

@@ -1,7 +1,7 @@
 /** Dashboard section with the cluster's health and its findings (problems, with advice). */
 import type { JSX } from "preact";
 
-import type { Health, Overview } from "../api/dashboard/answers.js";
+import type { Health, Overview } from "../api/dashboard/responses.js";
 import { capitalized, Command, counted, number, Status, When } from "./parts.js";
 import { durationText } from "../base/text.js";
 

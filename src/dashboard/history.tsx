@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 
-import type { HistoryRow, Page } from "../api/dashboard/answers.js";
+import type { HistoryRow, Page } from "../api/dashboard/responses.js";
 import { useList } from "./live.js";
 import { Find, Pager, Section, Table, When } from "./parts.js";
 

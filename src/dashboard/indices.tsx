@@ -9,7 +9,7 @@ import type {
   Page,
   ShardColumn,
   ShardGrid,
-} from "../api/dashboard/answers.js";
+} from "../api/dashboard/responses.js";
 import { useList } from "./live.js";
 import { Command, counted, Find, isLong, number, Pager, Section, Status, Table } from "./parts.js";
 

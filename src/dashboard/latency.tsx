@@ -6,7 +6,7 @@ import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
 
-import type { LatencyHistory, LatencySample, NodeTotals } from "../api/dashboard/answers.js";
+import type { LatencyHistory, LatencySample, NodeTotals } from "../api/dashboard/responses.js";
 import { useList } from "./live.js";
 import { number, Section } from "./parts.js";
 

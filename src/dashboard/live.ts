@@ -5,7 +5,7 @@
  */
 import { useEffect, useState } from "preact/hooks";
 
-import type { Overview } from "../api/dashboard/answers.js";
+import type { Overview } from "../api/dashboard/responses.js";
 
 const retryMs = 1_000;
 const listIntervalMs = 3_000;

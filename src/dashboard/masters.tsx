@@ -1,7 +1,7 @@
 /** Dashboard section that lists the masters with their role and lag, and the recent leaders. */
 import type { JSX } from "preact";
 
-import type { Leadership, Master, Overview } from "../api/dashboard/answers.js";
+import type { Leadership, Master, Overview } from "../api/dashboard/responses.js";
 import { counted, number, Section, Status, Table, When } from "./parts.js";
 import { durationText } from "../base/text.js";
 

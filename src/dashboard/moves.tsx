@@ -1,7 +1,7 @@
 /** Dashboard section that lists the running recoveries and moves, with their progress. */
 import type { JSX } from "preact";
 
-import type { MoveRow, Page } from "../api/dashboard/answers.js";
+import type { MoveRow, Page } from "../api/dashboard/responses.js";
 import { useList } from "./live.js";
 import { bytes, counted, Meter, number, Section, Table } from "./parts.js";
 import { durationText } from "../base/text.js";

@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useId, useRef, useState } from "preact/hooks";
 
-import type { Health, Page } from "../api/dashboard/answers.js";
+import type { Health, Page } from "../api/dashboard/responses.js";
 import type { Live } from "./live.js";
 import { durationText } from "../base/text.js";
 

@@ -1,7 +1,7 @@
 /** Dashboard section that groups the unassigned copies by reason, with advice. */
 import type { JSX } from "preact";
 
-import type { Page, UnassignedGroup } from "../api/dashboard/answers.js";
+import type { Page, UnassignedGroup } from "../api/dashboard/responses.js";
 import { useList } from "./live.js";
 import { Command, counted, Section, Table, When } from "./parts.js";
 

@@ -15,7 +15,7 @@ import type {
   NodeReportedCopy,
 } from "../placement/view/leader-stats.js";
 import type { UpcomingMoves } from "../placement/explain/explain.js";
-import type { NodeAnswer } from "./requests/data-node.js";
+import type { NodeResponse } from "./requests/data-node.js";
 import type { ControllerDeps, ControllerOptions } from "./session.js";
 import { LeaderSession, type SessionStats } from "./leader-session.js";
 import { limits } from "./limits.js";
@@ -191,13 +191,13 @@ async function probeAt(
   deps: ControllerDeps,
   address: string,
   tlsName: string | undefined,
-): Promise<NodeAnswer | undefined> {
+): Promise<NodeResponse | undefined> {
   const client = deps.dialDataNode(address, tlsName);
   const signal = new AbortController().signal;
   const deadlineMs = limits.addressCheckMs;
   try {
-    const answer = await client.getNodeStats({ includeShards: true }, { deadlineMs, signal });
-    return answer.ok ? answer.value : undefined;
+    const response = await client.getNodeStats({ includeShards: true }, { deadlineMs, signal });
+    return response.ok ? response.value : undefined;
   } finally {
     client.close();
   }
@@ -207,7 +207,7 @@ async function probeAt(
  * The older data nodes, written in Go, report no process UUID, so they count as one process if both
  * answers list the same shards.
  */
-function isSameProcess(one: NodeAnswer, other: NodeAnswer): boolean {
+function isSameProcess(one: NodeResponse, other: NodeResponse): boolean {
   if (one.nodeId !== other.nodeId || one.processUuid !== other.processUuid) return false;
   if (one.processUuid !== "") return true;
   const held = new Set(one.shards.map(({ indexName, shard }) => shardKey(indexName, shard)));

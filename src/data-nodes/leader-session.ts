@@ -32,10 +32,10 @@ import { limits } from "./limits.js";
 import { observe, silenceLimits } from "./health/liveness.js";
 import { countVersions, NodeChecks, NodeStatusProposer } from "./health/node-checks.js";
 import { NodeRoster } from "./health/node-roster.js";
-import { OrderDriver } from "./requests/order-driver.js";
+import { ShardRequestDriver } from "./requests/shard-request-driver.js";
 import { Prober } from "./health/prober.js";
 import { ReplicaExpander } from "./allocation/replica-expander.js";
-import { fits } from "./requests/shard-fate.js";
+import { fits } from "./requests/keep-or-delete.js";
 import { ShardEvents } from "./requests/shard-events.js";
 import { WorkloadTracker } from "./health/workload-tracker.js";
 import type { MissedChanges, ScannedState } from "./allocation/initial-scan.js";
@@ -59,7 +59,7 @@ export class LeaderSession {
   readonly #abort = new AbortController();
   readonly #session: Session;
   readonly #shardEvents: ShardEvents;
-  readonly #orderDriver: OrderDriver;
+  readonly #shardRequestDriver: ShardRequestDriver;
   readonly #prober: Prober;
   readonly #extraProbes: ExtraProbes;
   readonly #allocator: Allocator;
@@ -95,7 +95,7 @@ export class LeaderSession {
         this.#recheckOpenShardsLater();
       },
     });
-    this.#orderDriver = new OrderDriver(
+    this.#shardRequestDriver = new ShardRequestDriver(
       this.#session,
       this.#shardEvents,
       scanned.maybeOrdered,
@@ -176,7 +176,7 @@ export class LeaderSession {
       silentMs: nowMs - Math.max(tracker.liveness.heardAtMs, tracker.liveness.gaps.sinceMs),
       ...timeouts,
       disk: tracker.disk,
-      heat: tracker.lastHeat,
+      heat: tracker.lastCpuLoad,
       // Only the older data nodes, written in Go, lack `peer_recovery`, and they send no
       // heartbeats.
       heartbeatAgeMs: peerRecovery ? nowMs - tracker.heartbeatAtMs : undefined,
@@ -208,8 +208,8 @@ export class LeaderSession {
     return {
       nodesCount: trackers.size,
       reachableNodesCount: reachable.length,
-      ordersRunningCount: this.#orderDriver.running,
-      ordersQueuedCount: this.#orderDriver.queued,
+      ordersRunningCount: this.#shardRequestDriver.running,
+      ordersQueuedCount: this.#shardRequestDriver.queued,
       shardsUnassignedCount: view.unassigned.size,
       relocationsCount: view.relocations,
     };
@@ -235,16 +235,16 @@ export class LeaderSession {
     for (const name of names ?? indices.keys()) {
       const index = indices.get(name);
       if (index === undefined) continue;
-      const figures: ShardFigures[] = [];
+      const stats: ShardFigures[] = [];
       for (const shard of index.shards) {
         const nodeId = primaryOf(shard)?.nodeId ?? "";
         const entries = trackers.get(nodeId)?.held?.of(shardKey(index.name, shard.number));
         const held = entries?.find(({ indexUuid }) => fits(indexUuid, index.uuid));
         if (held === undefined) continue;
         const { docsCount, sizeBytes } = held;
-        figures.push({ indexName: index.name, shard: shard.number, docsCount, sizeBytes });
+        stats.push({ indexName: index.name, shard: shard.number, docsCount, sizeBytes });
       }
-      yield figures;
+      yield stats;
     }
     return undefined;
   }
@@ -256,7 +256,7 @@ export class LeaderSession {
     this.#indexTimer?.cancel();
     this.#watch?.close();
     this.#commandHook?.close();
-    this.#orderDriver.close();
+    this.#shardRequestDriver.close();
     this.#prober.close();
     this.#allocator.close();
     for (const tracker of this.#session.trackers.values()) tracker.client.close();
@@ -367,7 +367,7 @@ export class LeaderSession {
 
   #iterate(): void {
     const nowMs = this.#session.clock.monotonicMs();
-    this.#orderDriver.run();
+    this.#shardRequestDriver.run();
     this.#shardEvents.flush();
     this.#processChanged(nowMs);
     this.#prober.run(nowMs);
@@ -392,7 +392,7 @@ export class LeaderSession {
     this.#expander.run(nowMs);
     this.#checks.tick(nowMs);
     if (this.#session.workloads.isPlanDue(nowMs)) this.#allocator.noteChange(nowMs);
-    this.#orderDriver.tick(nowMs);
+    this.#shardRequestDriver.tick(nowMs);
     this.#session.wake();
   }
 
@@ -449,7 +449,7 @@ export class LeaderSession {
     view.apply(delta, nowMs);
     for (const change of delta.changes) {
       this.#newIndexPlacer.note(change);
-      this.#orderDriver.note(change, delta.after.version);
+      this.#shardRequestDriver.note(change, delta.after.version);
       this.#roster.note(change, delta.after.version);
       this.#expander.note(change, delta.after.version);
       this.#checks.noteChange(change);

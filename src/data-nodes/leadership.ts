@@ -38,18 +38,18 @@ export class LeadershipFence {
   /** Detects pauses of the process, and must be called regularly. */
   tick(): void {
     const nowMs = this.#deps.clock.monotonicMs();
-    if (nowMs - this.#tickedAtMs > this.#deps.gapMs) this.doubt();
+    if (nowMs - this.#tickedAtMs > this.#deps.gapMs) this.suspend();
     this.#tickedAtMs = nowMs;
   }
 
   maySend(): boolean {
     const pausedMs = this.#deps.clock.monotonicMs() - this.#tickedAtMs;
-    if (pausedMs > this.#deps.gapMs) this.doubt();
+    if (pausedMs > this.#deps.gapMs) this.suspend();
     return !this.#confirming && !this.#deps.signal.aborted;
   }
 
   /** Stops all orders until a quorum has confirmed this leader. */
-  doubt(): void {
+  suspend(): void {
     if (this.#confirming || this.#deps.signal.aborted) return;
     this.#confirming = true;
     this.#confirmWithRetries();

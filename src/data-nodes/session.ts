@@ -12,9 +12,9 @@ import type { ControlPlane } from "../cluster/control-plane.js";
 import type { NodeAgenda, NodeTracker, Readiness } from "./health/node-tracker.js";
 import type { ChangedStats, ShardSizes } from "./health/leader-stats.js";
 import type { LeadershipFence, Proposer } from "./leadership.js";
-import type { DataNodeClient, OrderOutcome } from "./requests/data-node-calls.js";
+import type { DataNodeClient, ShardRequestOutcome } from "./requests/data-node-calls.js";
 import type { WorkloadTracker } from "./health/workload-tracker.js";
-import type { Order } from "./requests/data-node.js";
+import type { ShardRequest } from "./requests/data-node.js";
 import type { PlannerPort } from "../placement/balancer/planner-port.js";
 
 /**
@@ -71,7 +71,7 @@ export interface ControllerDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
-  readonly onOrderFinished: (kind: Order["kind"], outcome: OrderOutcome["kind"]) => void;
+  readonly onOrderFinished: (kind: ShardRequest["kind"], outcome: ShardRequestOutcome["kind"]) => void;
   /**
    * Called with the number of empty replicas that were cancelled because their primary started
    * before they existed, so that they could have missed its first writes.

@@ -5,7 +5,7 @@
 import { ownValue } from "../base/own-value.js";
 import { DiskFullError } from "../node-library/call-error.js";
 import type { ShardRecord } from "../node-library/copies/ordered-copy.js";
-import type { PaceRules, SimulatedHardware } from "./equipment.js";
+import type { PaceRules, SimulatedHardware } from "./simulated-hardware.js";
 import type { FaultGate } from "./faults.js";
 import type { ShardCopy } from "./shard-copy.js";
 import type { ShardRegistry } from "./shard-registry.js";

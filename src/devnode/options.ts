@@ -3,7 +3,7 @@ import { parseArgs } from "node:util";
 
 import { exitCode, FatalError } from "../base/errors.js";
 import type { NodeOptions } from "../node-library/node-options.js";
-import type { SimulatedHardware } from "./equipment.js";
+import type { SimulatedHardware } from "./simulated-hardware.js";
 import { fleetCountMax } from "./limits.js";
 
 export type NodeMode = "reference" | "go";

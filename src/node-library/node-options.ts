@@ -1,5 +1,5 @@
 /** The options that all kinds of data nodes have. */
-import type { TlsPaths } from "../security/tls/material.js";
+import type { TlsPaths } from "../security/tls/tls-files.js";
 
 export interface NodeOptions {
   readonly nodeId: string;

@@ -5,7 +5,7 @@ import { processSources } from "../config/process.js";
 import { isWildcard } from "../config/values.js";
 import { probeHealth } from "../host/health-probe.js";
 import { descriptorTarget, journalPrefix, LineWriter } from "../host/line-writer.js";
-import { judge, readTexts } from "../security/tls/material.js";
+import { parseTlsFiles, readTexts } from "../security/tls/tls-files.js";
 import { type LoadedConfig, loadNodeConfig, usageText } from "./config/node-config.js";
 import { healthTimeoutMs } from "./limits.js";
 
@@ -54,7 +54,7 @@ async function check({ config, settings, warnings, configFile }: LoadedConfig): 
     print(`${`${key}: ${value}`.padEnd(44)} # ${origin}`);
   for (const { origin, text } of warnings) complain(`warning: ${origin}: ${text}`);
   const { tls } = config.node;
-  if (tls !== undefined) judge(tls, await readTexts(tls));
+  if (tls !== undefined) parseTlsFiles(tls, await readTexts(tls));
 }
 
 function print(line: string): void {

@@ -24,7 +24,7 @@
  */
 import { firstNumberOf } from "../base/unused-numbers.js";
 import type { BackendMove } from "./model/backend-move-record.js";
-import { type ClusterState, type Home, homeField, homeOf } from "./model/model.js";
+import { type ClusterState, type Backend, backendField, backendOf } from "./model/model.js";
 import { rejection, type Rejection } from "./outcome.js";
 
 export type MoveEvent =
@@ -41,7 +41,7 @@ export type MoveFields = Pick<ClusterState, "home" | "backendMove">;
 
 export interface MoveContext {
   /** Backend of the leader in whose epoch the entry was appended. */
-  readonly side: Home;
+  readonly side: Backend;
   readonly nowMs: number;
   /** Version of the state before the event. */
   readonly version: number;
@@ -64,7 +64,7 @@ const expiredText =
   "no Raft master has taken over the cluster, so it stays on the Kubernetes API: start the first " +
   "one with --from-kubernetes, wait until it follows the log, and repeat this command";
 
-function otherHome(home: Home): Home {
+function otherBackend(home: Backend): Backend {
   return home === "raft" ? "kubernetes" : "raft";
 }
 
@@ -81,10 +81,10 @@ export function isPending(move: BackendMove | undefined): move is PendingMove {
 }
 
 /** The last move away from `source`, or undefined if there was none since the cluster arrived. */
-export function moveFrom(state: MoveFields, source: Home): BackendMove | undefined {
-  const to = otherHome(source);
+export function moveFrom(state: MoveFields, source: Backend): BackendMove | undefined {
+  const to = otherBackend(source);
   const recorded = state.backendMove?.to === to ? state.backendMove : undefined;
-  const isClosed = homeOf(state) === to;
+  const isClosed = backendOf(state) === to;
   if (isClosed === isSourceClosed(recorded)) return recorded;
   return isClosed ? { id: unrecordedMoveId, to, phase: "closed", atMs: 0 } : undefined;
 }
@@ -113,7 +113,7 @@ export function afterMoveEvent(
     case "refuse":
       return withMove({ id, to, atMs, phase: "refused", reason: event.reason });
     case "dismiss":
-      return settledAt(otherHome(to));
+      return settledAt(otherBackend(to));
     case "finish":
       return withMove({ id, to, atMs, phase: "finished" });
   }
@@ -141,7 +141,7 @@ function afterRequest(
   }
   // A Raft master copies the log on the API before the request, so there is nothing to wait for.
   const phase = side === "raft" ? "copying" : "closed";
-  return withMove({ id: version + 1, to: otherHome(side), phase, atMs: nowMs });
+  return withMove({ id: version + 1, to: otherBackend(side), phase, atMs: nowMs });
 }
 
 function afterCancel(
@@ -172,7 +172,7 @@ function afterCancel(
 }
 
 function withMove(move: BackendMove): MoveFields {
-  return { ...homeField(isSourceClosed(move) ? move.to : otherHome(move.to)), backendMove: move };
+  return { ...backendField(isSourceClosed(move) ? move.to : otherBackend(move.to)), backendMove: move };
 }
 
 /**
@@ -192,8 +192,8 @@ export function revivedFields(state: MoveFields): Partial<MoveFields> {
 }
 
 /** Fields of a state that runs on `home` and is not moving, as after a rewrite or a restore. */
-export function settledAt(home: Home): Required<MoveFields> {
-  return { ...homeField(home), backendMove: undefined };
+export function settledAt(home: Backend): Required<MoveFields> {
+  return { ...backendField(home), backendMove: undefined };
 }
 
 /** Fields of the state with which a Raft leader fences the log on the API to cancel `move`. */

@@ -12,7 +12,7 @@ import { isRemoved } from "./model/absence.js";
 import type { AccessToken } from "./model/access-token.js";
 import { keepDeletedMs } from "./settings/allocation-settings.js";
 import type { Change } from "./changes.js";
-import type { HeldBy } from "./nodes/holdings.js";
+import type { HeldBy } from "./nodes/shards-by-node.js";
 import { limits } from "./limits.js";
 import {
   formerPrimaries,
@@ -20,7 +20,7 @@ import {
   moveKey,
   type Capability,
   type ClusterState,
-  type WithHome,
+  type WithBackend,
   type IndexRecord,
   type MoveRecord,
   type NodeIntent,
@@ -52,7 +52,7 @@ import { isEnabled } from "./versions.js";
  * entry. The master that applies the entry supplies `epoch` and `home` (the backend that stores the
  * log: Raft or Kubernetes).
  */
-export interface ApplyContext extends WithHome {
+export interface ApplyContext extends WithBackend {
   /** Wall-clock time of the leader. It never decreases from one entry to the next. */
   readonly nowMs: number;
   /** Random UUID for the index that the entry creates: 22 characters of base64url. */

@@ -4,7 +4,7 @@
  * may differ between releases.
  */
 import type { ErrorCode, ErrorDetails } from "../base/errors.js";
-import type { Home, IndexRecord } from "./model/model.js";
+import type { Backend, IndexRecord } from "./model/model.js";
 
 /** A rejected command, or a rejected item of a batch, has not changed the state. */
 export interface Rejection {
@@ -66,7 +66,7 @@ export function nodeNotFound(nodeId: string): Rejection {
   return rejection("node_not_found", text, { nodeId });
 }
 
-export function clusterMovedRejection(home: Home): Rejection {
+export function clusterMovedRejection(home: Backend): Rejection {
   const where = home === "raft" ? "masters in Raft mode" : "masters in Kubernetes mode";
   return rejection("wrong_state", `the cluster has moved to ${where}: connect to one of them`, {
     home,

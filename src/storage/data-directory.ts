@@ -94,7 +94,7 @@ export interface DataPaths {
   /** File that exists while the data of this member is not trusted. */
   readonly suspect: string;
   /** File with the new identity, which exists while the old one is being replaced. */
-  readonly rebirth: string;
+  readonly rejoinPlan: string;
   /** Data of previous identities. */
   readonly setAside: string;
   readonly lock: string;
@@ -105,7 +105,7 @@ export interface DataPaths {
 
 const remedy = `nothing was changed: ${replaceMemberAdvice}`;
 const identityKind: SmallFileKind = { name: "identity", version: 1, remedy };
-const formationKind: SmallFileKind = { name: "formation", version: 1, remedy };
+const bootstrapRecordKind: SmallFileKind = { name: "formation", version: 1, remedy };
 
 export function dataPaths(directory: string): DataPaths {
   // Computes "directory/" by joining a dummy name, so that this frequently called function needs
@@ -117,7 +117,7 @@ export function dataPaths(directory: string): DataPaths {
     formation: `${prefix}formation`,
     boots: `${prefix}boots`,
     suspect: `${prefix}suspect`,
-    rebirth: `${prefix}rebirth`,
+    rejoinPlan: `${prefix}rebirth`,
     setAside: `${prefix}set-aside`,
     lock: `${prefix}lock`,
     wal: `${prefix}wal`,
@@ -222,9 +222,9 @@ export function isFormed(disk: Disk, directory: string): boolean {
  * @throws FatalError (data refused) if the formation is damaged, or missing next to the data of a
  * member.
  */
-export function readFormation(disk: Disk, directory: string): Formation | undefined {
+export function readBootstrapRecord(disk: Disk, directory: string): Formation | undefined {
   const paths = dataPaths(directory);
-  const value = readSmallFile(disk, paths.formation, formationKind);
+  const value = readSmallFile(disk, paths.formation, bootstrapRecordKind);
   if (value === undefined) {
     const found = findMemberDataPath(disk, paths);
     if (found === undefined) return undefined;
@@ -232,26 +232,26 @@ export function readFormation(disk: Disk, directory: string): Formation | undefi
     throw new FatalError(exitCode.dataRefused, text, { file: paths.formation });
   }
   if (!isFormation(value))
-    throw damaged(paths.formation, formationKind, headerBytes, "a field has an invalid value");
+    throw damaged(paths.formation, bootstrapRecordKind, headerBytes, "a field has an invalid value");
   return value;
 }
 
 /** The formation must be durable before the member takes part in the cluster. */
-export function writeFormation(disk: Disk, directory: string, formation: Formation): void {
+export function writeBootstrapRecord(disk: Disk, directory: string, formation: Formation): void {
   assert(isFormation(formation), "a formation names its cluster and at least one member");
   const paths = dataPaths(directory);
   assert(disk.stat(paths.formation) === undefined, "a formation is recorded once");
-  writeSmallFile(disk, paths.formation, formationKind, formation);
-  const written = assertDefined(readFormation(disk, directory), "the formation is readable");
+  writeSmallFile(disk, paths.formation, bootstrapRecordKind, formation);
+  const written = assertDefined(readBootstrapRecord(disk, directory), "the formation is readable");
   assert(written.clusterUuid === formation.clusterUuid, "the stored formation is the written one");
 }
 
 /** Replaces the incarnation that an interrupted revival has recorded, and that never ran. */
 export function replaceIncarnation(disk: Disk, directory: string, incarnation: Incarnation): void {
   assert(readIdentity(disk, directory)?.revives !== undefined, "a revival is in progress");
-  const formation = assertDefined(readFormation(disk, directory), "a formation file exists");
+  const formation = assertDefined(readBootstrapRecord(disk, directory), "a formation file exists");
   const { formation: path } = dataPaths(directory);
-  writeSmallFile(disk, path, formationKind, { ...formation, incarnation });
+  writeSmallFile(disk, path, bootstrapRecordKind, { ...formation, incarnation });
 }
 
 /**
@@ -264,12 +264,12 @@ export async function noteAddresses(
   addresses: readonly string[],
 ): Promise<void> {
   assert(isStringList(addresses) && addresses.length > 0, "a cluster has at least one address");
-  const formation = assertDefined(readFormation(disk, directory), "a member is in a cluster");
+  const formation = assertDefined(readBootstrapRecord(disk, directory), "a member is in a cluster");
   const known = formation.hints ?? formation.members.map(({ address }) => address);
   if (isDeepStrictEqual(sortedStrings(known), sortedStrings(addresses))) return;
   const { formation: path } = dataPaths(directory);
   assert(disk.stat(path) !== undefined, "addresses are recorded only after the formation");
-  await replaceSmallFile(disk, path, formationKind, { ...formation, hints: addresses });
+  await replaceSmallFile(disk, path, bootstrapRecordKind, { ...formation, hints: addresses });
 }
 
 /**
@@ -281,7 +281,7 @@ export async function noteAddresses(
 export function refuseLostLog(disk: Disk, directory: string): void {
   const paths = dataPaths(directory);
   const { wal, formation } = paths;
-  if (readFormation(disk, directory)?.logCreated !== true || holdsLog(disk, paths)) return;
+  if (readBootstrapRecord(disk, directory)?.logCreated !== true || holdsLog(disk, paths)) return;
   const text =
     `the log in ${wal} is missing or has no segment, although ${formation} records that it ` +
     `existed; ${remedy}`;
@@ -295,11 +295,11 @@ export function refuseLostLog(disk: Disk, directory: string): void {
  */
 export function markLogCreated(disk: Disk, directory: string): void {
   const paths = dataPaths(directory);
-  const formation = assertDefined(readFormation(disk, directory), "a formation file exists");
+  const formation = assertDefined(readBootstrapRecord(disk, directory), "a formation file exists");
   assert(disk.stat(paths.wal) !== undefined, "the directory of the log exists");
   if (formation.logCreated === true) return;
-  writeSmallFile(disk, paths.formation, formationKind, { ...formation, logCreated: true });
-  assert(readFormation(disk, directory)?.logCreated === true, "the marker was written");
+  writeSmallFile(disk, paths.formation, bootstrapRecordKind, { ...formation, logCreated: true });
+  assert(readBootstrapRecord(disk, directory)?.logCreated === true, "the marker was written");
 }
 
 /**
@@ -308,8 +308,8 @@ export function markLogCreated(disk: Disk, directory: string): void {
  */
 export function holdsCluster(disk: Disk, directory: string): boolean {
   const paths = dataPaths(directory);
-  const { formation, suspect, rebirth, setAside } = paths;
-  const marks = [formation, suspect, rebirth, setAside];
+  const { formation, suspect, rejoinPlan, setAside } = paths;
+  const marks = [formation, suspect, rejoinPlan, setAside];
   const goPaths = goMasterLogs.map((name) => join(directory, name));
   if ([...marks, ...goPaths].some((path) => disk.stat(path) !== undefined)) return true;
   return findMemberDataPath(disk, paths) !== undefined;

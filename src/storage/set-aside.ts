@@ -22,7 +22,7 @@ import {
   type Identity,
   isIdentity,
   isSetAsideName,
-  readFormation,
+  readBootstrapRecord,
   readIdentity,
   writeIdentity,
 } from "./data-directory.js";
@@ -62,7 +62,7 @@ interface StoredPlan {
   readonly identity: Identity;
 }
 
-const rebirthKind: SmallFileKind = {
+const rejoinPlanKind: SmallFileKind = {
   name: "rebirth",
   version: 1,
   remedy: `nothing was changed: ${replaceMemberAdvice}`,
@@ -80,7 +80,7 @@ export function replaceIdentity(
   plan: IdentityReplacementPlan,
 ): string {
   const paths = dataPaths(directory);
-  assert(disk.stat(paths.rebirth) === undefined, "no identity replacement is pending");
+  assert(disk.stat(paths.rejoinPlan) === undefined, "no identity replacement is pending");
   const old = assertDefined(readIdentity(disk, directory), "an old identity exists");
   assert(old.memberId !== plan.identity.memberId, "a new identity has another ID");
   assert(
@@ -89,7 +89,7 @@ export function replaceIdentity(
   );
   const name = chooseName(disk, paths, plan);
   const identity = { ...plan.identity, ...(plan.reason === revivalReason && { revives: name }) };
-  writeSmallFile(disk, paths.rebirth, rebirthKind, { name, identity });
+  writeSmallFile(disk, paths.rejoinPlan, rejoinPlanKind, { name, identity });
   finishIdentityReplacement(disk, directory);
   return join(paths.setAside, name);
 }
@@ -114,7 +114,7 @@ export function finishIdentityReplacement(disk: Disk, directory: string): void {
   const { memberId } = plan.identity;
   if (disk.stat(paths.identity) === undefined) writeIdentity(disk, directory, plan.identity);
   assert(readIdentity(disk, directory)?.memberId === memberId, "the new identity is in place");
-  disk.unlink(paths.rebirth);
+  disk.unlink(paths.rejoinPlan);
   disk.syncDirectory(directory);
 }
 
@@ -173,14 +173,14 @@ function namesIn(disk: Disk, { setAside }: DataPaths): readonly string[] {
 }
 
 function readPlan(disk: Disk, paths: DataPaths): StoredPlan | undefined {
-  const value = readSmallFile(disk, paths.rebirth, rebirthKind);
+  const value = readSmallFile(disk, paths.rejoinPlan, rejoinPlanKind);
   if (value === undefined) return undefined;
   if (!isRecord(value) || !isIdentity(value["identity"])) {
-    throw damaged(paths.rebirth, rebirthKind, headerBytes, "a field has an invalid value");
+    throw damaged(paths.rejoinPlan, rejoinPlanKind, headerBytes, "a field has an invalid value");
   }
   const { name, identity } = value;
   if (typeof name !== "string" || !isSetAsideName(name)) {
-    throw damaged(paths.rebirth, rebirthKind, headerBytes, "its target directory name is invalid");
+    throw damaged(paths.rejoinPlan, rejoinPlanKind, headerBytes, "its target directory name is invalid");
   }
   assert(identity.memberId > 0, "a member id is positive");
   return { name, identity };
@@ -268,7 +268,7 @@ export interface OfflineMemberData {
  */
 export function readOfflineMemberData(disk: Disk, directory: string): OfflineMemberData {
   const identity = readIdentity(disk, directory);
-  const formation = identity === undefined ? undefined : readFormation(disk, directory);
+  const formation = identity === undefined ? undefined : readBootstrapRecord(disk, directory);
   if (identity === undefined || formation === undefined || identity.revives !== undefined) {
     const text = `${directory} contains no data from which a cluster can be revived`;
     throw new FatalError(exitCode.dataRefused, text, { directory });

@@ -5,7 +5,7 @@
 import { once } from "node:events";
 import { createServer, type AddressInfo } from "node:net";
 
-import { NativeServer, type NativeServerOptions } from "../../src/net/grpc/server.js";
+import { GrpcServer, type NativeServerOptions } from "../../src/net/grpc/server.js";
 import { systemClock } from "../../src/host/system-clock.js";
 import type { DataServiceHandlers } from "../../src/generated/quidditch/data/DataService.js";
 import { wire } from "../../src/net/protocol/load.js";
@@ -17,7 +17,7 @@ export function serveDataNodes(
   handlers: Pick<DataServiceHandlers, "GetNodeStats">,
   admit: NativeServerOptions["admit"] = () => undefined,
 ): (host: string, port: number) => Promise<number> {
-  const server = new NativeServer({
+  const server = new GrpcServer({
     clock: systemClock,
     requestBytesMax: messageBytesMax,
     answerBytesMax: messageBytesMax,

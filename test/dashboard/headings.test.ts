@@ -14,7 +14,7 @@ import { runStatus } from "../support/cli/run-status.js";
 import { AllocationScene } from "../support/api/allocation-scene.js";
 import { FakeMemberAdmin } from "../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../support/api/grpc-harness.js";
-import { healthyCare } from "../support/api/healthy-care.js";
+import { healthyCare } from "../support/api/healthy-self-check.js";
 import { noBrowser, openDashboard, startBrowser } from "./browser.js";
 
 let browser: Browser;

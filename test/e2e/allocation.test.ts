@@ -6,7 +6,7 @@ import { join } from "node:path";
 
 import { afterEach, describe, expect, it } from "vitest";
 
-import { plainEquipment } from "../../src/devnode/equipment.js";
+import { plainEquipment } from "../../src/devnode/simulated-hardware.js";
 import { Fleet } from "../../src/devnode/fleet.js";
 import { createJsonLog } from "../../src/devnode/json-log.js";
 import type { ClusterStateResponse__Output } from "../../src/generated/quidditch/master/ClusterStateResponse.js";

@@ -26,7 +26,7 @@ import {
 } from "../support/processes.js";
 import { scratchDirectory } from "../support/storage/scratch.js";
 import { Certificates } from "../support/security/tls/certificates.js";
-import { knock } from "../support/security/tls/knock.js";
+import { knock } from "../support/security/tls/try-connect.js";
 
 const tokenCommands = blockText("docs/security.md", "quidditch-admin token create");
 

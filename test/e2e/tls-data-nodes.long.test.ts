@@ -14,7 +14,7 @@ import { afterEach, expect, it } from "vitest";
 import { systemClock } from "../../src/host/system-clock.js";
 import { CertificateAuthority, fileNames } from "../../src/security/tls/authority.js";
 import { Dialer } from "../../src/security/tls/dialer.js";
-import { judge, readTexts } from "../../src/security/tls/material.js";
+import { parseTlsFiles, readTexts } from "../../src/security/tls/tls-files.js";
 import type { ClusterStateResponse__Output } from "../../src/generated/quidditch/master/ClusterStateResponse.js";
 import type { ShardRouting__Output } from "../../src/generated/quidditch/master/ShardRouting.js";
 import type { OutgoingSecurity } from "../../src/net/protocol/security.js";
@@ -101,7 +101,7 @@ class Cluster {
   /** Connects with TLS to servers that speak it, and in plain text to others. */
   async clientSecurity(): Promise<OutgoingSecurity> {
     const paths = this.#filesOf("writer");
-    const material = judge(paths, await readTexts(paths));
+    const material = parseTlsFiles(paths, await readTexts(paths));
     const expected = { cluster: clusterName, roles: ["master", "node"] } as const;
     const options = { expected, trustsHostNames: false, onPlain: () => undefined };
     return new Dialer({ ...options, clock: systemClock }, () => material);

@@ -12,7 +12,7 @@ import { afterEach, expect, it } from "vitest";
 import { exitCode } from "../../src/base/errors.js";
 import { systemClock } from "../../src/host/system-clock.js";
 import { Dialer } from "../../src/security/tls/dialer.js";
-import { judge, readTexts } from "../../src/security/tls/material.js";
+import { parseTlsFiles, readTexts } from "../../src/security/tls/tls-files.js";
 import { wire } from "../../src/net/protocol/load.js";
 import { runAdmin } from "../support/admin-program.js";
 import { MasterClient } from "../support/master-client.js";
@@ -126,7 +126,7 @@ function retryFailed({ raw }: MasterClient): Promise<unknown> {
 /** A client that switches with the cluster: TLS where a master speaks it. */
 async function switchingClient(folder: string): Promise<Dialer> {
   const paths = filesIn(folder);
-  const material = judge(paths, await readTexts(paths));
+  const material = parseTlsFiles(paths, await readTexts(paths));
   const expected = { cluster: "quidditch-cluster", roles: ["master"] } as const;
   const options = { expected, trustsHostNames: false, onPlain: () => undefined };
   return new Dialer({ ...options, clock: systemClock }, () => material);

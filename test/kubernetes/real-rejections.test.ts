@@ -1,6 +1,6 @@
 /** A real API server behind a proxy that rejects one request of the leader with `Retry-After: 5`. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { Lane } from "../support/cluster/lane.js";
+import type { Lane } from "../support/cluster/process-loop.js";
 import { KubernetesCluster } from "../support/kubernetes/kubernetes-cluster.js";
 import { noApiServer, RealServer } from "../support/kubernetes/real-server.js";
 import { RejectingProxy, type RecordedRequest } from "../support/kubernetes/rejecting-proxy.js";

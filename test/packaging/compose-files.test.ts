@@ -10,7 +10,7 @@ import { parse } from "yaml";
 
 import { parseCommandLine } from "../../src/devnode/options.js";
 import { loadNodeConfig } from "../../src/sqlite-node/config/node-config.js";
-import { callsOf } from "../support/stand-ins.js";
+import { callsOf } from "../support/stub-programs.js";
 import { scratchDirectory } from "../support/storage/scratch.js";
 
 interface Service {

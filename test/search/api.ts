@@ -5,7 +5,7 @@ import {
   type Marker,
   type NewLogPlan,
 } from "../../src/kubernetes/log/log-fences.js";
-import { homeOf } from "../../src/state/model/model.js";
+import { backendOf } from "../../src/state/model/model.js";
 import {
   acknowledging,
   applied,
@@ -83,7 +83,7 @@ export function surveyOf(world: World): LogSurvey {
 
 function markerOf(entry: Entry): Marker | undefined {
   if (entry.kind === "rewrite") return { kind: "rewrite" };
-  const isOfRaft = entry.kind === "epoch" && homeOf(entry.leader) === "raft";
+  const isOfRaft = entry.kind === "epoch" && backendOf(entry.leader) === "raft";
   return isOfRaft ? { kind: "move", moveId: entry.moveId } : undefined;
 }
 

@@ -1,6 +1,6 @@
 /** The conditions that hold in every state of the search. */
 import { mayWrite } from "../../src/cluster/machine/machine.js";
-import { homeOf } from "../../src/state/model/model.js";
+import { backendOf } from "../../src/state/model/model.js";
 import { read } from "./api.js";
 import { isOpen, type Machine, otherUuid, ownUuid, type World } from "./model.js";
 
@@ -10,7 +10,7 @@ function writableOnApi(world: World): Machine[] {
   return readings
     .filter(({ isDamaged }) => !isDamaged)
     .map(({ view }) => view.machine)
-    .filter((one) => homeOf(one.cluster) === "kubernetes" && mayWrite(one, "kubernetes", "epoch"));
+    .filter((one) => backendOf(one.cluster) === "kubernetes" && mayWrite(one, "kubernetes", "epoch"));
 }
 
 function writableOnRaft({ rafts }: World): Machine[] {
@@ -39,7 +39,7 @@ export function violationIn(world: World): string | undefined {
 function hasArrivedDespiteCancel({ cluster, leader }: Machine, world: World): boolean {
   const move = cluster.backendMove;
   const isOwn = cluster.clusterUuid === ownUuid && move !== undefined;
-  return isOwn && homeOf(leader) === move.to && world.cancelledMoveIds.includes(move.id);
+  return isOwn && backendOf(leader) === move.to && world.cancelledMoveIds.includes(move.id);
 }
 
 /**

@@ -7,7 +7,7 @@ import type { EpochLeader } from "../../src/cluster/machine/machine.js";
 import type { Fence, NewLogPlan } from "../../src/kubernetes/log/log-fences.js";
 import type { ApiLogSummary } from "../../src/kubernetes/moving/move-steps.js";
 import { afterMoveEvent, cancelledMoveMs, type MoveEvent } from "../../src/state/backend-move.js";
-import { type ClusterState, homeField, homeOf } from "../../src/state/model/model.js";
+import { type ClusterState, backendField, backendOf } from "../../src/state/model/model.js";
 
 export const ringSize = 4;
 export const ownUuid = "own";
@@ -162,15 +162,15 @@ export function applied(machine: Machine, entry: Entry): Machine {
     case "event": {
       // Requests come late enough after a cancellation to start a new move.
       const nowMs = entry.event.step === "request" ? cancelledMoveMs : 0;
-      const context = { side: homeOf(leader), nowMs, version: cluster.version };
+      const context = { side: backendOf(leader), nowMs, version: cluster.version };
       const after = afterMoveEvent(cluster, entry.event, context);
       return "code" in after || after === cluster ? machine : changed(after);
     }
     case "reopenUnrecorded":
-      return homeOf(cluster) === "raft" ? machine : changed(homeField("raft"));
+      return backendOf(cluster) === "raft" ? machine : changed(backendField("raft"));
     case "epoch": {
-      const isFounding = cluster.clusterUuid === "" && homeOf(entry.leader) === "kubernetes";
-      const founded = { ...cluster, clusterUuid: otherUuid, ...homeField("kubernetes") };
+      const isFounding = cluster.clusterUuid === "" && backendOf(entry.leader) === "kubernetes";
+      const founded = { ...cluster, clusterUuid: otherUuid, ...backendField("kubernetes") };
       return { cluster: isFounding ? founded : cluster, leader: entry.leader };
     }
     case "copied":
@@ -182,7 +182,7 @@ export function applied(machine: Machine, entry: Entry): Machine {
 
 /** True if the backend of the last leader accepts writes. */
 export function isOpen({ cluster, leader }: Machine): boolean {
-  return homeOf(cluster) === homeOf(leader);
+  return backendOf(cluster) === backendOf(leader);
 }
 
 /** Records what clients and operators learn when an entry is committed. */

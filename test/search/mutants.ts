@@ -75,8 +75,8 @@ export const searchMutants: readonly SearchMutant[] = [
   {
     name: "move-replaces-another-cluster",
     file: "kubernetes/moving/move-steps.ts",
-    find: "return holdsNothing && homeOf(cluster)",
-    replace: "return homeOf(cluster)",
+    find: "return holdsNothing && backendOf(cluster)",
+    replace: "return backendOf(cluster)",
     scenario: "two-moves",
     violation: "a move has replaced another cluster",
   },

@@ -3,7 +3,7 @@ import { mayWrite } from "../../src/cluster/machine/machine.js";
 import { planNewLog } from "../../src/kubernetes/log/log-fences.js";
 import { rewriteProblem } from "../../src/kubernetes/log/rewrite-rules.js";
 import { moveFrom, unrecordedMoveId } from "../../src/state/backend-move.js";
-import { homeOf } from "../../src/state/model/model.js";
+import { backendOf } from "../../src/state/model/model.js";
 import { appending, read, sending, startingLog, surveyOf } from "./api.js";
 import {
   type Entry,
@@ -63,7 +63,7 @@ function* writeSteps({ machine }: View, writing: (entry: Entry) => World): Gener
   if (isOpen(machine)) yield* limited("writes", "sends a write", writing({ kind: "write" }));
   if (cluster.clusterUuid !== ownUuid) return;
   const id = moveFrom(cluster, "kubernetes")?.id ?? unrecordedMoveId;
-  if (homeOf(cluster) === "kubernetes") {
+  if (backendOf(cluster) === "kubernetes") {
     yield* limited(
       "requests",
       "sends a request",

@@ -1,5 +1,5 @@
 /** The initial states of the search, and the bounds within which it visits every state. */
-import { homeField } from "../../src/state/model/model.js";
+import { backendField } from "../../src/state/model/model.js";
 import { slotOf } from "./api.js";
 import { type Budget, type Machine, ownUuid, ringSize, type World } from "./model.js";
 
@@ -92,9 +92,9 @@ export function startOf({ start, podsCount, takersCount, budget }: Scenario): Wo
   const open: Machine = { cluster, leader: { epoch: 1, memberId: 0 } };
   const closed: Machine = {
     ...open,
-    cluster: { ...cluster, version: 2, ...homeField("kubernetes") },
+    cluster: { ...cluster, version: 2, ...backendField("kubernetes") },
   };
-  const led: Machine = { ...closed, leader: { ...open.leader, ...homeField("kubernetes") } };
+  const led: Machine = { ...closed, leader: { ...open.leader, ...backendField("kubernetes") } };
   const machine = start === "raft" ? open : closed;
   const raft = { machine, uncommitted: [], job: undefined, unrecorded: undefined };
   const inLog = start === "kubernetes" ? led : open;

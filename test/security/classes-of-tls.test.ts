@@ -13,7 +13,7 @@ import { eventually } from "../support/processes.js";
 import { FakeLog } from "../support/api/grpc-harness.js";
 import { VirtualClock } from "../support/virtual-clock.js";
 import { Certificates, type Holder } from "../support/security/tls/certificates.js";
-import { knock } from "../support/security/tls/knock.js";
+import { knock } from "../support/security/tls/try-connect.js";
 import { started, type Running } from "../support/security/tls/started.js";
 import * as members from "../support/net/peers/members.js";
 

@@ -16,7 +16,7 @@ import { rerouteBodyOf } from "../../src/api/opensearch/routes/cluster-reroute.j
 import { templateBodyOf } from "../../src/api/opensearch/requests/template-bodies.js";
 import { apply } from "../../src/state/commands.js";
 import { initialState } from "../../src/state/model/model.js";
-import { disordered, disorderedJson, judge } from "../support/disorder.js";
+import { disordered, disorderedJson, judge } from "../support/fuzz.js";
 
 const isRefusal = (thrown: unknown): boolean =>
   thrown instanceof RestError || (thrown instanceof MasterError && thrown.code !== "internal");

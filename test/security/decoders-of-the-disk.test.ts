@@ -26,7 +26,7 @@ import {
 import { readSmallFile, writeSmallFile } from "../../src/storage/small-file.js";
 import { SnapshotStore, snapshotId } from "../../src/storage/snapshot/snapshot-store.js";
 import { openLog } from "../../src/storage/wal/recovery.js";
-import { disordered, disorderedJson, jsonText, judge } from "../support/disorder.js";
+import { disordered, disorderedJson, jsonText, judge } from "../support/fuzz.js";
 import { commandArbitraries } from "../support/state/command-arbitrary.js";
 import { indexCreate, nodeRegister } from "../support/state/commands.js";
 import { StateFixture } from "../support/state/state-fixture.js";

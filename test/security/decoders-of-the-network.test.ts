@@ -1,4 +1,4 @@
-/** Whatever bytes a connection brings: read or refused; see test/support/disorder.ts. */
+/** Whatever bytes a connection brings: read or refused; see test/support/fuzz.ts. */
 import { Duplex } from "node:stream";
 import { crc32, deflateSync, gzipSync } from "node:zlib";
 
@@ -28,18 +28,18 @@ import {
   decodeReport,
   encodeAdminister,
 } from "../../src/net/peers/member-codec.js";
-import { PlainFrameSplitter } from "../../src/net/peers/plain/connection.js";
+import { DirectFrameSplitter } from "../../src/net/peers/direct/connection.js";
 import {
   bytesOf,
   decodeBody,
   encodeFrame,
   frameHeadBytes,
   isPlain,
-  type PlainRecord,
-} from "../../src/net/peers/plain/records.js";
+  type DirectRecord,
+} from "../../src/net/peers/direct/records.js";
 import type { MemberRequest } from "../../src/net/peers/types.js";
 import { wire } from "../../src/net/protocol/load.js";
-import { disordered, judge } from "../support/disorder.js";
+import { disordered, judge } from "../support/fuzz.js";
 import { EchoServer } from "../support/net/http2/echo-server.js";
 import { frame, preface, request, requestHeaders } from "../support/net/http2/raw-client.js";
 import { ScriptedServer, answer, goodHead } from "../support/net/http2/scripted-server.js";
@@ -276,7 +276,7 @@ describe("members", () => {
         { minLength: 1, maxLength: 5 },
       )
       .map((all) => {
-        const sent = all as PlainRecord[];
+        const sent = all as DirectRecord[];
         return encodeFrame(
           sent,
           sent.reduce((sum, one) => sum + bytesOf(one), 0),
@@ -289,7 +289,7 @@ describe("members", () => {
           bytes.writeUInt32LE(bytes.length - frameHeadBytes, 0);
           bytes.writeUInt32LE(crc32(bytes.subarray(frameHeadBytes)), 4);
         }
-        const cutter = new PlainFrameSplitter();
+        const cutter = new DirectFrameSplitter();
         const pieces = [bytes.subarray(0, cut), bytes.subarray(cut)];
         return pieces.flatMap((piece) => cutter.push(piece)).map((body) => decodeBody(body, ends));
       },

@@ -3,7 +3,7 @@
  * each term of a shard, only one copy is appointed as primary, and only one acts as primary.
  */
 import type { CallResult, DataNodeClient } from "../../src/data-nodes/requests/data-node-calls.js";
-import type { NodeAnswer } from "../../src/data-nodes/requests/data-node.js";
+import type { NodeResponse } from "../../src/data-nodes/requests/data-node.js";
 import type { StoredDocument } from "../../src/devnode/document-log.js";
 import { createNetworkDataNodeClient } from "../support/data-nodes/network-data-node-client.js";
 import type { NetworkCall } from "../support/devnode/node-network.js";
@@ -120,7 +120,7 @@ export class DataNodes {
     const client = createNetworkDataNodeClient(address, { network, clock: loop.clock });
     const { coverage } = this.#deps;
     return {
-      getNodeStats: (options, limits): Promise<CallResult<NodeAnswer>> =>
+      getNodeStats: (options, limits): Promise<CallResult<NodeResponse>> =>
         client.getNodeStats(options, limits),
       getShardPhase: (shard, limits) => client.getShardPhase(shard, limits),
       send: (order, authority, limits) => {

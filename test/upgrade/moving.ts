@@ -5,7 +5,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import type { Home } from "../../src/state/model/model.js";
+import type { Backend } from "../../src/state/model/model.js";
 import { runAdmin } from "../support/admin-program.js";
 import { noApiServer, RealServer } from "../support/kubernetes/real-server.js";
 import { RejectingProxy } from "../support/kubernetes/rejecting-proxy.js";
@@ -75,7 +75,7 @@ export async function upgradeMoves({
   return problems;
 }
 
-async function play(scene: Scene, from: Home, isCancelled: boolean): Promise<void> {
+async function play(scene: Scene, from: Backend, isCancelled: boolean): Promise<void> {
   const { raft, pod, proxy, flags } = scene;
   const [source, target] = from === "raft" ? [raft, pod] : [pod, raft];
   await (from === "raft" ? closeRaft(scene) : closeKubernetes(scene));

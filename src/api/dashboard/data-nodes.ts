@@ -11,13 +11,13 @@ import { addressOf } from "../../state/nodes/node-attributes.js";
 import { watermarkBytes } from "../../state/settings/setting-values.js";
 import type { NodeIntentStatus__Output } from "../../generated/quidditch/master/NodeIntentStatus.js";
 import type { DataNode__Output } from "../../generated/quidditch/master/DataNode.js";
-import type { NodeFiguresById } from "../rest/figures.js";
-import type { DataNodeRow, DiskStage, Intent, NodeOrder, NodeTotals } from "./answers.js";
+import type { NodeStatsById } from "../rest/stats.js";
+import type { DataNodeRow, DiskStage, Intent, NodeOrder, NodeTotals } from "./responses.js";
 
 /** Sorted by node ID. */
 export function dataNodeRows(
   state: ClusterState,
-  reported: NodeFiguresById,
+  reported: NodeStatsById,
   intents: readonly NodeIntentStatus__Output[],
 ): DataNodeRow[] {
   const settings = allocationSettings(state.settings);
@@ -46,9 +46,9 @@ function toRow(
   context: { readonly settings: AllocationSettings; readonly intents: readonly Intent[] },
 ): DataNodeRow {
   // Reports from before a node went offline are outdated.
-  const figures = node.status === "offline" ? undefined : reported;
-  const diskTotalBytes = figures?.disk_total_bytes ?? null;
-  const diskUsedBytes = figures?.disk_used_bytes ?? null;
+  const stats = node.status === "offline" ? undefined : reported;
+  const diskTotalBytes = stats?.disk_total_bytes ?? null;
+  const diskUsedBytes = stats?.disk_used_bytes ?? null;
   return {
     nodeId: node.nodeId,
     address: addressOf(node),
@@ -59,7 +59,7 @@ function toRow(
     diskStage: stageOf(diskTotalBytes, diskUsedBytes, context.settings),
     diskTotalBytes,
     diskUsedBytes,
-    cpuPercent: figures?.cpu_percent ?? null,
+    cpuPercent: stats?.cpu_percent ?? null,
     primariesCount: reported?.primaries_count ?? null,
     replicasCount: reported?.replicas_count ?? null,
     intents: context.intents,
@@ -99,7 +99,7 @@ function toIntent({ intent, progress }: NodeIntentStatus__Output): Intent | unde
   };
 }
 
-export function nodeTotals(rows: readonly DataNodeRow[], reported: NodeFiguresById): NodeTotals {
+export function nodeTotals(rows: readonly DataNodeRow[], reported: NodeStatsById): NodeTotals {
   const sum = (values: readonly (number | null | undefined)[]): number | null => {
     const known = values.filter((value) => value !== null && value !== undefined);
     return known.length === 0 ? null : known.reduce((all, value) => all + value, 0);

@@ -7,7 +7,7 @@
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
 import type { ClusterMetrics } from "../metrics.js";
-import type { LatencySample } from "./answers.js";
+import type { LatencySample } from "./responses.js";
 import { leaderBudgetMs, sampleIntervalMs, samplesKeptCount, watchedMs } from "./limits.js";
 import { isMethodName, methodFacts } from "../../net/protocol/methods.js";
 

@@ -24,7 +24,7 @@ import type {
   ShardColumn,
   ShardGrid,
   UnassignedGroup,
-} from "./answers.js";
+} from "./responses.js";
 import {
   exampleShardsMax,
   gridShardsCount,

@@ -15,10 +15,10 @@ import type { ClusterState } from "../../state/model/model.js";
 import { headingOf } from "../../base/finding.js";
 import type { TimedFinding } from "../findings-report.js";
 import type { HttpDeps } from "../rest/route.js";
-import type { Leadership, Master, Overview } from "./answers.js";
+import type { Leadership, Master, Overview } from "./responses.js";
 import { dataNodeRows, nodeTotals } from "./data-nodes.js";
-import type { NodeFiguresById } from "../rest/figures.js";
-import type { LeaderFigures } from "./leader-figures.js";
+import type { NodeStatsById } from "../rest/stats.js";
+import type { LeaderFigures } from "./leader-stats.js";
 import {
   answerKeptMs,
   kubernetesMasterSilentMs,
@@ -54,9 +54,9 @@ export class OverviewFeed {
   /** One callback for each waiting request, which makes it check for a change. */
   readonly #wakers = new Set<() => void>();
 
-  constructor(deps: HttpDeps, figures: LeaderFigures, leaders: LeadersSeen) {
+  constructor(deps: HttpDeps, stats: LeaderFigures, leaders: LeadersSeen) {
     this.#deps = deps;
-    this.#figures = figures;
+    this.#figures = stats;
     this.#leaders = leaders;
     this.#runId = deps.newId().slice(0, 8);
     this.#subscription = deps.controlPlane.onLeaderChange(() => {
@@ -131,11 +131,11 @@ export class OverviewFeed {
 
   async #collect(): Promise<Content> {
     const { controlPlane, memberAdmin } = this.#deps;
-    const figures = this.#figures;
+    const stats = this.#figures;
     const [members, nodes, intents] = await Promise.all([
-      this.#orLastIfLate(figures.of(figures.members), figures.members.last),
-      this.#orLastIfLate(figures.of(figures.nodes), figures.nodes.last),
-      this.#orLastIfLate(figures.of(figures.intents), figures.intents.last),
+      this.#orLastIfLate(stats.of(stats.members), stats.members.last),
+      this.#orLastIfLate(stats.of(stats.nodes), stats.nodes.last),
+      this.#orLastIfLate(stats.of(stats.intents), stats.intents.last),
       this.#updateFindings(),
     ]);
     const findings = this.#findings ?? [];
@@ -143,7 +143,7 @@ export class OverviewFeed {
     const health = clusterHealth(state);
     const known = memberAdmin?.known();
     const masters = mastersOf(members?.value ?? known, leader.nodeId);
-    const reported: NodeFiguresById = nodes?.value ?? new Map();
+    const reported: NodeStatsById = nodes?.value ?? new Map();
     const rows = dataNodeRows(state, reported, intents?.value ?? []);
     return {
       clusterName: state.clusterName,

@@ -15,10 +15,10 @@ import { Slicer } from "../slicer.js";
 import { Cache } from "../../base/cache.js";
 import { choiceOf, queryOf, type Query } from "../rest/parameters.js";
 import { addRoutes, signalOf, type HttpDeps, type Route } from "../rest/route.js";
-import type { DataNodeRow, IndexRow, Page, ShardGrid, UnassignedGroup } from "./answers.js";
+import type { DataNodeRow, IndexRow, Page, ShardGrid, UnassignedGroup } from "./responses.js";
 import { dataNodeRows, orderedNodes } from "./data-nodes.js";
 import { LatencySamples } from "./latency.js";
-import { LeaderFigures } from "./leader-figures.js";
+import { LeaderFigures } from "./leader-stats.js";
 import {
   answerKeptMs,
   answersKeptCount,
@@ -133,10 +133,10 @@ class Dashboard {
   async nodes(query: Query): Promise<Omit<Page<DataNodeRow>, "nowMs">> {
     const { from, find } = selectionOf(query);
     const order = choiceOf(query, "order", ["trouble", "disk", "shards", "name"]) ?? "trouble";
-    const figures = this.#figures;
+    const stats = this.#figures;
     const [nodes, intents] = await Promise.all([
-      figures.of(figures.nodes),
-      figures.of(figures.intents),
+      stats.of(stats.nodes),
+      stats.of(stats.intents),
     ]);
     const { state } = this.deps.controlPlane.local();
     const all = dataNodeRows(state, nodes?.value ?? new Map<string, never>(), intents?.value ?? []);

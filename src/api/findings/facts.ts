@@ -4,8 +4,8 @@
  */
 import type { Finding } from "../../base/finding.js";
 import type { WaitingMaster } from "../../cluster/member.js";
-import type { DiskFigures, NodeConnectionProblem } from "../../placement/view/leader-stats.js";
-import type { ClusterState, Home } from "../../state/model/model.js";
+import type { DiskStats, NodeConnectionProblem } from "../../placement/view/leader-stats.js";
+import type { ClusterState, Backend } from "../../state/model/model.js";
 import type { LossResult } from "./loss-risks.js";
 import type { CauseGroup } from "./missing-copies.js";
 import type { ShardAdvice } from "./shard-advice.js";
@@ -55,7 +55,7 @@ export interface NodeAccess {
 export interface DataNodeFacts {
   /** Wall clock time of the last message from the node, or undefined if this leader has none. */
   readonly lastSeenMs: number | undefined;
-  readonly disk: DiskFigures | undefined;
+  readonly disk: DiskStats | undefined;
   /** Includes the copies that are moving away. */
   readonly copiesCount: number;
   /** Number of copies that the node has been opening for a long time. */
@@ -97,7 +97,7 @@ export interface ClusterFacts {
    */
   readonly leaderLostMs: number | undefined;
   /** Backend that stores the replicated log: Raft or the Kubernetes API. */
-  readonly home: Home;
+  readonly home: Backend;
   /**
    * Message that names the new location of the cluster. Undefined unless the cluster has moved
    * between Raft and Kubernetes.

@@ -11,7 +11,7 @@ import { isPlaceholderId, type MembersView, type MemberView } from "../../cluste
 import type { LeaderView, Subscription } from "../../cluster/control-plane.js";
 import { immovableCopies } from "../../placement/explain/drain-progress.js";
 import { isEmptying } from "../../placement/rules/node-selection.js";
-import { type ClusterState, homeOf } from "../../state/model/model.js";
+import { type ClusterState, backendOf } from "../../state/model/model.js";
 import { clusterMovedRejection } from "../../state/outcome.js";
 import type { ServerDeps } from "../deps.js";
 import { Slicer } from "../slicer.js";
@@ -167,7 +167,7 @@ export class FindingsMonitor {
       advice: leader.isSelf ? await this.#advice(missing) : new Map(),
       leaderId: hasLeader ? leader.nodeId : "",
       leaderLostMs: this.#leaderLostMs,
-      home: homeOf(state),
+      home: backendOf(state),
       ...(moveAdmin?.isMoving === true && {
         pendingMove: { blockedBecause: moveAdmin.blockedBecause },
       }),

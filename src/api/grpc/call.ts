@@ -36,7 +36,7 @@ import {
   requestIdField,
 } from "../request-origin.js";
 import { errorForClient } from "../retirement.js";
-import { isLarge, type LargeAnswers } from "./large-answers.js";
+import { isLarge, type LargeResponses } from "./large-responses.js";
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import type { Admission } from "../admission.js";
 import { statusText } from "../../base/status-text.js";
@@ -51,13 +51,13 @@ import type { BoundHandler } from "../operations/handlers.js";
 /** State of the server that all calls share, and that decides if and when they may proceed. */
 export interface Gate {
   stopping: boolean;
-  readonly largeAnswers: Pick<LargeAnswers, "waitToSend">;
+  readonly largeAnswers: Pick<LargeResponses, "waitToSend">;
   /** Ends a streaming call if the client's token becomes invalid: see {@link tokenExpiryGuard}. */
   readonly endOnTokenExpiry?: TokenGuard;
 }
 
 /**
- * `metadataBytes` is the size of the metadata, which `NativeServer` (net/grpc/server.ts) provides
+ * `metadataBytes` is the size of the metadata, which `GrpcServer` (net/grpc/server.ts) provides
  * so that the size can be checked without decoding the metadata.
  */
 interface MetadataCall {
@@ -65,7 +65,7 @@ interface MetadataCall {
   readonly metadataBytes?: number;
 }
 
-/** One call that `NativeServer` has combined from `callsCount` concurrent identical calls. */
+/** One call that `GrpcServer` has combined from `callsCount` concurrent identical calls. */
 interface SharedCall<Response> extends CancellableCall {
   readonly callsCount?: number;
   /** Returns a separate call for each client that still waits. */
@@ -302,7 +302,7 @@ function callsCountOf({ callsCount = 1 }: SharedCall<never>): number {
 
 /**
  * Calls `send` once for all clients that share the call. A large response is sent to each client
- * separately, within the limits of {@link LargeAnswers}.
+ * separately, within the limits of {@link LargeResponses}.
  */
 function deliver<Response>(
   message: Response,

@@ -118,13 +118,13 @@ export class DrainWatches {
     const { clock, leaderCalls } = this.#deps;
     const request = { node_id: nodeId };
     const deadlineMs = clock.monotonicMs() + drainWatchCallMs;
-    const answer: ResponseOf<"ListNodeIntents"> = await leaderCalls.run({
+    const response: ResponseOf<"ListNodeIntents"> = await leaderCalls.run({
       method: "ListNodeIntents",
       request,
       context: withLimits(context, { deadlineMs }),
       serve: (leader) => listNodeIntents(request, { leader }, this.#deps),
     });
-    return answer.intents.find((one) => Boolean(one.progress));
+    return response.intents.find((one) => Boolean(one.progress));
   }
 }
 

@@ -10,7 +10,7 @@ import type { Clock } from "../../base/clock.js";
 import { errorTable, exitCode, FatalError, MasterError } from "../../base/errors.js";
 import { hostPortText } from "../../base/host-port.js";
 import type { Subscription } from "../../cluster/control-plane.js";
-import { type ArrivingCall, NativeServer } from "../../net/grpc/server.js";
+import { type ArrivingCall, GrpcServer } from "../../net/grpc/server.js";
 import { BoundedListener } from "../../net/protocol/bounded-listener.js";
 import { LocalListener, NoSocketError } from "../../security/access/local-listener.js";
 import type { ConnectionSecurity } from "../../net/protocol/security.js";
@@ -41,10 +41,10 @@ import { Fragments } from "../operations/encoded-records.js";
 import { DrainWatches } from "./drain-watches.js";
 import { GrpcHeartbeatForwarder } from "./leader-link.js";
 import { LateCapabilities } from "../operations/node-registration.js";
-import { LargeAnswers } from "./large-answers.js";
+import { LargeResponses } from "./large-responses.js";
 import { addReflection } from "./reflection.js";
 import { serviceDefinition, serviceImplementation, serviceNames } from "./services.js";
-import { StateAnswers } from "../operations/cluster-state.js";
+import { StateResponses } from "../operations/cluster-state.js";
 import { Watches } from "./watch.js";
 import { grpcPermissions } from "../../security/access/permissions.js";
 import type { Caller } from "../../security/access/callers.js";
@@ -66,7 +66,7 @@ export interface GrpcServerOptions {
   readonly localSocket?: string | undefined;
 }
 
-export interface GrpcServer {
+export interface GrpcApiServer {
   /** Returns the port. @throws FatalError if the port is in use. */
   bind(): Promise<number>;
   /**
@@ -86,15 +86,15 @@ interface GrpcServerDeps extends AllocationDeps {
 }
 
 /** The server can start before there is a leader: calls that need one wait for it. */
-export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDeps): GrpcServer {
+export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDeps): GrpcApiServer {
   const native = nativeServer(options, deps);
-  // `NativeServer` implements the part of the `Server` class of grpc-js that this file uses.
+  // `GrpcServer` implements the part of the `Server` class of grpc-js that this file uses.
   const server = native as unknown as Server;
   const { security } = options;
   const bounds = { countMax: connectionsMax, perHostCountMax: connectionsPerHostMax };
   const listener = new BoundedListener(server, bounds, { ...deps, security });
   const local = options.localSocket && new LocalListener(options.localSocket, server);
-  const largeAnswers = new LargeAnswers(deps.clock, (peer) => {
+  const largeAnswers = new LargeResponses(deps.clock, (peer) => {
     const fields = { event: "unread-answer", peer };
     deps.log.warn(fields, "closed a connection that did not read a response");
     listener.cut(peer);
@@ -115,7 +115,7 @@ export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDep
     lateCapabilities: new LateCapabilities(),
     watches,
     drains,
-    answers: new StateAnswers({ ...deps, fragments }),
+    answers: new StateResponses({ ...deps, fragments }),
     advertiseHost: options.advertiseHost,
   };
   server.addService(serviceDefinition(), serviceImplementation(serviceDeps, gate));
@@ -158,16 +158,16 @@ export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDep
 const stoppingText = "this member is stopping: resume on another one";
 
 /** Makes the clients of a retired master connect again, so that they can reach another one. */
-function dismissClients(server: NativeServer, watches: Watches, deps: ServerDeps): Subscription {
+function dismissClients(server: GrpcServer, watches: Watches, deps: ServerDeps): Subscription {
   return whileRetired(deps, (home) => {
     server.drainConnections(retiredConnectionMs, connectionAgeGraceMs);
     watches.endAll(clusterMovedError(home));
   });
 }
 
-function nativeServer({ networkClock }: GrpcServerOptions, deps: GrpcServerDeps): NativeServer {
+function nativeServer({ networkClock }: GrpcServerOptions, deps: GrpcServerDeps): GrpcServer {
   const disconnects = new DisconnectLog(deps);
-  return new NativeServer({
+  return new GrpcServer({
     clock: networkClock,
     requestBytesMax,
     answerBytesMax,

@@ -5,7 +5,7 @@ import type {
   UntypedServiceImplementation,
 } from "@grpc/grpc-js";
 
-import type { SharedAnswers } from "../../net/grpc/server.js";
+import type { SharedResponses } from "../../net/grpc/server.js";
 import { wire } from "../../net/protocol/load.js";
 import {
   methodDefinitions,
@@ -40,7 +40,7 @@ export function serviceDefinition(): ServiceDefinition {
 
 type Definition = ServiceDefinition[string];
 
-function definitionOf(name: MethodName): Definition & Partial<SharedAnswers> {
+function definitionOf(name: MethodName): Definition & Partial<SharedResponses> {
   const { isShared, hasNameList } = methodFacts[name];
   const method = methodDefinitions[name] as Definition;
   const decodeFirstNames = (bytes: Buffer): unknown =>

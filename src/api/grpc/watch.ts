@@ -29,7 +29,7 @@ import type { CallContext } from "../call-context.js";
 import { requireCount } from "../operations/convert.js";
 import { withoutSourceVersions } from "./move-filter.js";
 import { Slicer } from "../slicer.js";
-import { homeOf } from "../../state/model/model.js";
+import { backendOf } from "../../state/model/model.js";
 import { clusterMovedError, requireNotRetired } from "../retirement.js";
 import { type EventStream, eventsOf, snapshotEvents } from "./watch-events.js";
 
@@ -204,7 +204,7 @@ class Watcher {
     };
     const isMoved = (): boolean => controlPlane.leader().movedTo !== undefined;
     const reject = (): void => {
-      this.fail(clusterMovedError(homeOf(controlPlane.local().state)));
+      this.fail(clusterMovedError(backendOf(controlPlane.local().state)));
     };
     const rejectNew = fromVersion === 0 ? reject : undefined;
     const filtered = withoutSourceVersions(sink, { isMoved, rejectNew });

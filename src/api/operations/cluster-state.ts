@@ -45,7 +45,7 @@ import { runInSlicesIfLong, Slicer } from "../slicer.js";
 export interface ReadDeps {
   readonly clock: Clock;
   readonly reader: Reader;
-  readonly answers: StateAnswers;
+  readonly answers: StateResponses;
   readonly fragments: Fragments;
 }
 
@@ -207,7 +207,7 @@ class BufferList {
  * Encodes responses, and caches those that cover all indices until the state or the leader changes,
  * or until the `last_seen` times of the nodes need an update. Use one instance per process.
  */
-export class StateAnswers {
+export class StateResponses {
   readonly #deps: Deps;
   readonly #cache = new Map<number, CacheEntry>();
   #cachedBytes = 0;
@@ -269,20 +269,20 @@ export class StateAnswers {
   async #encode(view: ReadView, query: StateQuery): Promise<Buffer> {
     const slicer = new Slicer(this.#deps.clock);
     const lists = await this.#collect(view.state, query, slicer);
-    const answer = new BufferList();
-    answer.push(headOf(view, query, lists.nextName));
-    for (const part of lists.indices.parts) answer.push(part);
+    const response = new BufferList();
+    response.push(headOf(view, query, lists.nextName));
+    for (const part of lists.indices.parts) response.push(part);
     if (query.routing) {
       const head = messages.RoutingTable.serialize({ version: view.state.version });
-      answer.push(fieldHead(routingTableTag, head.length + lists.routing.bytes));
-      answer.push(head);
-      for (const part of lists.routing.parts) answer.push(part);
+      response.push(fieldHead(routingTableTag, head.length + lists.routing.bytes));
+      response.push(head);
+      for (const part of lists.routing.parts) response.push(part);
     }
-    if (query.nodes && isFirstPage(query)) this.#addNodes(view.state, answer);
+    if (query.nodes && isFirstPage(query)) this.#addNodes(view.state, response);
     const nearBytes = (answerBytesMax * answerNearLimitPercent) / 100;
-    this.#deps.metrics.stateAnswer(answer.bytes, answer.bytes >= nearBytes);
-    requireFits(answer.bytes, view.state);
-    return Buffer.concat(answer.parts, answer.bytes);
+    this.#deps.metrics.stateAnswer(response.bytes, response.bytes >= nearBytes);
+    requireFits(response.bytes, view.state);
+    return Buffer.concat(response.parts, response.bytes);
   }
 
   /** `nextName` is the last index of this page if another page follows, and undefined otherwise. */
@@ -339,12 +339,12 @@ export class StateAnswers {
     return this.#sorted.names;
   }
 
-  #addNodes(state: ClusterState, answer: BufferList): void {
+  #addNodes(state: ClusterState, response: BufferList): void {
     for (const node of state.nodes.sortedValues()) {
       const seenMs = this.#deps.nodeReports.lastSeenMs(node.nodeId);
       const coarseMs =
         seenMs === undefined ? undefined : Math.floor(seenMs / lastSeenStepMs) * lastSeenStepMs;
-      answer.push(this.#deps.fragments.listedNode(node, coarseMs));
+      response.push(this.#deps.fragments.listedNode(node, coarseMs));
     }
   }
 }

@@ -40,7 +40,7 @@ import {
   newIndexWarnings,
   replicaWarnings,
   requireNodeWithoutOldFiles,
-} from "../../state/indices/index-outlook.js";
+} from "../../state/indices/allocation-forecast.js";
 import { type RequestedIndex, withTemplates } from "../../state/indices/apply-templates.js";
 import {
   requireCount,

@@ -113,12 +113,12 @@ export async function listMembers(
   );
   const upgrade = deps.upgradeAdmin?.upgrade();
   const { movedTo } = deps.controlPlane.leader();
-  const answer = {
+  const response = {
     members: toMembers(view),
     ...reportAboutSelf(deps),
     ...(movedTo !== undefined && { moved: clusterMovedRejection(movedTo).message }),
   };
-  return upgrade === undefined ? answer : { ...answer, upgrade: toUpgrade(upgrade) };
+  return upgrade === undefined ? response : { ...response, upgrade: toUpgrade(upgrade) };
 }
 
 export async function listFindings(

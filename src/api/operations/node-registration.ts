@@ -52,9 +52,9 @@ export async function registerNode(
   const { peerHost: host } = context;
   const { node_id: nodeId } = request;
   try {
-    const answer = await tryToRegister(request, context, deps);
+    const response = await tryToRegister(request, context, deps);
     deps.refusedNodes?.resolve(host, nodeId);
-    return answer;
+    return response;
   } catch (thrown) {
     if (thrown instanceof MasterError && permanentCodes.includes(errorForClient(thrown).code)) {
       deps.refusedNodes?.add({ cause: "registration", host, nodeId, reason: thrown.message });
@@ -89,7 +89,7 @@ async function tryToRegister(
   // Puts the resolved address into the request: if the call is forwarded, the leader would
   // otherwise mistake the address of this member for the node's.
   const resolved = { ...request, bind_addr: command.bindAddr };
-  const answer = await withRetries(context, deps, (attempt) => {
+  const response = await withRetries(context, deps, (attempt) => {
     const call = { method: "RegisterNode", request: resolved, context: attempt } as const;
     return deps.leaderCalls.hereOrAtLeader(call, async () => {
       const message = await register(command, attempt, deps);
@@ -98,7 +98,7 @@ async function tryToRegister(
   });
   const { nodeId, processUuid, capabilities } = command;
   deps.lateCapabilities.registered(nodeId, processUuid, capabilities);
-  return answer;
+  return response;
 }
 
 /**

@@ -42,11 +42,11 @@ export async function planAllocation(
   const { state } = view;
   const hypothetical = withCheckedSettings(toHypothetical(request.hypothetical), state);
   requireValidHypothetical(hypothetical, state);
-  const answer = await deps.whatIf.plan({ state, leaderStats, hypothetical }, context.signal);
-  if (!answer.ok) throw new MasterError("invalid_argument", answer.problem);
-  deps.plans.keep(answer.plan);
+  const response = await deps.whatIf.plan({ state, leaderStats, hypothetical }, context.signal);
+  if (!response.ok) throw new MasterError("invalid_argument", response.problem);
+  deps.plans.keep(response.plan);
   const changes = lastingChanges(hypothetical, state);
-  return { plan: { ...toPlan(answer.plan, leaderStats.nowMs), changes } };
+  return { plan: { ...toPlan(response.plan, leaderStats.nowMs), changes } };
 }
 
 /**
@@ -74,7 +74,7 @@ export async function applyPlan(
   for (const command of application.commands) {
     version = Math.max(version, await applyAssumption(command, { plan, request, context }, deps));
   }
-  const answers: RerouteAnswer[] = [];
+  const responses: RerouteAnswer[] = [];
   let acceptedCount = 0;
   // Later rounds depend on the result of the first, so the leader plans them automatically.
   const [first] = application.batches;
@@ -89,7 +89,7 @@ export async function applyPlan(
     ({ version } = committed);
     for (const [position, item] of committed.items.entries()) {
       if (item.ok) acceptedCount += 1;
-      else answers.push(toRejectedAnswer(item, assignments[position]));
+      else responses.push(toRejectedAnswer(item, assignments[position]));
     }
   }
   const logFields = { planId, accepted: acceptedCount, origin: context.origin };
@@ -97,8 +97,8 @@ export async function applyPlan(
   return {
     plan_id: planId,
     accepted_count: acceptedCount,
-    refused: answers.slice(0, rejectedCommandsListedMax),
-    refused_count: answers.length,
+    refused: responses.slice(0, rejectedCommandsListedMax),
+    refused_count: responses.length,
     cluster_version: version,
     changes,
   };

@@ -3,7 +3,7 @@
  * from data nodes that a copy has started or failed.
  */
 import {
-  type PlacementAnswer,
+  type PlacementResponse,
   type PlacementRequest,
   planPlacement,
 } from "../../placement/assignment/operator-orders.js";
@@ -48,10 +48,10 @@ async function placeShard(
   const { context, deps } = at;
   let leader: LeaderContext | undefined = at.leader;
   for (let attempt = 1; leader !== undefined; attempt += 1) {
-    const answer = requirePlacement(leader, requested, deps.newId);
-    if (answer.kind === "assigned") return alreadyPlacedResponse(answer.copy);
+    const response = requirePlacement(leader, requested, deps.newId);
+    if (response.kind === "assigned") return alreadyPlacedResponse(response.copy);
     try {
-      return await assign(answer, context, deps);
+      return await assign(response, context, deps);
     } catch (thrown) {
       if (attempt >= allocateAttemptsMax || !isVersionConflict(thrown)) throw thrown;
     }
@@ -107,25 +107,25 @@ function requirePlacement(
   leader: LeaderContext,
   requested: PlacementRequest,
   newId: () => string,
-): Exclude<PlacementAnswer, { kind: "not_found" | "refused" }> {
+): Exclude<PlacementResponse, { kind: "not_found" | "refused" }> {
   const { state } = leader.view;
   if (!state.indices.has(requested.indexName)) throw indexNotFound(requested.indexName);
   if (requested.preferredNodeId !== "" && !state.nodes.has(requested.preferredNodeId)) {
     const nodeId = requested.preferredNodeId;
     throw new MasterError("node_not_found", `node not found: ${nodeId}`, { nodeId });
   }
-  const answer = preferredOrBest(leader, requested, newId);
+  const response = preferredOrBest(leader, requested, newId);
   const shard = `shard [${requested.indexName}][${String(requested.shard)}]`;
-  switch (answer.kind) {
+  switch (response.kind) {
     case "not_found":
-      throw new MasterError("shard_not_found", `${shard} not found: ${answer.text}`);
+      throw new MasterError("shard_not_found", `${shard} not found: ${response.text}`);
     case "refused": {
-      const { text, code } = answer.decision;
+      const { text, code } = response.decision;
       throw new MasterError("wrong_state", `${shard} cannot be placed: ${text}`, { why: code });
     }
     case "assign":
     case "assigned":
-      return answer;
+      return response;
   }
 }
 
@@ -137,19 +137,19 @@ function preferredOrBest(
   leader: LeaderContext,
   requested: PlacementRequest,
   newId: () => string,
-): PlacementAnswer {
-  const answer = planPlacement(leader, requested, newId);
-  const isMove = answer.kind === "assign" && answer.assignment.action === "relocate";
-  if (requested.preferredNodeId === "" || (answer.kind !== "refused" && !isMove)) return answer;
+): PlacementResponse {
+  const response = planPlacement(leader, requested, newId);
+  const isMove = response.kind === "assign" && response.assignment.action === "relocate";
+  if (requested.preferredNodeId === "" || (response.kind !== "refused" && !isMove)) return response;
   return planPlacement(leader, { ...requested, preferredNodeId: "" }, newId);
 }
 
 async function assign(
-  answer: Extract<PlacementAnswer, { kind: "assign" }>,
+  response: Extract<PlacementResponse, { kind: "assign" }>,
   context: CallContext,
   deps: WriteDeps,
 ): Promise<HandlerResponse<"AllocateShard">> {
-  const { assignment, nodeId } = answer;
+  const { assignment, nodeId } = response;
   await deps.writer.writeItem(
     {
       kind: "shard.assign",

@@ -19,7 +19,7 @@ import { originOf } from "../request-origin.js";
 import { requireNotRetired } from "../retirement.js";
 import type { ReadMode } from "../read-policy.js";
 import { bodyOfGet, parseError } from "./body.js";
-import type { ClusterFigures } from "./figures.js";
+import type { ClusterFigures } from "./stats.js";
 import { filtered } from "./filter-path.js";
 import { withReadable } from "./human.js";
 import type { ConnectionCounts } from "./connections.js";

@@ -20,7 +20,7 @@ import { readFailure } from "../../base/files.js";
 import { createDisk, type Disk, systemCode } from "../../storage/disk.js";
 import {
   dataPaths,
-  readFormation,
+  readBootstrapRecord,
   readIdentity,
   refuseLostLog,
 } from "../../storage/data-directory.js";
@@ -134,7 +134,7 @@ function expectationsOf({ directory, dataDirectory }: WalPaths, disk: Disk): Wal
 function clusterUuidOf(dataDirectory: string, disk: Disk): string | undefined {
   const { identity, formation } = dataPaths(dataDirectory);
   const isComplete = [identity, formation].every((path) => disk.stat(path) !== undefined);
-  return isComplete ? readFormation(disk, dataDirectory)?.clusterUuid : undefined;
+  return isComplete ? readBootstrapRecord(disk, dataDirectory)?.clusterUuid : undefined;
 }
 
 /** If `read` fails, `inspect` continues without its result, but `verify` fails. */

@@ -11,7 +11,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { exitCode, FatalError, type ExitCode, refusedExit } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
 import { readRestartState, type RestartState } from "../../cluster/raft-backend/recovery/revival.js";
-import { homeOf } from "../../state/model/model.js";
+import { backendOf } from "../../state/model/model.js";
 import { createDisk, systemCode, type Disk } from "../../storage/disk.js";
 import { isInterruptedRestore, interruptedRestoreText } from "../../storage/interrupted-restore.js";
 import { dataPaths, readIdentity } from "../../storage/data-directory.js";
@@ -153,7 +153,7 @@ async function describe(
     ...(isRemoved
       ? ["it was removed from the cluster: the remaining members have newer data"]
       : []),
-    ...(homeOf(recoverable.state.cluster) === "kubernetes" ? [movedText] : []),
+    ...(backendOf(recoverable.state.cluster) === "kubernetes" ? [movedText] : []),
     ...recoverableLines(recoverable),
     ...damageLines(verifyWal(disk, paths.wal, expectedOwner)),
     "Stop all other members first: changes that they accept from now on will be lost.",

@@ -171,7 +171,7 @@ export const groupSummaries = {
 
 export type GroupName = keyof typeof groupSummaries;
 
-/** Commands print tables or JSON, and forms.ts converts JSON to the other formats. */
+/** Commands print tables or JSON, and output-formats.ts converts JSON to the other formats. */
 export const outputForms = ["table", "wide", "json", "yaml", "name"] as const;
 export type OutputForm = (typeof outputForms)[number];
 

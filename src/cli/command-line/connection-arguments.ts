@@ -3,7 +3,7 @@
  */
 import { hostPortText, splitAddress } from "../../base/host-port.js";
 import { durationMs, hostPort } from "../../config/values.js";
-import type { TlsPaths } from "../../security/tls/material.js";
+import type { TlsPaths } from "../../security/tls/tls-files.js";
 import type { CommandLine, FlagName } from "./command.js";
 import { type Connection, httpPortDefault, isSocket } from "../connection/connection.js";
 import { endpointsCountMax, timeoutMsMax, timeoutMsMin } from "../limits.js";

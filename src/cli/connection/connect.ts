@@ -12,7 +12,7 @@ import { localSockets } from "../../config/process.js";
 import type { OutgoingSecurity } from "../../net/protocol/security.js";
 import { clientProblem, trustProblem } from "../../security/tls/certificate-checks.js";
 import { openDialer } from "../../security/tls/dialer.js";
-import { judge, problemText, readText, readTexts } from "../../security/tls/material.js";
+import { parseTlsFiles, problemText, readText, readTexts } from "../../security/tls/tls-files.js";
 import { socketEndpoint, type Connection } from "./connection.js";
 import type { Terminal } from "../output/terminal.js";
 
@@ -105,8 +105,8 @@ export async function clientCertificateWarning(
   clock: Pick<Clock, "wallMs">,
 ): Promise<string | undefined> {
   if (tls?.cert === undefined) return undefined;
-  const material = judge(tls, await readTexts(tls));
-  const problem = clientProblem(tls, material, clock.wallMs());
+  const tlsFiles = parseTlsFiles(tls, await readTexts(tls));
+  const problem = clientProblem(tls, tlsFiles, clock.wallMs());
   if (problem === undefined) return undefined;
   return `${problemText(problem)}; on the machine of a master, root needs no certificate`;
 }
@@ -120,7 +120,7 @@ export async function unknownCaWarning(
   clock: Pick<Clock, "wallMs">,
 ): Promise<string | undefined> {
   if (tls?.cert === undefined) return undefined;
-  const problem = trustProblem(tls, judge(tls, await readTexts(tls)), clock.wallMs());
+  const problem = trustProblem(tls, parseTlsFiles(tls, await readTexts(tls)), clock.wallMs());
   return problem && problemText({ commands: [], ...problem, path: tls.cert });
 }
 

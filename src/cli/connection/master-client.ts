@@ -81,9 +81,9 @@ export class MasterClient {
       if (leftMs <= 0) break;
       const shareMs = leftMs / (endpoints.length - position);
       try {
-        const answer = await this.#call(endpoint, { method, request, budgetMs: shareMs });
+        const response = await this.#call(endpoint, { method, request, budgetMs: shareMs });
         this.#moveToFront(endpoint);
-        return answer;
+        return response;
       } catch (thrown) {
         const error = thrown as ServiceError;
         if (isFinal(error)) throw rejection(reasonOf(error, shareMs));
@@ -109,7 +109,7 @@ export class MasterClient {
     const calls = this.#endpoints.map((endpoint) =>
       this.#call(endpoint, { method, request, budgetMs }).catch(() => undefined),
     );
-    return (await Promise.all(calls)).filter((answer) => answer !== undefined);
+    return (await Promise.all(calls)).filter((response) => response !== undefined);
   }
 
   /**
@@ -162,9 +162,9 @@ export class MasterClient {
       const leftMs = endMs - this.#clock.monotonicMs();
       if (failure !== undefined && leftMs <= 0) break;
       try {
-        const answer = await this.#call(endpoint, { method, request, budgetMs: leftMs });
+        const response = await this.#call(endpoint, { method, request, budgetMs: leftMs });
         this.#moveToFront(endpoint);
-        return answer;
+        return response;
       } catch (thrown) {
         const error = thrown as ServiceError;
         const reason = changeFailure(error, { endpoint, budgetMs: leftMs, checkCommand });

@@ -1,6 +1,6 @@
 /** Implements the `index` commands, except those in deleted-indices.ts. */
 import { checkSetting, fullName } from "../../state/settings/requested-settings.js";
-import { neverAllocated } from "../../state/indices/index-outlook.js";
+import { neverAllocated } from "../../state/indices/allocation-forecast.js";
 import { exitCode, FatalError } from "../../base/errors.js";
 import type {
   IndexSettings,
@@ -43,13 +43,13 @@ export async function listIndices(context: CommandContext): Promise<void> {
       { page_size: indicesPerPageCount, page_token: token },
       callBudgetMs(context),
     );
-  let answer = await page("");
-  const indices = [...answer.indices];
-  for (let count = 1; answer.next_page_token !== "" && count < pagesCountMax; count += 1) {
-    answer = await page(answer.next_page_token);
-    indices.push(...answer.indices);
+  let response = await page("");
+  const indices = [...response.indices];
+  for (let count = 1; response.next_page_token !== "" && count < pagesCountMax; count += 1) {
+    response = await page(response.next_page_token);
+    indices.push(...response.indices);
   }
-  const { cluster_version } = answer;
+  const { cluster_version } = response;
   show({ indices, cluster_version }, () => renderIndices(indices), context);
 }
 
@@ -69,9 +69,9 @@ export async function showIndex(name: string, context: CommandContext): Promise<
 
 export async function showIndexSettings(name: string, context: CommandContext): Promise<void> {
   const request = { index_name: name, consistency: "CONSISTENCY_LINEARIZABLE" } as const;
-  const answer = await context.client.read("GetIndexMetadata", request, callBudgetMs(context));
-  const settings = answer.metadata?.settings ?? undefined;
-  show(answer, () => (settings === undefined ? [] : renderIndexSettings(settings)), context);
+  const response = await context.client.read("GetIndexMetadata", request, callBudgetMs(context));
+  const settings = response.metadata?.settings ?? undefined;
+  show(response, () => (settings === undefined ? [] : renderIndexSettings(settings)), context);
 }
 
 export async function openIndex(name: string, context: CommandContext): Promise<void> {
@@ -131,11 +131,11 @@ export async function createIndex(
     },
   };
   const call = changeCall(`index show ${name}`, context);
-  const answer = await context.client.change("CreateIndex", request, call);
+  const response = await context.client.change("CreateIndex", request, call);
   context.terminal.interruptNote = `index ${name} was created`;
-  show(answer, () => [`created index ${name}`], context);
+  show(response, () => [`created index ${name}`], context);
   const isExplained = await warnOfUnassigned(name, context);
-  const others = answer.warnings.filter((text) => !isExplained || !text.includes(neverAllocated));
+  const others = response.warnings.filter((text) => !isExplained || !text.includes(neverAllocated));
   warn(others, context);
 }
 

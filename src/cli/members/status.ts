@@ -251,8 +251,8 @@ function isLeaderless({ findings }: Report): boolean {
 async function olderReleaseReport(context: CommandContext): Promise<Report> {
   const { client, clock } = context;
   const findings: Finding__Output[] = [];
-  const answers = await client.readFromEach("ListMembers", { local: true }, ownViewMs);
-  const sentences = answers.flatMap(({ members, troubles, warnings }) =>
+  const responses = await client.readFromEach("ListMembers", { local: true }, ownViewMs);
+  const sentences = responses.flatMap(({ members, troubles, warnings }) =>
     [...troubles, ...warnings].map((text) => `Master ${members?.seen_by ?? ""}: ${text}`),
   );
   try {
@@ -262,7 +262,7 @@ async function olderReleaseReport(context: CommandContext): Promise<Report> {
       findings.push(finding("SEVERITY_CRITICAL", "shards_unusable", text, ["shard explain"]));
     }
   } catch (thrown) {
-    if (!(thrown instanceof FatalError) || answers.length === 0) throw thrown;
+    if (!(thrown instanceof FatalError) || responses.length === 0) throw thrown;
     const text = `There is no leader: ${thrown.message}`;
     findings.push(finding("SEVERITY_CRITICAL", "no_leader", text, ["member list"]));
   }

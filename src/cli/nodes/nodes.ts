@@ -65,13 +65,13 @@ export async function setIntent(command: IntentOptions, context: CommandContext)
     expires_in_ms: command.expiresInMs,
   };
   const call = changeCall(`node intents ${nodeId}`, context);
-  const answer = await context.client.change("SetNodeIntent", request, call);
-  const absent = answer.is_registered ? "" : "; it is not registered now";
+  const response = await context.client.change("SetNodeIntent", request, call);
+  const absent = response.is_registered ? "" : "; it is not registered now";
   if (intent === "replace") await warnIfReplacementUnknown(command.replacementId, context);
   const until = command.expiresInMs === 0 ? "" : ` for ${span(command.expiresInMs)}`;
   const sentence = `${intentSentence(command)}${until}${absent}`;
   if (!command.wait) {
-    show(answer, () => [sentence], context);
+    show(response, () => [sentence], context);
     return;
   }
   context.terminal.interruptNote =
@@ -191,13 +191,13 @@ export async function clearIntents(
   intents: readonly IntentOptions["intent"][],
   context: CommandContext,
 ): Promise<void> {
-  const answers = [];
+  const responses = [];
   for (const intent of intents) {
     const request = { node_id: nodeId, kind: kinds[intent] };
     const call = changeCall(`node intents ${nodeId}`, context);
-    answers.push(await context.client.change("ClearNodeIntent", request, call));
+    responses.push(await context.client.change("ClearNodeIntent", request, call));
   }
-  const cleared = answers.flatMap((answer) => answer.cleared);
+  const cleared = responses.flatMap((response) => response.cleared);
   const names = cleared.map((one) => one.kind.replace("NODE_INTENT_KIND_", "").toLowerCase());
   if (names.length === 0) {
     const problem = await unknownNodeText(nodeId, context);
@@ -207,15 +207,15 @@ export async function clearIntents(
     names.length === 0
       ? `nothing to cancel for ${nodeId}`
       : `cancelled for ${nodeId}: ${names.join(", ")}`;
-  show({ cleared, cluster_version: answers.at(-1)?.cluster_version }, () => [sentence], context);
+  show({ cleared, cluster_version: responses.at(-1)?.cluster_version }, () => [sentence], context);
 }
 
 /** Shows the intents of a node, or of all nodes if `nodeId` is empty. */
 export async function listIntents(nodeId: string, context: CommandContext): Promise<void> {
   const request = { node_id: nodeId };
-  const answer = await context.client.read("ListNodeIntents", request, callBudgetMs(context));
-  show(answer, () => renderIntents(answer.intents), context);
-  if (nodeId === "" || answer.intents.length > 0) return;
+  const response = await context.client.read("ListNodeIntents", request, callBudgetMs(context));
+  show(response, () => renderIntents(response.intents), context);
+  if (nodeId === "" || response.intents.length > 0) return;
   const problem = await unknownNodeText(nodeId, context);
   if (problem !== undefined) warn([problem], context);
 }
@@ -229,13 +229,13 @@ export async function allDataNodes(context: CommandContext): Promise<DataNodes> 
       { page_size: nodesPerPageCount, page_token: token },
       callBudgetMs(context),
     );
-  let answer = await page("");
-  const nodes = [...answer.nodes];
-  for (let count = 1; answer.next_page_token !== "" && count < pagesCountMax; count += 1) {
-    answer = await page(answer.next_page_token);
-    nodes.push(...answer.nodes);
+  let response = await page("");
+  const nodes = [...response.nodes];
+  for (let count = 1; response.next_page_token !== "" && count < pagesCountMax; count += 1) {
+    response = await page(response.next_page_token);
+    nodes.push(...response.nodes);
   }
-  const { cluster_version, versions, stopped_nodes } = answer;
+  const { cluster_version, versions, stopped_nodes } = response;
   return { nodes, cluster_version, versions, stopped_nodes };
 }
 
@@ -332,12 +332,12 @@ function renderNodes(
 function highLoadLines(node: DataNode__Output): string[] {
   const { load_ms_per_sec: load, mean_load_ms_per_sec: mean, busy_shards: shards } = node;
   if (shards.length === 0 || load === undefined || mean === undefined) return [];
-  const figures = `${loadText(load)}, the mean of its tier is ${loadText(mean)}`;
+  const stats = `${loadText(load)}, the mean of its tier is ${loadText(mean)}`;
   const lines = shards.map(
     (one) =>
       `  [${one.index_name}][${String(one.shard_id)}]: searches ${loadText(one.search_ms_per_sec)}, writes ${loadText(one.write_ms_per_sec)}`,
   );
-  return ["", `${node.node_id} has a high load (${figures}). Its busiest shards:`, ...lines];
+  return ["", `${node.node_id} has a high load (${stats}). Its busiest shards:`, ...lines];
 }
 
 function loadText(msPerSec: number | undefined): string {
@@ -449,8 +449,8 @@ function stuckGroupLines(group: readonly StuckCopy__Output[]): string[] {
   ];
 }
 
-function renderRestart(answer: SafeToRestartResponse__Output): string[] {
-  const { together, nodes } = answer;
+function renderRestart(response: SafeToRestartResponse__Output): string[] {
+  const { together, nodes } = response;
   const head =
     together.length === 0
       ? "no node is safe to stop now"
@@ -467,8 +467,8 @@ function renderRestart(answer: SafeToRestartResponse__Output): string[] {
     String(node.shards_at_risk_count),
     orDash(node.why),
   ]);
-  const down = answer.already_down.map((one) => `[${one.index_name}][${String(one.shard_id)}]`);
-  const others = answer.already_down_count - down.length;
+  const down = response.already_down.map((one) => `[${one.index_name}][${String(one.shard_id)}]`);
+  const others = response.already_down_count - down.length;
   const downLine = `shards that already have no usable primary: ${down.join(", ")}${others > 0 ? ` and ${String(others)} more` : ""}`;
   return [head, "", ...renderTable(columns, rows), ...(down.length === 0 ? [] : ["", downLine])];
 }

@@ -10,15 +10,15 @@ import type { NodeExplanation__Output } from "../../generated/quidditch/master/N
 import type { UnservedCopy__Output } from "../../generated/quidditch/master/UnservedCopy.js";
 import { orDash, renderTable, span, timeText, type Column } from "../output/table.js";
 
-export function renderExplanation(answer: ExplainShardResponse__Output): string[] {
-  const shard = `[${answer.index_name}][${String(answer.shard_id)}]`;
-  const inSync = counted(answer.in_sync.length, "copy has", "copies have");
+export function renderExplanation(response: ExplainShardResponse__Output): string[] {
+  const shard = `[${response.index_name}][${String(response.shard_id)}]`;
+  const inSync = counted(response.in_sync.length, "copy has", "copies have");
   return [
-    `shard ${shard}, term ${String(answer.primary_term)}, primary on ${orDash(answer.primary_node)}, ` +
+    `shard ${shard}, term ${String(response.primary_term)}, primary on ${orDash(response.primary_node)}, ` +
       `${inSync} every acknowledged document`,
-    ...answer.copies.flatMap((copy) => ["", ...copyLines(copy)]),
-    ...answer.unserved.flatMap((copy) => ["", ...danglingLines(copy, answer)]),
-    ...(answer.advice === null ? [] : ["", "advice:", ...indented(adviceLines(answer.advice))]),
+    ...response.copies.flatMap((copy) => ["", ...copyLines(copy)]),
+    ...response.unserved.flatMap((copy) => ["", ...danglingLines(copy, response)]),
+    ...(response.advice === null ? [] : ["", "advice:", ...indented(adviceLines(response.advice))]),
   ];
 }
 

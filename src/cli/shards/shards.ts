@@ -85,14 +85,14 @@ export async function explainShards(
 ): Promise<void> {
   const options = { nodes_max: nodesMax, ...(slot === undefined ? {} : { slot }) };
   const named = shards === undefined ? [{}] : await shardsOf(shards, context);
-  const answers: ExplainShardResponse__Output[] = [];
+  const responses: ExplainShardResponse__Output[] = [];
   for (const one of named) {
     const request = { ...one, ...options };
-    answers.push(await context.client.read("ExplainShard", request, callBudgetMs(context)));
+    responses.push(await context.client.read("ExplainShard", request, callBudgetMs(context)));
   }
-  const document = answers.length === 1 ? answers[0] : { shards: answers, ...answers[0] };
+  const document = responses.length === 1 ? responses[0] : { shards: responses, ...responses[0] };
   const lines = (): string[] =>
-    answers.flatMap((answer, at) => [...(at === 0 ? [] : [""]), ...renderExplanation(answer)]);
+    responses.flatMap((response, at) => [...(at === 0 ? [] : [""]), ...renderExplanation(response)]);
   show(document, lines, context);
 }
 
@@ -102,9 +102,9 @@ export async function retryShards(
 ): Promise<void> {
   const shards = named === undefined ? [] : [...(await shardsOf(named, context))];
   const call = changeCall("shard explain", context);
-  const answer = await context.client.change("RetryFailed", { shards }, call);
-  const count = counted(answer.shards_count, "shard");
-  show(answer, () => [`retrying the failed copies of ${count}`], context);
+  const response = await context.client.change("RetryFailed", { shards }, call);
+  const count = counted(response.shards_count, "shard");
+  show(response, () => [`retrying the failed copies of ${count}`], context);
 }
 
 interface MovesOptions {
@@ -124,11 +124,11 @@ export async function showMoves(command: MovesOptions, context: CommandContext):
     return;
   }
   const request = { since_version: since ?? 0, page_size: limit };
-  const answer = await context.client.read("ListMoves", request, callBudgetMs(context));
+  const response = await context.client.read("ListMoves", request, callBudgetMs(context));
   // The response starts with the oldest moves, which suits scripts (`--since` or `--json`), because
   // they continue from the last version that they read.
-  const needsNewest = since === undefined && !context.json && answer.next_page_token !== "";
-  const shown = needsNewest ? await newestMoves(answer.cluster_version, limit, context) : answer;
+  const needsNewest = since === undefined && !context.json && response.next_page_token !== "";
+  const shown = needsNewest ? await newestMoves(response.cluster_version, limit, context) : response;
   show(shown, () => renderMoves(shown), context);
 }
 
@@ -138,17 +138,17 @@ async function movesOf(
   { since = 0, limit }: MovesOptions,
   context: CommandContext,
 ): Promise<ListMovesResponse__Output> {
-  const answers: ListMovesResponse__Output[] = [];
+  const responses: ListMovesResponse__Output[] = [];
   for (const shard of shards) {
     const request = { ...shard, since_version: since, page_size: limit };
-    answers.push(await context.client.read("ListMoves", request, callBudgetMs(context)));
+    responses.push(await context.client.read("ListMoves", request, callBudgetMs(context)));
   }
-  const moves = answers.flatMap((answer) => answer.moves).sort((a, b) => b.seq - a.seq);
+  const moves = responses.flatMap((response) => response.moves).sort((a, b) => b.seq - a.seq);
   return {
     moves: moves.slice(0, limit),
     next_page_token: "",
-    is_truncated: moves.length > limit || answers.some((answer) => answer.is_truncated),
-    cluster_version: Math.max(0, ...answers.map((answer) => answer.cluster_version)),
+    is_truncated: moves.length > limit || responses.some((response) => response.is_truncated),
+    cluster_version: Math.max(0, ...responses.map((response) => response.cluster_version)),
   };
 }
 
@@ -179,13 +179,13 @@ async function movesSince(
       { since_version: since, page_size: listedRowsMax, page_token: token },
       callBudgetMs(context),
     );
-  let answer = await page("");
-  const moves = [...answer.moves];
-  for (let count = 1; answer.next_page_token !== "" && count < pagesCountMax; count += 1) {
-    answer = await page(answer.next_page_token);
-    moves.push(...answer.moves);
+  let response = await page("");
+  const moves = [...response.moves];
+  for (let count = 1; response.next_page_token !== "" && count < pagesCountMax; count += 1) {
+    response = await page(response.next_page_token);
+    moves.push(...response.moves);
   }
-  return { ...answer, moves };
+  return { ...response, moves };
 }
 
 const recoveryColumns: readonly Column[] = [
@@ -201,12 +201,12 @@ const recoveryColumns: readonly Column[] = [
 
 export async function listRecoveries(limit: number, context: CommandContext): Promise<void> {
   const request = { page_size: limit };
-  const answer = await context.client.read("ListRecoveries", request, callBudgetMs(context));
-  show(answer, () => renderRecoveries(answer), context);
+  const response = await context.client.read("ListRecoveries", request, callBudgetMs(context));
+  show(response, () => renderRecoveries(response), context);
 }
 
-function renderRecoveries(answer: ListRecoveriesResponse__Output): string[] {
-  const { recoveries, recoveries_count: count } = answer;
+function renderRecoveries(response: ListRecoveriesResponse__Output): string[] {
+  const { recoveries, recoveries_count: count } = response;
   if (count === 0) return ["no recoveries"];
   const rows = recoveries.map((one) => {
     const { bytes_done: done, bytes_total: total } = one;
@@ -248,7 +248,7 @@ export async function rerouteCopy(options: RerouteOptions, given: CommandContext
     changeOrDryRunCall(checkCommandOf(options), isDryRun, context),
   );
   const [answer] = response.answers;
-  show(response, () => (answer === undefined ? [] : renderAnswer(answer, isDryRun)), context);
+  show(response, () => (answer === undefined ? [] : renderResponse(answer, isDryRun)), context);
   if (response.is_accepted) return;
   throw new FatalError(refusedExit, `refused: ${answer?.text ?? "the master gave no reason"}`);
 }
@@ -299,7 +299,7 @@ function toCommand(options: RerouteOptions): RerouteCommand {
   }
 }
 
-function renderMoves(answer: ListMovesResponse__Output): string[] {
+function renderMoves(response: ListMovesResponse__Output): string[] {
   const columns: readonly Column[] = [
     { title: "VERSION", align: "right" },
     { title: "TIME", align: "left" },
@@ -309,7 +309,7 @@ function renderMoves(answer: ListMovesResponse__Output): string[] {
     { title: "BY", align: "left" },
     { title: "WHY", align: "left" },
   ];
-  const rows = answer.moves.map((move) => [
+  const rows = response.moves.map((move) => [
     String(move.cluster_version),
     timeText(move.at_ms),
     `[${move.index_name}][${String(move.shard_id)}]/${String(move.slot)}`,
@@ -319,23 +319,23 @@ function renderMoves(answer: ListMovesResponse__Output): string[] {
     orDash(move.reason),
   ]);
   if (rows.length === 0) {
-    return [`no events; the cluster is at version ${String(answer.cluster_version)}`];
+    return [`no events; the cluster is at version ${String(response.cluster_version)}`];
   }
-  const cut = answer.is_truncated ? ["", "Older events are not shown."] : [];
+  const cut = response.is_truncated ? ["", "Older events are not shown."] : [];
   const more =
-    answer.next_page_token === "" ? [] : ["", "There are more events. To see them, use --since."];
+    response.next_page_token === "" ? [] : ["", "There are more events. To see them, use --since."];
   return [...renderTable(columns, rows), ...cut, ...more];
 }
 
-function renderAnswer(answer: RerouteAnswer__Output, isDryRun: boolean): string[] {
-  const where = [answer.from_node, answer.to_node].filter((one) => one !== "").join(" -> ");
-  const why = answer.text === "" ? "" : `: ${answer.text}`;
-  const others = answer.decisions.filter(
-    (one) => one.verdict !== "ALLOCATION_VERDICT_YES" && !answer.text.includes(one.text),
+function renderResponse(response: RerouteAnswer__Output, isDryRun: boolean): string[] {
+  const where = [response.from_node, response.to_node].filter((one) => one !== "").join(" -> ");
+  const why = response.text === "" ? "" : `: ${response.text}`;
+  const others = response.decisions.filter(
+    (one) => one.verdict !== "ALLOCATION_VERDICT_YES" && !response.text.includes(one.text),
   );
   const against = others.map((one) => `  ${one.decider}: ${decisionText(one)}`);
   // The main reason for a rejection is omitted here, because `rerouteCopy` throws it as an error.
-  if (!answer.is_accepted) return against.length === 0 ? [] : ["other objections:", ...against];
+  if (!response.is_accepted) return against.length === 0 ? [] : ["other objections:", ...against];
   const verdict = isDryRun ? "would be accepted" : "accepted";
   return [`${verdict}${where === "" ? "" : ` (${where})`}${why}`, ...against];
 }

@@ -102,6 +102,6 @@ export async function httpGet(
     ...(security ? { createConnection: () => security.connect({ host, port }) } : { agent: false }),
   });
   sent.end();
-  const [answer] = (await once(sent, "response")) as [IncomingMessage];
-  return { status: answer.statusCode ?? 0, body: await text(answer) };
+  const [response] = (await once(sent, "response")) as [IncomingMessage];
+  return { status: response.statusCode ?? 0, body: await text(response) };
 }

@@ -40,7 +40,7 @@ export async function writeDebugBundle(
   // timeout, which leaves time for the other parts of the bundle.
   const viewMs = Math.min(ownViewMs, timeoutMs / 4);
   const firstViews = await client.readFromEach("ListMembers", { local: true }, viewMs);
-  const members = firstViews.flatMap((answer) => answer.members?.members ?? []);
+  const members = firstViews.flatMap((response) => response.members?.members ?? []);
   client.learn(members.map((one) => one.grpc_address).filter((address) => address !== ""));
   const views = await client.readFromEach("ListMembers", { local: true }, viewMs);
   const moves = { page_size: bundleMovesCount };
@@ -137,17 +137,17 @@ export async function setLogLevel(
       });
     }),
   );
-  const answers = results.flatMap((one) => (one.status === "fulfilled" ? one.value : []));
+  const responses = results.flatMap((one) => (one.status === "fulfilled" ? one.value : []));
   const failures = results.flatMap((one) =>
     one.status === "rejected" ? [one.reason as Error] : [],
   );
-  const lines = answers.map(
+  const lines = responses.map(
     (one) =>
       `log level of ${one.node_id}: ${one.level} until ${timeText(one.until_ms)}, ` +
       `then ${one.configured_level}`,
   );
-  if (answers.length > 0) {
-    show({ masters: answers }, () => lines, { terminal, json });
+  if (responses.length > 0) {
+    show({ masters: responses }, () => lines, { terminal, json });
   }
   const [first] = failures;
   if (first === undefined) return;

@@ -69,17 +69,17 @@ export async function readGoCluster(from: HostPort, deadlineMs: number): Promise
   }
 }
 
-function clusterOf(answer: ClusterStateResponse__Output, address: string): GoCluster {
-  if (answer.cluster_uuid !== "") {
-    const text = `${address} is not a Go master, but belongs to cluster ${answer.cluster_uuid}`;
+function clusterOf(response: ClusterStateResponse__Output, address: string): GoCluster {
+  if (response.cluster_uuid !== "") {
+    const text = `${address} is not a Go master, but belongs to cluster ${response.cluster_uuid}`;
     throw new FatalError(exitCode.usage, `${text}. Set --from to the address of the Go master`);
   }
-  if (answer.master_node === null) {
+  if (response.master_node === null) {
     const text = `the Go master at ${address} is not the leader yet; try again in a moment`;
     throw new FatalError(exitCode.temporary, text);
   }
-  const table = answer.routing_table?.indices ?? {};
-  const indices = answer.indices.map((metadata): GoIndex => {
+  const table = response.routing_table?.indices ?? {};
+  const indices = response.indices.map((metadata): GoIndex => {
     const { index_name: name, settings } = metadata;
     const shards = Object.hasOwn(table, name) ? table[name]?.shards : undefined;
     const count = Math.max(0, settings?.number_of_shards ?? 0);
@@ -88,13 +88,13 @@ function clusterOf(answer: ClusterStateResponse__Output, address: string): GoClu
     });
     return { name, metadata, replicasCount: settings?.number_of_replicas ?? 0, nodeIds };
   });
-  const nodes = answer.nodes.flatMap((node): GoNode[] => {
+  const nodes = response.nodes.flatMap((node): GoNode[] => {
     const { node_id: nodeId, bind_addr: host, grpc_port: port, node_type: type } = node;
     if (type !== "NODE_TYPE_DATA") return [];
     return [{ nodeId, host: isWildcard(host) ? undefined : host, port }];
   });
   return {
-    version: answer.version,
+    version: response.version,
     indices: indices.sort((a, b) => compareStrings(a.name, b.name)),
     nodes: nodes.sort((a, b) => compareStrings(a.nodeId, b.nodeId)),
   };
@@ -130,14 +130,14 @@ export class GoDataNodes {
 
   /** Returns the ID and shards of the node at an address, or undefined if it does not respond. */
   async show(at: HostPort): Promise<GoNodeReport | undefined> {
-    const answer = await this.#call<DataNodeStats__Output>((options, reply) =>
+    const response = await this.#call<DataNodeStats__Output>((options, reply) =>
       this.#client(at).GetNodeStats({ include_shards: true }, options, reply),
     );
-    if (answer === undefined) return undefined;
-    const shards = answer.shards.map(
+    if (response === undefined) return undefined;
+    const shards = response.shards.map(
       (one) => [shardName(one.index_name, one.shard_id), one.docs_count] as const,
     );
-    return { nodeId: answer.node_id, shards: new Map(shards) };
+    return { nodeId: response.node_id, shards: new Map(shards) };
   }
 
   /** Undefined if there is no response. */
@@ -147,10 +147,10 @@ export class GoDataNodes {
   ): Promise<number | undefined> {
     const query = Buffer.from('{"match_all":{}}');
     const request = { index_name: shardId.indexName, shard_id: shardId.shard, query };
-    const answer = await this.#call<SearchResponse__Output>((options, reply) =>
+    const response = await this.#call<SearchResponse__Output>((options, reply) =>
       this.#client(at).Search(request, options, reply),
     );
-    return answer === undefined ? undefined : (answer.hits?.total?.value ?? 0);
+    return response === undefined ? undefined : (response.hits?.total?.value ?? 0);
   }
 
   close(): void {

@@ -216,9 +216,9 @@ async function adopt(
   };
   const call = changeCall(`index show ${name}`, withCallTimeout(context));
   try {
-    const answer = await context.client.change("AdoptIndex", request, call);
-    const away = answer.shards.filter((shard) => shard.is_away).map((shard) => shard.node_id);
-    return { indexUuid: answer.index_uuid, awayNodeIds: [...new Set(away)] };
+    const response = await context.client.change("AdoptIndex", request, call);
+    const away = response.shards.filter((shard) => shard.is_away).map((shard) => shard.node_id);
+    return { indexUuid: response.index_uuid, awayNodeIds: [...new Set(away)] };
   } catch (thrown) {
     if (!(thrown instanceof FatalError) || thrown.exit !== refusedExit) throw thrown;
     return { problem: thrown.message.replace(/^refused: /, "") };
@@ -438,9 +438,9 @@ class TargetCluster {
     let token = "";
     for (let page = 0; page < pagesCountMax; page += 1) {
       const request = { page_size: indicesPerPageCount, page_token: token };
-      const answer = await this.#client.read("ListIndices", request, this.#budgetMs());
-      indices.push(...answer.indices);
-      token = answer.next_page_token;
+      const response = await this.#client.read("ListIndices", request, this.#budgetMs());
+      indices.push(...response.indices);
+      token = response.next_page_token;
       if (token === "") break;
     }
     return indices;

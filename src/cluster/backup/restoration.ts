@@ -17,7 +17,7 @@ import { hashState } from "../../state/encoding/hash.js";
 import { stateFromItems, type Item } from "../../state/encoding/items.js";
 import { settledAt } from "../../state/backend-move.js";
 import type { ClusterState } from "../../state/model/model.js";
-import { dataPaths, writeFormation, writeIdentity } from "../../storage/data-directory.js";
+import { dataPaths, writeBootstrapRecord, writeIdentity } from "../../storage/data-directory.js";
 import type { Disk } from "../../storage/disk.js";
 import { restoreReason } from "../../storage/set-aside.js";
 import {
@@ -74,7 +74,7 @@ export async function restoreInto(
     nodeId: one.nodeId,
     address: one.address,
   }));
-  writeFormation(disk, setAside.directory, { clusterUuid, members: founders });
+  writeBootstrapRecord(disk, setAside.directory, { clusterUuid, members: founders });
   const snapshots = new SnapshotStore({ disk, directory: setAside.snapshots, clusterUuid });
   if (copyUuid === undefined) await copyFile(disk, file, snapshots.receive(snapshotId(head)));
   else await writeTestCopy(snapshots, head, await testCopyOf({ disk, file, nowMs }, copyUuid));

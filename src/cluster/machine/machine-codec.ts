@@ -39,7 +39,7 @@ import {
   snapshotChunkBytes,
 } from "../limits.js";
 import { indexHealth } from "../../state/health.js";
-import { Holdings } from "../../state/nodes/holdings.js";
+import { Holdings } from "../../state/nodes/shards-by-node.js";
 
 /** The stored form of a machine state, without the items of the cluster state. */
 export interface MachineMeta {

@@ -12,8 +12,8 @@ import { exitCode, FatalError, MasterError } from "../../base/errors.js";
 import type { Entry, MemberId } from "../../raft/types.js";
 import type { StateDelta } from "../../state/changes.js";
 import type { StateHash, TextHash } from "../../state/encoding/hash.js";
-import { Holdings } from "../../state/nodes/holdings.js";
-import { type ClusterState, type Home, homeOf, type WithHome } from "../../state/model/model.js";
+import { Holdings } from "../../state/nodes/shards-by-node.js";
+import { type ClusterState, type Backend, backendOf, type WithBackend } from "../../state/model/model.js";
 import type { ProposalTag } from "../../net/peers/types.js";
 import {
   CommandBytes,
@@ -29,7 +29,7 @@ import type { Clock } from "../../base/clock.js";
 import { runToEnd, type Steps } from "../../base/steps.js";
 
 /** Leader of an epoch (like a Raft term), as the first entry of that epoch records it. */
-export interface EpochLeader extends WithHome {
+export interface EpochLeader extends WithBackend {
   readonly epoch: number;
   readonly memberId: MemberId;
   readonly nodeId: string;
@@ -404,17 +404,17 @@ interface MoveState {
  * be appended only on the backend of the last leader. After a move, the state machine ignores
  * commands from the old backend, except for the one that cancels the move.
  */
-export function mayWrite({ cluster, leader }: MoveState, home: Home, kind: EnvelopeKind): boolean {
+export function mayWrite({ cluster, leader }: MoveState, home: Backend, kind: EnvelopeKind): boolean {
   if (leader.epoch === 0) return kind === "epoch";
-  return homeOf(leader) === home || (kind === "epoch" && homeOf(cluster) === home);
+  return backendOf(leader) === home || (kind === "epoch" && backendOf(cluster) === home);
 }
 
 /**
  * Backend to which the cluster has moved from `home`. Undefined if it has not moved or is not
  * initialized yet.
  */
-export function movedTo({ cluster }: Pick<MoveState, "cluster">, home: Home): Home | undefined {
-  const actual = homeOf(cluster);
+export function movedTo({ cluster }: Pick<MoveState, "cluster">, home: Backend): Backend | undefined {
+  const actual = backendOf(cluster);
   return cluster.clusterUuid === "" || actual === home ? undefined : actual;
 }
 
@@ -422,12 +422,12 @@ export function movedTo({ cluster }: Pick<MoveState, "cluster">, home: Home): Ho
  * Like {@link movedTo}, but only once the new backend has a leader, so that the move cannot be
  * cancelled.
  */
-export function moveFinishedTo({ cluster, leader }: MoveState, home: Home): Home | undefined {
+export function moveFinishedTo({ cluster, leader }: MoveState, home: Backend): Backend | undefined {
   const actual = movedTo({ cluster }, home);
-  return homeOf(leader) === actual ? actual : undefined;
+  return backendOf(leader) === actual ? actual : undefined;
 }
 
-export function movedError(home: Home): MasterError {
+export function movedError(home: Backend): MasterError {
   const { code, message, details } = clusterMovedRejection(home);
   return new MasterError(code, message, details);
 }
@@ -442,5 +442,5 @@ export function takeoverLeader(entry: Uint8Array): EpochLeader | undefined {
   const envelope = decodeEnvelope(entry);
   if (typeof envelope === "string" || envelope.kind !== "epoch") return undefined;
   const leader = decodeLeader(envelope);
-  return leader !== undefined && homeOf(leader) === "raft" ? leader : undefined;
+  return leader !== undefined && backendOf(leader) === "raft" ? leader : undefined;
 }

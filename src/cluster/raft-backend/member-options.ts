@@ -1,5 +1,5 @@
 /** Options and dependencies of `RaftMember` (raft-member.ts), and the status that it reports. */
-import type { SelfCheckFigures } from "../member.js";
+import type { SelfCheckStats } from "../member.js";
 import type { Clock } from "../../base/clock.js";
 import type { Logger } from "../../base/log.js";
 import type { Random } from "../../base/random.js";
@@ -170,7 +170,7 @@ export interface MemberPosition {
 
 export interface MemberStatus extends MemberPosition {
   readonly votersCount: number;
-  readonly care: SelfCheckFigures;
+  readonly care: SelfCheckStats;
   readonly connectedPeers: number;
   readonly droppedMessages: number;
   readonly wal: WalStats;

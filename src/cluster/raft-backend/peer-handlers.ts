@@ -1,7 +1,7 @@
 /** Connects the transport of a member (raft-member.ts) to the parts that handle its peers' calls. */
 import { GrpcTransport } from "../../net/peers/transport.js";
 import type {
-  FormationRecord,
+  BootstrapRecord,
   Introduction,
   PeerHandlers,
   ProbeAnswer,
@@ -27,7 +27,7 @@ export interface PeerHost {
   readonly invitations: FounderInvitations;
   readonly existing: ExistingCluster;
   readonly incarnations: IncarnationWatch;
-  readonly formation: () => FormationRecord | undefined;
+  readonly formation: () => BootstrapRecord | undefined;
   readonly introduction: () => Introduction | undefined;
   readonly running: () => RunningMember | undefined;
   /** Like `running`, but returns undefined once the data is not trusted. */
@@ -159,7 +159,7 @@ function describeMember(host: PeerHost): ProbeAnswer {
 }
 
 /** After a power failure, a member may not know yet that the first entry of its cluster is committed. */
-function knownState(state: ClusterState, formation: FormationRecord | undefined): ClusterState {
+function knownState(state: ClusterState, formation: BootstrapRecord | undefined): ClusterState {
   return state.clusterUuid === ""
     ? { ...state, featureVersion: formation?.featureVersion ?? 1 }
     : state;

@@ -22,7 +22,7 @@ import { openLevel } from "../../storage/level-key-value.js";
 import { type Suspicion, writeSuspicion } from "../../storage/set-aside.js";
 import type { MemberId } from "../../raft/types.js";
 import type {
-  FormationRecord,
+  BootstrapRecord,
   Introduction,
   RefusalCode,
   Transport,
@@ -114,9 +114,9 @@ export class RaftMember implements ClusterMember {
       this.#exit(removedError(this.#identity.memberId, this.#options.nodeId));
     },
   });
-  #formation: FormationRecord | undefined;
+  #formation: BootstrapRecord | undefined;
   /** Set while this member waits to set its data aside. */
-  #distrustedFormation: FormationRecord | undefined;
+  #distrustedFormation: BootstrapRecord | undefined;
   #running: RunningMember | undefined;
   /** Set if this member has taken over a cluster from the Kubernetes API. */
   #takenOver: Promise<RunningMember> | undefined;
@@ -315,7 +315,7 @@ export class RaftMember implements ClusterMember {
   }
 
   /** Returns true if this member has left its cluster of one to join others. */
-  async #restoreAndStart(formation: FormationRecord): Promise<boolean> {
+  async #restoreAndStart(formation: BootstrapRecord): Promise<boolean> {
     const restoring = this.#takenOver ?? this.#restore(formation);
     this.#restoring = restoring.catch(() => undefined);
     const running = await restoring;
@@ -333,7 +333,7 @@ export class RaftMember implements ClusterMember {
     return false;
   }
 
-  #open(formation: FormationRecord, isCopy: boolean): Promise<RunningMember> {
+  #open(formation: BootstrapRecord, isCopy: boolean): Promise<RunningMember> {
     return openMember(formation, {
       isCopy,
       ...{ identity: this.#identity, options: this.#options, deps: this.#deps },
@@ -357,7 +357,7 @@ export class RaftMember implements ClusterMember {
    * Opens the log and the state, or returns undefined after leaving an empty cluster of one because
    * this member is now configured to join others.
    */
-  async #restore(formation: FormationRecord): Promise<RunningMember | undefined> {
+  async #restore(formation: BootstrapRecord): Promise<RunningMember | undefined> {
     const running = await this.#open(formation, false);
     await this.#listening;
     if (!running.holdsNothing || !seeksOthers(this.#options)) return running;
@@ -555,7 +555,7 @@ export class RaftMember implements ClusterMember {
     return this.#stopped.signal.aborted;
   }
 
-  async #findOrCreateCluster(): Promise<FormationRecord> {
+  async #findOrCreateCluster(): Promise<BootstrapRecord> {
     const { revives } = this.#identity;
     if (revives !== undefined) {
       const revived = await reviveCluster({ ...this.#identity, revives }, this.#options, {

@@ -16,7 +16,7 @@ import { openLevel } from "../../storage/level-key-value.js";
 import type { Suspicion } from "../../storage/set-aside.js";
 import { openWal } from "../../storage/wal/background-wal.js";
 import type { Wal } from "../../storage/wal/wal.js";
-import type { DurablePosition, FormationRecord, Transport } from "../../net/peers/types.js";
+import type { DurablePosition, BootstrapRecord, Transport } from "../../net/peers/types.js";
 import { compareWithDirectory } from "./recovery/cluster-record.js";
 import { DiskWatch, type DiskWatchDeps } from "./replica/disk-watch.js";
 import type { Directory } from "../machine/member-directory.js";
@@ -153,7 +153,7 @@ export async function closeFiles({ persistence, wal, stores }: RunningMember): P
 
 /** Opens all files and creates the parts, but starts nothing. */
 export async function openMember(
-  formation: FormationRecord,
+  formation: BootstrapRecord,
   parts: RunningParts,
 ): Promise<RunningMember> {
   const opened: Closable[] = [];
@@ -167,7 +167,7 @@ export async function openMember(
 
 async function openInto(
   opened: Closable[],
-  formation: FormationRecord,
+  formation: BootstrapRecord,
   parts: RunningParts,
 ): Promise<RunningMember> {
   const { identity, options, deps, paths } = parts;
@@ -215,7 +215,7 @@ async function openInto(
 }
 
 function wireUp(
-  formation: FormationRecord,
+  formation: BootstrapRecord,
   parts: RunningParts & {
     readonly stores: Stores;
     readonly wal: Wal;
@@ -285,7 +285,7 @@ function wireUp(
 }
 
 function createPersistence(
-  { clusterUuid }: FormationRecord,
+  { clusterUuid }: BootstrapRecord,
   parts: RunningParts &
     Pick<RunningMember, "stores" | "wal" | "machine"> & {
       readonly node: RaftNode;
@@ -313,7 +313,7 @@ function createPersistence(
 }
 
 function createAddressTracking(
-  { clusterUuid, incarnation }: FormationRecord,
+  { clusterUuid, incarnation }: BootstrapRecord,
   parts: RunningParts & { readonly replica: Replica; readonly leaderAdmin: LeaderAdmin },
 ): Pick<RunningMember, "memberFinder" | "addressUpdater"> {
   const { identity, options, deps, transport, replica, leaderAdmin } = parts;

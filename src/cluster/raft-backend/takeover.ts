@@ -3,7 +3,7 @@
  * builds a local copy (log, state store and state machine), which applies the entries of the
  * Kubernetes log like a Raft follower. So only the last entries are missing when the cluster moves,
  * and this member can lead immediately. The record of the cluster UUID and the members (a
- * `FormationRecord`, see recovery/cluster-record.ts) is written to the data directory last. If that
+ * `BootstrapRecord`, see recovery/cluster-record.ts) is written to the data directory last. If that
  * record is missing, the next start sets the copy aside and builds a new one.
  */
 import { assert, assertDefined } from "../../base/assert.js";
@@ -17,7 +17,7 @@ import {
   endTakeover,
   setAsideTakeoverCopy,
 } from "../../storage/takeover-copy.js";
-import type { FormationRecord, PeerAddress } from "../../net/peers/types.js";
+import type { BootstrapRecord, PeerAddress } from "../../net/peers/types.js";
 import { foundingDirectory } from "../machine/member-directory.js";
 import type { MachineState } from "../machine/machine.js";
 import type { FollowedCluster, MemberOptions, OpenDeps, Waiting } from "./member-options.js";
@@ -33,11 +33,11 @@ export interface TakeoverDeps
     Waiting,
     Pick<OpenDeps, "disk" | "clock" | "logger" | "soon">,
     Required<Pick<OpenDeps, "takeOver">> {
-  readonly open: (formation: FormationRecord) => Promise<RunningMember>;
+  readonly open: (formation: BootstrapRecord) => Promise<RunningMember>;
 }
 
 export interface TakenCluster {
-  readonly formation: FormationRecord;
+  readonly formation: BootstrapRecord;
   readonly running: RunningMember;
 }
 
@@ -96,7 +96,7 @@ export function readOwnCluster(
   { arrives: hasStartedTakeover = false }: Identity,
   { dataDir }: MemberOptions,
   { disk, takeOver, logger }: Pick<OpenDeps, "disk" | "takeOver" | "logger">,
-): FormationRecord | undefined {
+): BootstrapRecord | undefined {
   if (hasStartedTakeover && !isFormed(disk, dataDir)) {
     if (takeOver !== undefined) return undefined;
     const text =

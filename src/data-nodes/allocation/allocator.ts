@@ -240,8 +240,8 @@ export class Allocator {
       this.#unplanned.notePlanFinished();
     }
     if (moves.length > 0) {
-      const figures = { plan, isFinal, count: moves.length, imbalanceBefore, imbalanceAfter };
-      log.info({ event: "placement-planned", ...figures }, "planned a better placement");
+      const stats = { plan, isFinal, count: moves.length, imbalanceBefore, imbalanceAfter };
+      log.info({ event: "placement-planned", ...stats }, "planned a better placement");
     }
     this.moves.adopt(result, plan, basis);
     this.#isDue = true;
@@ -446,12 +446,12 @@ class PlanFeeder {
    */
   #addNodeStats(items: FeedItem[], changed: ReadonlySet<string>): void {
     for (const [nodeId, tracker] of this.#session.trackers) {
-      const { disk, plannedFigures: planned } = tracker;
+      const { disk, plannedStats: planned } = tracker;
       const isSameDisk =
         planned.disk?.usedBytes === disk?.usedBytes &&
         planned.disk?.totalBytes === disk?.totalBytes;
       if (isSameDisk && !changed.has(nodeId)) continue;
-      tracker.plannedFigures = { ...planned, disk };
+      tracker.plannedStats = { ...planned, disk };
       items.push({ kind: "figures", nodeId, disk, heat: planned.heat });
     }
   }

@@ -4,7 +4,7 @@
  * watermark. As in OpenSearch, the leader sets and removes the block even if an operator has set or
  * removed the block manually.
  */
-import type { DiskFigures } from "../../placement/view/leader-stats.js";
+import type { DiskStats } from "../../placement/view/leader-stats.js";
 import { diskStage } from "../../placement/rules/capacity.js";
 import { allocationSettings } from "../../state/settings/allocation-settings.js";
 import type { IndexRecord } from "../../state/model/model.js";
@@ -116,7 +116,7 @@ function isBlocked(index: IndexRecord): boolean {
   return index.settings.custom[floodBlockSetting] === "true";
 }
 
-function usageText({ usedBytes, totalBytes }: DiskFigures): string {
+function usageText({ usedBytes, totalBytes }: DiskStats): string {
   const percent = ((usedBytes / totalBytes) * 100).toFixed(1);
   return `${String(usedBytes)} of ${String(totalBytes)} bytes used, ${percent} %`;
 }

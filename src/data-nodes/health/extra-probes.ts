@@ -31,11 +31,11 @@ export class ExtraProbes {
   async #probe(tracker: NodeTracker): Promise<void> {
     const { clock, signal } = this.#session;
     const callLimits = { deadlineMs: limits.probeDeadlineMs, signal };
-    const answer = await tracker.client.getNodeStats({ includeShards: false }, callLimits);
-    if (!answer.ok) return;
+    const response = await tracker.client.getNodeStats({ includeShards: false }, callLimits);
+    if (!response.ok) return;
     const { nodeId, processUuid } = tracker.record;
     const isSameProcess =
-      answer.value.nodeId === nodeId && answer.value.processUuid === processUuid;
+      response.value.nodeId === nodeId && response.value.processUuid === processUuid;
     if (!isSameProcess || tracker.liveness.wrongAnswer !== "") return;
     tracker.liveness = observe(tracker.liveness, { kind: "heartbeat" }, clock.monotonicMs());
   }

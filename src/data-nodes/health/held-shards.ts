@@ -3,7 +3,7 @@
  * orders (to create, update or delete a copy) that the node has acknowledged since then.
  */
 import { shardKey } from "../../placement/view/cluster-view.js";
-import { isSameCondition, type Order, type ReportedShard } from "../requests/data-node.js";
+import { isSameCondition, type ShardRequest, type ReportedShard } from "../requests/data-node.js";
 
 export interface HeldView {
   /** Version of the cluster state when the last report was requested. */
@@ -134,7 +134,7 @@ export class HeldShards implements HeldView {
   /**
    * Applies an acknowledged order, where `startsAtOnce` means that a new copy needs no recovery.
    */
-  acknowledge(order: Order, startsAtOnce: boolean): void {
+  acknowledge(order: ShardRequest, startsAtOnce: boolean): void {
     const key = shardKey(order.indexName, order.shard);
     const others = this.of(key).filter((entry) => !isTargetOf(entry, order));
     switch (order.kind) {
@@ -252,13 +252,13 @@ function withKnownIds(shard: ReportedShard, known: ReportedShard | undefined): R
   return { ...shard, allocationId: known.allocationId, indexUuid: known.indexUuid };
 }
 
-function isTargetOf(entry: ReportedShard, order: Order): boolean {
+function isTargetOf(entry: ReportedShard, order: ShardRequest): boolean {
   if (entry.allocationId === "" || order.allocationId === "") return true;
   return entry.allocationId === order.allocationId;
 }
 
 function createdEntry(
-  order: Extract<Order, { kind: "create" }>,
+  order: Extract<ShardRequest, { kind: "create" }>,
   startsAtOnce: boolean,
 ): ReportedShard {
   return {

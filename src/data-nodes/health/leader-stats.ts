@@ -4,7 +4,7 @@
  * planner to search for a better placement.
  */
 import { type ClusterView, shardKey } from "../../placement/view/cluster-view.js";
-import type { DiskFigures, LeaderStats, NodeHeat } from "../../placement/view/leader-stats.js";
+import type { DiskStats, LeaderStats, NodeCpuLoad } from "../../placement/view/leader-stats.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
 import { primariesAllowedAtMs } from "../../state/nodes/coordination-nodes.js";
 import { hasCapability } from "../../state/model/model.js";
@@ -14,7 +14,7 @@ import { isSilentSince } from "./liveness.js";
 import type { NodeTracker } from "./node-tracker.js";
 import type { HeldShards } from "./held-shards.js";
 import { limits } from "../limits.js";
-import { fits } from "../requests/shard-fate.js";
+import { fits } from "../requests/keep-or-delete.js";
 import type { WorkloadTracker } from "./workload-tracker.js";
 
 export interface LeaderStatsSources {
@@ -76,11 +76,11 @@ export function leaderStatsOf(sources: LeaderStatsSources, nowMs: number): Leade
       return allowedAtMs === 0 ? 0 : Math.max(0, allowedAtMs - sources.controlPlane.nowMs());
     },
     unfencedUntilMs: (place) => unfencedDelays.untilMs(place),
-    disk: (nodeId): DiskFigures | undefined => trackers.get(nodeId)?.disk,
+    disk: (nodeId): DiskStats | undefined => trackers.get(nodeId)?.disk,
     unmeasuredBytes: (nodeId) => trackers.get(nodeId)?.unmeasuredBytes ?? 0,
     deletedBytes: (nodeId) => deletedBytesOn(sources, nodeId),
     shardBytes: (key) => sizes.of(key),
-    heat: (nodeId): NodeHeat | undefined => trackers.get(nodeId)?.heat,
+    heat: (nodeId): NodeCpuLoad | undefined => trackers.get(nodeId)?.heat,
     workloads: sources.workloads.current(nowMs),
   };
 }
@@ -220,8 +220,8 @@ export class ChangedStats {
 }
 
 export function isDiskChanged(
-  before: DiskFigures | undefined,
-  now: DiskFigures | undefined,
+  before: DiskStats | undefined,
+  now: DiskStats | undefined,
 ): boolean {
   if (before === undefined || now === undefined) return before !== now;
   if (before.totalBytes !== now.totalBytes) return true;
@@ -229,7 +229,7 @@ export function isDiskChanged(
   return changedBytes * 100 > now.totalBytes * limits.diskChangePercent;
 }
 
-export function isHeatChanged(before: NodeHeat | undefined, now: NodeHeat | undefined): boolean {
+export function isCpuLoadChanged(before: NodeCpuLoad | undefined, now: NodeCpuLoad | undefined): boolean {
   if (before === undefined || now === undefined) return before !== now;
   return (
     Math.abs(now.cpuPercent - before.cpuPercent) >= limits.cpuChangePercent ||

@@ -11,7 +11,7 @@ import { hasCapability, type IndexRecord } from "../../state/model/model.js";
 import { DeletedIndices, type DeletedIndicesDeps } from "../restore/deleted-indices.js";
 import { SettingsExpiry } from "../settings-expiry.js";
 import { DiskGuard, type DiskGuardDeps } from "./disk-guard.js";
-import { isDiskChanged, isHeatChanged, isSizeChanged } from "./leader-stats.js";
+import { isDiskChanged, isCpuLoadChanged, isSizeChanged } from "./leader-stats.js";
 import type { HeldShards } from "./held-shards.js";
 import { IntentKeeper, type IntentKeeperDeps } from "../allocation/intent-keeper.js";
 import { limits } from "../limits.js";
@@ -54,18 +54,18 @@ export class NodeChecks {
 
   /**
    * Stores a node's statistics, and queues them for the planner if the disk usage or the heat (CPU
-   * usage and request rates) differs enough from `plannedFigures`, the values last queued or sent.
+   * usage and request rates) differs enough from `plannedStats`, the values last queued or sent.
    */
   noteStats(tracker: NodeTracker, stats: ReportedStats): void {
     const nowMs = this.#session.clock.monotonicMs();
     tracker.applyStats(stats, nowMs);
-    const { disk, heat, plannedFigures: planned } = tracker;
+    const { disk, heat, plannedStats: planned } = tracker;
     const isChanged =
       isDiskChanged(planned.disk, disk) ||
-      isHeatChanged(planned.heat, heat) ||
+      isCpuLoadChanged(planned.heat, heat) ||
       (disk !== undefined && planned.stage !== this.#stageOf(tracker));
     if (!isChanged) return;
-    tracker.plannedFigures = { disk, heat, stage: this.#stageOf(tracker) };
+    tracker.plannedStats = { disk, heat, stage: this.#stageOf(tracker) };
     this.#session.figures.noteNode(tracker.nodeId, nowMs);
   }
 

@@ -6,7 +6,7 @@
 import { shardKey } from "../../placement/view/cluster-view.js";
 import { ownValue } from "../../base/own-value.js";
 import type { Change } from "../../state/changes.js";
-import { isFailedByPrimary } from "../../state/nodes/holdings.js";
+import { isFailedByPrimary } from "../../state/nodes/shards-by-node.js";
 import {
   formerPrimaries,
   isActive,

@@ -5,15 +5,15 @@
  */
 import { type ClusterView, shardKey } from "../../placement/view/cluster-view.js";
 import type {
-  DiskFigures,
+  DiskStats,
   NodeConnectionProblem,
-  NodeHeat,
+  NodeCpuLoad,
   ReportedStats,
 } from "../../placement/view/leader-stats.js";
 import type { DiskStage } from "../../placement/rules/capacity.js";
 import { limits as stateLimits } from "../../state/limits.js";
 import { hasCapability, type NodeRecord } from "../../state/model/model.js";
-import type { Order, ReportedShard } from "../requests/data-node.js";
+import type { ShardRequest, ReportedShard } from "../requests/data-node.js";
 import type { DataNodeClient } from "../requests/data-node-calls.js";
 import { HeldShards, type Report } from "./held-shards.js";
 import { limits } from "../limits.js";
@@ -28,9 +28,9 @@ export interface Retry {
 }
 
 /** Statistics of a node as last queued for the planner or sent to it. */
-export interface PlannedFigures {
-  readonly disk: DiskFigures | undefined;
-  readonly heat: NodeHeat | undefined;
+export interface PlannedStats {
+  readonly disk: DiskStats | undefined;
+  readonly heat: NodeCpuLoad | undefined;
   readonly stage: DiskStage | undefined;
 }
 
@@ -57,18 +57,18 @@ export class NodeTracker {
   /** Newest leader epoch that the node had accepted at its last report. */
   heldEpoch = 0;
   /** Latest CPU usage and request rates, or undefined if the node reports none. */
-  lastHeat: NodeHeat | undefined;
+  lastCpuLoad: NodeCpuLoad | undefined;
   lastSeenWallMs: number | undefined;
   /** Time of the last heartbeat or, before the first one, of the creation of this tracker. */
   heartbeatAtMs: number;
   hasSentHeartbeat = false;
   #heartbeatGapMs = Infinity;
   connectionProblems: readonly NodeConnectionProblem[] = [];
-  disk: DiskFigures | undefined;
+  disk: DiskStats | undefined;
   /** Size of the copies whose recovery has ended since the node last sent its statistics. */
   unmeasuredBytes = 0;
   readonly #heat = new MeanNodeLoad();
-  plannedFigures: PlannedFigures = { disk: undefined, heat: undefined, stage: undefined };
+  plannedStats: PlannedStats = { disk: undefined, heat: undefined, stage: undefined };
 
   #disconnectedAtMs = -Infinity;
   probing = false;
@@ -97,13 +97,13 @@ export class NodeTracker {
   orderEndedAtMs: number = -Infinity;
   /**
    * True if the state lists exactly the dangling shards of the last report: shards that the state
-   * neither lists as copies nor marks for deletion (see shard-fate.ts).
+   * neither lists as copies nor marks for deletion (see keep-or-delete.ts).
    */
   danglingSettled = false;
   danglingProposed = false;
   verdictProposed = false;
 
-  readonly inFlight: Map<string, Order> = new Map<string, Order>();
+  readonly inFlight: Map<string, ShardRequest> = new Map<string, ShardRequest>();
   readonly retries: Map<string, Retry> = new Map<string, Retry>();
   /**
    * By shard key: the time until which the node must not get that shard. Infinity means until the
@@ -146,7 +146,7 @@ export class NodeTracker {
     return this.record.nodeId;
   }
 
-  get heat(): NodeHeat | undefined {
+  get heat(): NodeCpuLoad | undefined {
     return this.#heat.value;
   }
 
@@ -267,7 +267,7 @@ export class NodeTracker {
    * `peer_recovery` is probed less often: it counts as lost only after 30 s of silence, and the
    * leader notices the end of its process anyway, because the connection closes.
    */
-  noteAnswer(nowMs: number): void {
+  noteResponse(nowMs: number): void {
     if (!hasCapability(this.record, "peer_recovery")) {
       this.#delayProbe(this.nextProbeAtMs + limits.probeIntervalMs);
       return;
@@ -296,7 +296,7 @@ export class NodeTracker {
   applyStats(stats: ReportedStats, nowMs: number): void {
     // Keeps the old objects if the values are equal, because thousands of responses per second
     // would cause much garbage.
-    if (!isSameHeat(this.lastHeat, stats.heat)) this.lastHeat = stats.heat ?? this.lastHeat;
+    if (!isSameCpuLoad(this.lastCpuLoad, stats.heat)) this.lastCpuLoad = stats.heat ?? this.lastCpuLoad;
     if (!isSameDisk(this.disk, stats.disk)) this.disk = stats.disk ?? this.disk;
     this.unmeasuredBytes = 0;
     if (stats.heat !== undefined) this.#heat.note(stats.heat, nowMs);
@@ -389,7 +389,7 @@ export class NodeTracker {
   }
 }
 
-function isSameHeat(one: NodeHeat | undefined, other: NodeHeat | undefined): boolean {
+function isSameCpuLoad(one: NodeCpuLoad | undefined, other: NodeCpuLoad | undefined): boolean {
   return (
     one?.cpuPercent === other?.cpuPercent &&
     one?.searchPerSec === other?.searchPerSec &&
@@ -397,7 +397,7 @@ function isSameHeat(one: NodeHeat | undefined, other: NodeHeat | undefined): boo
   );
 }
 
-function isSameDisk(one: DiskFigures | undefined, other: DiskFigures | undefined): boolean {
+function isSameDisk(one: DiskStats | undefined, other: DiskStats | undefined): boolean {
   return one?.totalBytes === other?.totalBytes && one?.usedBytes === other?.usedBytes;
 }
 
@@ -406,18 +406,18 @@ function isSameDisk(one: DiskFigures | undefined, other: DiskFigures | undefined
  * short peak. Unknown for the first minute, so that a new leader does not start with such moves.
  */
 export class MeanNodeLoad {
-  #mean: { -readonly [K in keyof NodeHeat]: NodeHeat[K] } | undefined;
+  #mean: { -readonly [K in keyof NodeCpuLoad]: NodeCpuLoad[K] } | undefined;
   #sinceMs = 0;
   #atMs = 0;
 
-  get value(): NodeHeat | undefined {
+  get value(): NodeCpuLoad | undefined {
     if (this.#mean === undefined || this.#atMs - this.#sinceMs < limits.heatKnownAfterMs) {
       return undefined;
     }
     return { ...this.#mean };
   }
 
-  note(now: NodeHeat, nowMs: number): void {
+  note(now: NodeCpuLoad, nowMs: number): void {
     const passedMs = nowMs - this.#atMs;
     this.#atMs = nowMs;
     const mean = this.#mean;

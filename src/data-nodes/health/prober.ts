@@ -6,7 +6,7 @@
 import type { ClusterView } from "../../placement/view/cluster-view.js";
 import type { TimerHandle } from "../../base/clock.js";
 import { hasCapability, type IndexRecord } from "../../state/model/model.js";
-import type { NodeAnswer, ReportedShard } from "../requests/data-node.js";
+import type { NodeResponse, ReportedShard } from "../requests/data-node.js";
 import type { CallFailure } from "../requests/data-node-calls.js";
 import { CoordinationCalls } from "./coordination-calls.js";
 import { limits } from "../limits.js";
@@ -179,18 +179,18 @@ export class Prober {
     const leader = includeShards ? { clusterUuid, epoch: this.#session.epoch } : undefined;
     const includeWorkloads = tracker.askedAtMs >= tracker.workloadsAtMs;
     const request = { includeShards, includeWorkloads, leader };
-    const answer = await tracker.client.getNodeStats(request, { deadlineMs, signal });
+    const response = await tracker.client.getNodeStats(request, { deadlineMs, signal });
     if (signal.aborted || !this.#isCurrent(tracker)) return;
     const nowMs = clock.monotonicMs();
-    if (!answer.ok) {
+    if (!response.ok) {
       if (includeShards) tracker.wantsReport = true;
-      this.#observe(tracker, signOf(answer.failure), nowMs);
-      if (answer.failure.kind === "unreachable") this.#probeAgainSoon(tracker, nowMs);
+      this.#observe(tracker, signOf(response.failure), nowMs);
+      if (response.failure.kind === "unreachable") this.#probeAgainSoon(tracker, nowMs);
       return;
     }
-    const isOtherNode = answer.value.nodeId !== tracker.nodeId;
-    tracker.connectionProblems = isOtherNode ? [] : (answer.value.connectionProblems ?? []);
-    const mismatch = this.#mismatchOf(tracker, answer.value);
+    const isOtherNode = response.value.nodeId !== tracker.nodeId;
+    tracker.connectionProblems = isOtherNode ? [] : (response.value.connectionProblems ?? []);
+    const mismatch = this.#mismatchOf(tracker, response.value);
     if (mismatch !== "") {
       tracker.wantsReport = true;
       this.#observe(tracker, { kind: "stranger", reason: mismatch }, nowMs);
@@ -198,15 +198,15 @@ export class Prober {
     }
     if (includeWorkloads) {
       const { workloads } = this.#session;
-      workloads.noteReport(tracker.nodeId, answer.value.workloads, nowMs);
+      workloads.noteReport(tracker.nodeId, response.value.workloads, nowMs);
       tracker.workloadsAtMs = nowMs + workloads.nextIntervalMs();
     }
-    this.#onResponse(tracker, answer.value, { includeShards, requestedAtVersion, nowMs });
+    this.#onResponse(tracker, response.value, { includeShards, requestedAtVersion, nowMs });
   }
 
   #onResponse(
     tracker: NodeTracker,
-    answer: NodeAnswer,
+    response: NodeResponse,
     probe: {
       readonly includeShards: boolean;
       readonly requestedAtVersion: number;
@@ -217,32 +217,32 @@ export class Prober {
     const wasReachable = tracker.liveness.reachable;
     this.#observe(
       tracker,
-      { kind: "answered", disobeys: this.#newerEpochProblemOf(answer) },
+      { kind: "answered", disobeys: this.#newerEpochProblemOf(response) },
       nowMs,
     );
-    this.#checks.noteStats(tracker, answer.stats);
-    const { coordinationCallAgeMs: ageMs } = answer;
+    this.#checks.noteStats(tracker, response.stats);
+    const { coordinationCallAgeMs: ageMs } = response;
     if (ageMs !== undefined) this.#coordinationCalls.note(tracker.record, ageMs);
     if (includeShards) {
-      this.#applyReport(tracker, answer, { requestedAtVersion, nowMs });
-      tracker.noteAnswer(nowMs);
+      this.#applyReport(tracker, response, { requestedAtVersion, nowMs });
+      tracker.noteResponse(nowMs);
       return;
     }
     const { held } = tracker;
     // An unexpected number of shards calls for a full report, unless an order to create or delete a
     // copy may have changed that number during the probe.
-    const isMiscounted = held !== undefined && held.count !== answer.stats.totalShards;
+    const isMiscounted = held !== undefined && held.count !== response.stats.totalShards;
     const isCountComparable =
       tracker.inFlight.size === 0 && tracker.askedAtMs > tracker.orderEndedAtMs;
     const mayRecount = isCountComparable && nowMs - tracker.heldAtMs >= limits.recountMs;
     const needsReport = tracker.wantsReport || !wasReachable || (isMiscounted && mayRecount);
     if (needsReport) tracker.requestReport(nowMs);
-    else tracker.noteAnswer(nowMs);
+    else tracker.noteResponse(nowMs);
   }
 
   #applyReport(
     tracker: NodeTracker,
-    { shards, epoch }: NodeAnswer,
+    { shards, epoch }: NodeResponse,
     { requestedAtVersion, nowMs }: { readonly requestedAtVersion: number; readonly nowMs: number },
   ): void {
     const { view, epoch: ownEpoch } = this.#session;
@@ -280,23 +280,23 @@ export class Prober {
   }
 
   /** Returns the reason why the answer is from another node, process or cluster, or "". */
-  #mismatchOf(tracker: NodeTracker, answer: NodeAnswer): string {
-    if (answer.nodeId !== tracker.nodeId)
-      return `wrong_node: node [${answer.nodeId}] answers at this address`;
+  #mismatchOf(tracker: NodeTracker, response: NodeResponse): string {
+    if (response.nodeId !== tracker.nodeId)
+      return `wrong_node: node [${response.nodeId}] answers at this address`;
     const { processUuid } = tracker.record;
-    if (processUuid !== "" && answer.processUuid !== "" && answer.processUuid !== processUuid) {
+    if (processUuid !== "" && response.processUuid !== "" && response.processUuid !== processUuid) {
       return "wrong_process: the process that answers is not the one that registered";
     }
     const { clusterUuid } = this.#session.view.state;
-    if (answer.clusterUuid === "" || answer.clusterUuid === clusterUuid) return "";
-    return `wrong_cluster: the node belongs to cluster ${answer.clusterUuid}`;
+    if (response.clusterUuid === "" || response.clusterUuid === clusterUuid) return "";
+    return `wrong_cluster: the node belongs to cluster ${response.clusterUuid}`;
   }
 
   /**
    * Returns a description of the problem if the node has accepted a higher epoch than this
    * leader's, for example because a backup was restored, and "" otherwise.
    */
-  #newerEpochProblemOf({ epoch }: NodeAnswer): string {
+  #newerEpochProblemOf({ epoch }: NodeResponse): string {
     if (epoch <= this.#session.epoch) return "";
     const epochs = `leader epoch ${String(epoch)} (current: ${String(this.#session.epoch)})`;
     return (

@@ -2,7 +2,7 @@
  * The interface through which the leader calls a data node, and the interpretation of the node's
  * response to an order (a request to create, update or delete a copy).
  */
-import type { Leadership, NodeAnswer, Order, OrderAuthority, ReportedShard } from "./data-node.js";
+import type { Leadership, NodeResponse, ShardRequest, ShardRequestAuthority, ReportedShard } from "./data-node.js";
 import { grpcStatus } from "../../base/errors.js";
 import { limits as bounds } from "../limits.js";
 
@@ -39,7 +39,7 @@ export interface DataNodeClient {
       readonly leader?: Leadership | undefined;
     },
     limits: CallLimits,
-  ): Promise<CallResult<NodeAnswer>>;
+  ): Promise<CallResult<NodeResponse>>;
   /**
    * Returns the phase of a shard (such as `started`), or a failure if the node has not loaded it.
    */
@@ -47,11 +47,11 @@ export interface DataNodeClient {
     shard: { readonly indexName: string; readonly shard: number },
     limits: CallLimits,
   ): Promise<CallResult<ReportedShard["phase"]>>;
-  send(order: Order, authority: OrderAuthority, limits: CallLimits): Promise<CallResult<void>>;
+  send(shardRequest: ShardRequest, authority: ShardRequestAuthority, limits: CallLimits): Promise<CallResult<void>>;
   close(): void;
 }
 
-export type OrderOutcome =
+export type ShardRequestOutcome =
   /** The node has carried out the order, or had done so before. */
   | { readonly kind: "done" }
   /** The node has accepted the order. It reports when the copy is complete. */
@@ -68,10 +68,10 @@ export type OrderOutcome =
   /** The call was cancelled. The result is unknown. */
   | { readonly kind: "dropped" };
 
-interface OrderCall {
+interface ShardRequestCall {
   readonly client: DataNodeClient;
-  readonly order: Order;
-  readonly authority: OrderAuthority;
+  readonly order: ShardRequest;
+  readonly authority: ShardRequestAuthority;
   readonly limits: CallLimits;
   /**
    * True if the node has the capability `peer_recovery`: it copies a shard from the primary after
@@ -85,10 +85,10 @@ interface OrderCall {
  * exists" both for a loaded shard and for the files of a deleted one, so a second call finds out
  * which it is.
  */
-export async function executeOrder(call: OrderCall): Promise<OrderOutcome> {
-  const answer = await call.client.send(call.order, call.authority, call.limits);
-  if (answer.ok) return successOutcome(call);
-  const { failure } = answer;
+export async function executeShardRequest(call: ShardRequestCall): Promise<ShardRequestOutcome> {
+  const response = await call.client.send(call.order, call.authority, call.limits);
+  if (response.ok) return successOutcome(call);
+  const { failure } = response;
   switch (failure.kind) {
     case "cancelled":
       return { kind: "dropped" };
@@ -104,12 +104,12 @@ export async function executeOrder(call: OrderCall): Promise<OrderOutcome> {
   }
 }
 
-function successOutcome({ order, peerRecovery }: OrderCall): OrderOutcome {
+function successOutcome({ order, peerRecovery }: ShardRequestCall): ShardRequestOutcome {
   const recovers = order.kind === "create" && order.source === "peer" && peerRecovery;
   return { kind: recovers ? "recovering" : "done" };
 }
 
-async function interpret(call: OrderCall, failure: CallFailure): Promise<OrderOutcome> {
+async function interpret(call: ShardRequestCall, failure: CallFailure): Promise<ShardRequestOutcome> {
   const detail = detailOf(failure);
   if (failure.code === grpcStatus.failedPrecondition) return { kind: "fenced", detail };
   switch (call.order.kind) {
@@ -123,7 +123,7 @@ async function interpret(call: OrderCall, failure: CallFailure): Promise<OrderOu
   }
 }
 
-async function interpretCreate(call: OrderCall, failure: CallFailure): Promise<OrderOutcome> {
+async function interpretCreate(call: ShardRequestCall, failure: CallFailure): Promise<ShardRequestOutcome> {
   const detail = detailOf(failure);
   if (/already exists/.test(failure.message)) return await resolveAlreadyExists(call, detail);
   if (/max shards limit reached/.test(failure.message)) {
@@ -140,7 +140,7 @@ async function interpretCreate(call: OrderCall, failure: CallFailure): Promise<O
   return { kind: "retry", detail };
 }
 
-async function resolveAlreadyExists(call: OrderCall, detail: string): Promise<OrderOutcome> {
+async function resolveAlreadyExists(call: ShardRequestCall, detail: string): Promise<ShardRequestOutcome> {
   const { client, order, limits } = call;
   const loaded: CallResult<string> = await client.getShardPhase(order, limits);
   if (loaded.ok)

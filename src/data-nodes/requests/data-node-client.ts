@@ -10,13 +10,13 @@ import { dialOptions } from "../../net/grpc/dial.js";
 import { systemClock } from "../../host/system-clock.js";
 import { wire } from "../../net/protocol/load.js";
 import type { OutgoingSecurity } from "../../net/protocol/security.js";
-import type { NodeAnswer } from "./data-node.js";
+import type { NodeResponse } from "./data-node.js";
 import type { DataNodeClient } from "./data-node-calls.js";
 import {
   clientOver,
   type DataNodeExchanges,
   failureOf,
-  NodeAnswerReader,
+  NodeResponseReader,
 } from "./data-node-wire.js";
 import { limits } from "../limits.js";
 
@@ -54,8 +54,8 @@ type Methods = {
 /** Each node needs a separate reader, which reuses parts of the previous report of that node. */
 function methodsOfOneNode(): Methods {
   const { service } = wire.DataService;
-  const reader = new NodeAnswerReader();
-  const responseDeserialize = (bytes: Buffer): NodeAnswer => reader.read(bytes);
+  const reader = new NodeResponseReader();
+  const responseDeserialize = (bytes: Buffer): NodeResponse => reader.read(bytes);
   const GetNodeStats = { ...service.GetNodeStats, responseDeserialize };
   return { ...service, GetNodeStats };
 }

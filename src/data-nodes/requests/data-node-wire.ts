@@ -7,9 +7,9 @@
 import { status } from "@grpc/grpc-js";
 
 import type {
-  DiskFigures,
+  DiskStats,
   NodeConnectionProblem,
-  NodeHeat,
+  NodeCpuLoad,
 } from "../../placement/view/leader-stats.js";
 import type { ConnectionProblem__Output } from "../../generated/quidditch/data/ConnectionProblem.js";
 import type { CopyLoad__Output } from "../../generated/quidditch/data/CopyLoad.js";
@@ -28,9 +28,9 @@ import type { UpdateShardResponse__Output } from "../../generated/quidditch/data
 import {
   type CreateOrder,
   isSameCondition,
-  type NodeAnswer,
-  type Order,
-  type OrderAuthority,
+  type NodeResponse,
+  type ShardRequest,
+  type ShardRequestAuthority,
   type Peer,
   type ReportedShard,
   type ReportedWorkload,
@@ -43,8 +43,8 @@ import { ProtoBytes } from "../../net/protocol/proto-bytes.js";
 export interface DataNodeExchanges {
   readonly GetNodeStats: {
     readonly request: GetNodeStatsRequest;
-    /** Parsed directly from the bytes by {@link NodeAnswerReader}, because reports are large. */
-    readonly response: NodeAnswer;
+    /** Parsed directly from the bytes by {@link NodeResponseReader}, because reports are large. */
+    readonly response: NodeResponse;
   };
   readonly GetShardInfo: {
     readonly request: GetShardInfoRequest;
@@ -85,13 +85,13 @@ export function clientOver(link: DataNodeLink): DataNodeClient {
     },
     getShardPhase: async ({ indexName, shard }, limits) => {
       const request = { index_name: indexName, shard_id: shard };
-      const answer = await link.call("GetShardInfo", request, limits);
-      return answer.ok ? { ok: true, value: phaseOf(answer.value.state) } : answer;
+      const response = await link.call("GetShardInfo", request, limits);
+      return response.ok ? { ok: true, value: phaseOf(response.value.state) } : response;
     },
     send: async (order, authority, limits) => {
-      const answer = await sendOrder(link, { order, authority, limits });
-      if (!answer.ok) return answer;
-      return answer.value.acknowledged ? { ok: true, value: undefined } : unacknowledged;
+      const response = await sendOrder(link, { order, authority, limits });
+      if (!response.ok) return response;
+      return response.value.acknowledged ? { ok: true, value: undefined } : unacknowledged;
     },
     close: () => {
       link.close();
@@ -123,15 +123,15 @@ const unacknowledged: CallResult<void> = {
   },
 };
 
-interface OrderCall {
-  readonly order: Order;
-  readonly authority: OrderAuthority;
+interface ShardRequestCall {
+  readonly order: ShardRequest;
+  readonly authority: ShardRequestAuthority;
   readonly limits: CallLimits;
 }
 
 function sendOrder(
   link: DataNodeLink,
-  call: OrderCall,
+  call: ShardRequestCall,
 ): Promise<CallResult<{ readonly acknowledged: boolean }>> {
   const { order, authority, limits } = call;
   const shard = { index_name: order.indexName, shard_id: order.shard };
@@ -162,25 +162,25 @@ const wireSources = {
 } as const;
 
 function createFields(
-  order: CreateOrder,
+  shardRequest: CreateOrder,
 ): Omit<CreateShardRequest, "index_name" | "shard_id" | "order"> {
   return {
-    is_primary: order.primary,
-    settings: order.settings,
-    source: wireSources[order.source],
-    accept_data_loss: order.acceptDataLoss,
-    shard_version: order.shardVersion,
-    primary: order.from === undefined ? null : wirePeer(order.from),
+    is_primary: shardRequest.primary,
+    settings: shardRequest.settings,
+    source: wireSources[shardRequest.source],
+    accept_data_loss: shardRequest.acceptDataLoss,
+    shard_version: shardRequest.shardVersion,
+    primary: shardRequest.from === undefined ? null : wirePeer(shardRequest.from),
   };
 }
 
-function wireOrder(order: Order, authority: OrderAuthority): ShardOrder {
+function wireOrder(shardRequest: ShardRequest, authority: ShardRequestAuthority): ShardOrder {
   return {
     cluster_uuid: authority.clusterUuid,
     epoch: authority.epoch,
-    index_uuid: order.indexUuid,
-    allocation_id: order.allocationId,
-    primary_term: order.primaryTerm,
+    index_uuid: shardRequest.indexUuid,
+    allocation_id: shardRequest.allocationId,
+    primary_term: shardRequest.primaryTerm,
     ...(authority.processUuid === "" ? {} : { process_uuid: authority.processUuid }),
   };
 }
@@ -229,7 +229,7 @@ export type StatsMessage = Pick<
   | "coordination_call_age_ms"
 > & { readonly connection_problems?: readonly ConnectionProblem__Output[] };
 
-export function answerWith(stats: StatsMessage, shards: readonly ReportedShard[]): NodeAnswer {
+export function answerWith(stats: StatsMessage, shards: readonly ReportedShard[]): NodeResponse {
   return {
     nodeId: stats.node_id,
     clusterUuid: stats.cluster_uuid ?? "",
@@ -247,7 +247,7 @@ export function answerWith(stats: StatsMessage, shards: readonly ReportedShard[]
       searchQueriesPerSec: stats.search_queries_per_sec ?? 0,
       indexingRatePerSec: stats.indexing_rate_per_sec ?? 0,
       disk: diskOf(stats),
-      heat: heatOf(stats),
+      heat: cpuLoadOf(stats),
     },
     shards,
     workloads: workloadsOf(stats),
@@ -286,7 +286,7 @@ function callAgeOf({ coordination_call_age_ms: ageMs }: StatsMessage): number | 
   return ageMs !== undefined && ageMs >= 0 ? ageMs : undefined;
 }
 
-function diskOf(stats: StatsMessage): DiskFigures | undefined {
+function diskOf(stats: StatsMessage): DiskStats | undefined {
   const { disk_total_bytes: totalBytes, disk_used_bytes: usedBytes } = stats;
   if (totalBytes === undefined || usedBytes === undefined) return undefined;
   const isSane = totalBytes > 0 && usedBytes >= 0 && usedBytes <= totalBytes;
@@ -297,7 +297,7 @@ function diskOf(stats: StatsMessage): DiskFigures | undefined {
  * Returns the CPU usage and the request rates, or undefined if they are impossible or missing (the
  * older data nodes, written in Go, report no rates).
  */
-function heatOf(stats: StatsMessage): NodeHeat | undefined {
+function cpuLoadOf(stats: StatsMessage): NodeCpuLoad | undefined {
   const {
     cpu_usage_percent: cpuPercent,
     search_queries_per_sec: searchPerSec,
@@ -339,13 +339,13 @@ const guessesCountMax = 8;
  * unchanged shard, the reader returns the object of the previous report, which saves memory and
  * makes comparisons fast.
  */
-export class NodeAnswerReader {
+export class NodeResponseReader {
   /** Shards of the last answer that contained any. */
   #previousShards: readonly ReportedShard[] = [];
   #nextPosition = 0;
 
   /** Parses one answer, or throws a RangeError if the message is invalid. */
-  read(bytes: Buffer): NodeAnswer {
+  read(bytes: Buffer): NodeResponse {
     const fields = new ProtoBytes(bytes);
     const stats: Mutable<StatsMessage> = emptyStats();
     const shards: ReportedShard[] = [];

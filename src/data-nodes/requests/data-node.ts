@@ -57,7 +57,7 @@ export function isSameCondition(one: ReportedShard, other: ReportedShard): boole
   );
 }
 
-export interface NodeAnswer {
+export interface NodeResponse {
   readonly nodeId: string;
   readonly stats: ReportedStats;
   /**
@@ -95,7 +95,7 @@ export interface Peer {
   readonly inSync: boolean;
 }
 
-interface OrderBase {
+interface ShardRequestBase {
   readonly nodeId: string;
   readonly indexName: string;
   readonly indexUuid: string;
@@ -105,7 +105,7 @@ interface OrderBase {
   readonly primaryTerm: number;
 }
 
-export interface CreateOrder extends OrderBase {
+export interface CreateOrder extends ShardRequestBase {
   readonly kind: "create";
   readonly primary: boolean;
   readonly source: RecoverySource;
@@ -119,7 +119,7 @@ export interface CreateOrder extends OrderBase {
 }
 
 /** Changes the role, primary term and peers (the other copies of the shard) of a copy. */
-export interface UpdateOrder extends OrderBase {
+export interface UpdateOrder extends ShardRequestBase {
   readonly kind: "update";
   readonly primary: boolean;
   readonly peers: readonly Peer[];
@@ -129,11 +129,11 @@ export interface UpdateOrder extends OrderBase {
   readonly keepsRole?: true;
 }
 
-export interface DeleteOrder extends OrderBase {
+export interface DeleteOrder extends ShardRequestBase {
   readonly kind: "delete";
 }
 
-export type Order = CreateOrder | UpdateOrder | DeleteOrder;
+export type ShardRequest = CreateOrder | UpdateOrder | DeleteOrder;
 
 /**
  * Identifies a leader by its epoch, which increases with each new leader. Nodes with the capability
@@ -144,7 +144,7 @@ export interface Leadership {
   readonly epoch: number;
 }
 
-export interface OrderAuthority extends Leadership {
+export interface ShardRequestAuthority extends Leadership {
   /** Process of the data node that the order is for, or empty if it registered without a UUID. */
   readonly processUuid: string;
 }

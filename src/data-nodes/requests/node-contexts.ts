@@ -9,7 +9,7 @@ import { deletedCopiesOn } from "../restore/deleted-copies.js";
 import type { HeldShards } from "../health/held-shards.js";
 import type { NodeTracker } from "../health/node-tracker.js";
 import type { Session } from "../session.js";
-import type { NodeContext } from "./shard-fate.js";
+import type { NodeContext } from "./keep-or-delete.js";
 
 export class NodeContexts {
   readonly #abandoned = new AbandonedCopies();

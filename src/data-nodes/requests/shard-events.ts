@@ -1,5 +1,5 @@
 /**
- * Collects the copies that order-driver.ts has found started, failed or deleted on data nodes, and
+ * Collects the copies that shard-request-driver.ts has found started, failed or deleted on data nodes, and
  * proposes these events in batches. `NewShardStartGate` delays the start event of a new primary, so
  * that its replicas can start in the same log entry.
  */

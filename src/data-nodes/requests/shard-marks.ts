@@ -1,5 +1,5 @@
 /**
- * Records which shards of a data node order-driver.ts must check with `reconcileShard`, which
+ * Records which shards of a data node shard-request-driver.ts must check with `reconcileShard`, which
  * compares the cluster state with the node's report and returns the necessary actions. A shard is
  * _due_ if it was marked for a check. It is _open_ if that result can change without a mark.
  *

@@ -3,12 +3,12 @@
  * returns the necessary changes of the state and orders (to create, update or delete a copy). It
  * has no side effects: the order driver acts on the result. Only an INITIALIZING copy gets a create
  * order. A missing started copy is reported as missing, and never created again. A shard is deleted
- * only if the state lists it as replaced, cancelled or deleted; see shard-fate.ts. Below, a `copy`
+ * only if the state lists it as replaced, cancelled or deleted; see keep-or-delete.ts. Below, a `copy`
  * is from the cluster state, and an `entry` is from the node's report (`held`). A node without the
  * capability `peer_recovery` knows shards only by index name and number, and cannot copy them.
  */
 import { findShardByKey, shardKey, type IndexAndShard } from "../../placement/view/cluster-view.js";
-import { absentCopyDetails } from "../../state/nodes/holdings.js";
+import { absentCopyDetails } from "../../state/nodes/shards-by-node.js";
 import {
   type ClusterState,
   hasCapability,
@@ -25,7 +25,7 @@ import type { ShardFailedItem, ShardStartedItem } from "../../state/commands/sha
 import type {
   CreateOrder,
   DeleteOrder,
-  Order,
+  ShardRequest,
   Peer,
   ReportedShard,
   UpdateOrder,
@@ -38,10 +38,10 @@ import {
   isNameListed,
   mayBeDangling,
   type NodeContext,
-} from "./shard-fate.js";
+} from "./keep-or-delete.js";
 
 export interface Reconciled {
-  readonly order?: Order;
+  readonly order?: ShardRequest;
   readonly started?: ShardStartedItem;
   readonly failed?: ShardFailedItem;
   /** Allocation IDs of superseded (replaced) copies that the node has deleted. */
@@ -79,9 +79,9 @@ export function reconcileShard(context: NodeContext, key: string): Reconciled {
 function sortEntries(
   context: NodeContext,
   key: string,
-): { readonly ownEntries: ReportedShard[]; readonly cleanupOrder: Order | undefined } {
+): { readonly ownEntries: ReportedShard[]; readonly cleanupOrder: ShardRequest | undefined } {
   const ownEntries: ReportedShard[] = [];
-  let cleanupOrder: Order | undefined;
+  let cleanupOrder: ShardRequest | undefined;
   for (const entry of context.held.of(key)) {
     const fate = shardDispositionOf(context, entry);
     if (fate.kind === "copy") ownEntries.push(entry);

@@ -4,7 +4,7 @@ import { type ClusterView, shardKey } from "../../placement/view/cluster-view.js
 import type { Tombstone } from "../../state/model/model.js";
 import type { ReportedShard } from "../requests/data-node.js";
 import type { HeldShards } from "../health/held-shards.js";
-import { fits } from "../requests/shard-fate.js";
+import { fits } from "../requests/keep-or-delete.js";
 
 export function copiesOfDeleted(
   { indexName, indexUuid, holders }: Tombstone,

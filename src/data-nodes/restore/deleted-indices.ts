@@ -8,7 +8,7 @@ import { decideNode } from "../../placement/rules/decider.js";
 import type { CopyQuestion } from "../../placement/rules/decision.js";
 import { separatesIndices } from "../../placement/rules/node-state.js";
 import { diskStage } from "../../placement/rules/capacity.js";
-import type { DiskFigures } from "../../placement/view/leader-stats.js";
+import type { DiskStats } from "../../placement/view/leader-stats.js";
 import { keepDeletedMs } from "../../state/settings/allocation-settings.js";
 import { hasCapability, type Tombstone } from "../../state/model/model.js";
 import { isEnabled } from "../../state/versions.js";
@@ -276,7 +276,7 @@ export class DeletedIndices {
  * Returns the disk usage after a purge, or undefined if the usage is unknown or the node keeps the
  * files anyway.
  */
-function diskAfter({ disk, record }: NodeTracker, freedBytes: number): DiskFigures | undefined {
+function diskAfter({ disk, record }: NodeTracker, freedBytes: number): DiskStats | undefined {
   if (disk === undefined || !hasCapability(record, "peer_recovery")) return undefined;
   return { ...disk, usedBytes: disk.usedBytes - freedBytes };
 }

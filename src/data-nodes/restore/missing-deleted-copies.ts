@@ -11,7 +11,7 @@ import type { HeldShards } from "../health/held-shards.js";
 import { limits } from "../limits.js";
 import type { NodeTracker } from "../health/node-tracker.js";
 import type { Session } from "../session.js";
-import { fits } from "../requests/shard-fate.js";
+import { fits } from "../requests/keep-or-delete.js";
 
 export type MissingDeletedCopiesDeps = Pick<Session, "view" | "trackers" | "proposer" | "epoch">;
 

@@ -43,7 +43,7 @@ import {
   type Tombstone,
   type UnassignedCopy,
 } from "../../state/model/model.js";
-import type { Leadership, NodeAnswer, ReportedShard } from "../requests/data-node.js";
+import type { Leadership, NodeResponse, ReportedShard } from "../requests/data-node.js";
 import { engineKindField } from "../../state/nodes/engine-kind.js";
 import { type NodeKinds, restoredIndex } from "./restored-kinds.js";
 import { limits } from "../limits.js";
@@ -393,16 +393,16 @@ export async function reconcileRestoredCluster(
     const probes = [...nodes.values()].map(async (node) => {
       if (reports.has(node.nodeId)) return 0;
       const client = dialDataNode(addressOf(node), tlsNameOf(node));
-      const answer = await answerOf(node.nodeId, client, sender, signal);
+      const response = await answerOf(node.nodeId, client, sender, signal);
       client.close();
       foreign.delete(node.nodeId);
-      if (answer === undefined) return 0;
-      if (answer.clusterUuid !== "" && answer.clusterUuid !== leader.clusterUuid) {
+      if (response === undefined) return 0;
+      if (response.clusterUuid !== "" && response.clusterUuid !== leader.clusterUuid) {
         foreign.add(node.nodeId);
         return 0;
       }
-      if (!isOpening(answer)) reports.set(node.nodeId, answer.shards);
-      return answer.epoch;
+      if (!isOpening(response)) reports.set(node.nodeId, response.shards);
+      return response.epoch;
     });
     const highestEpoch = Math.max(0, ...(await Promise.all(probes)));
     if (highestEpoch > epoch) {
@@ -487,14 +487,14 @@ async function answerOf(
   client: DataNodeClient,
   leader: Leadership,
   signal: AbortSignal,
-): Promise<NodeAnswer | undefined> {
+): Promise<NodeResponse | undefined> {
   const { restoreCallMs: deadlineMs } = limits;
-  const answer = await client.getNodeStats({ includeShards: true, leader }, { deadlineMs, signal });
-  return answer.ok && answer.value.nodeId === nodeId ? answer.value : undefined;
+  const response = await client.getNodeStats({ includeShards: true, leader }, { deadlineMs, signal });
+  return response.ok && response.value.nodeId === nodeId ? response.value : undefined;
 }
 
 /** Returns true while the node opens primaries, and so does not know which copies are usable. */
-function isOpening({ shards }: NodeAnswer): boolean {
+function isOpening({ shards }: NodeResponse): boolean {
   return shards.some((one) => one.isPrimary && one.phase === "initializing");
 }
 

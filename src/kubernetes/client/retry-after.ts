@@ -51,11 +51,11 @@ export class RetryAfterApi implements KubeApi {
     if (rejection !== undefined) {
       return { ...rejection.answer, retryAfterMs: rejection.retryAfterMs };
     }
-    const answer = await this.#kube.call(method, path, options);
-    const retryAfterMs = effectiveRetryAfterMs(answer.status, answer.retryAfterMs);
-    if (retryAfterMs > 0) this.#calls.add(request, answer, retryAfterMs);
+    const response = await this.#kube.call(method, path, options);
+    const retryAfterMs = effectiveRetryAfterMs(response.status, response.retryAfterMs);
+    if (retryAfterMs > 0) this.#calls.add(request, response, retryAfterMs);
     else if (options.isUrgent === true) this.#calls.forget(request);
-    return { ...answer, retryAfterMs };
+    return { ...response, retryAfterMs };
   }
 
   watch(path: string, resourceVersion: string, sink: KubeWatchSink): () => void {

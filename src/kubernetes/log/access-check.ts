@@ -50,14 +50,14 @@ export async function checkAccess(kube: KubeApi, place: ObjectPlace): Promise<vo
   // Detects a rejected token and missing CRDs, and leaves a 403 to the permission check below.
   for (const resource of ["quidditchlogs", "quidditchsnapshots", "quidditchmasters"] as const) {
     const path = `${customPath(namespace, resource)}?limit=1`;
-    const answer = await kube.call("GET", path, { timeoutMs, metadataOf: "list" });
-    const { status } = answer;
+    const response = await kube.call("GET", path, { timeoutMs, metadataOf: "list" });
+    const { status } = response;
     if (status === 401) throw notAuthenticated(namespace);
     if (status === 404) throw notInstalled(resource);
-    if (status !== 200 && status !== 403) throw failure(answer);
+    if (status !== 200 && status !== 403) throw failure(response);
   }
-  const answers = await Promise.all(neededRights.map((right) => isAllowed(kube, place, right)));
-  const missing = neededRights.filter((_, at) => !answers[at]);
+  const responses = await Promise.all(neededRights.map((right) => isAllowed(kube, place, right)));
+  const missing = neededRights.filter((_, at) => !responses[at]);
   if (missing.length > 0) throw notAllowed(missing, namespace);
 }
 
@@ -76,9 +76,9 @@ async function isAllowed(
   };
   const [apiVersion, kind] = ["authorization.k8s.io/v1", "SelfSubjectAccessReview"];
   const body = { apiVersion, kind, spec: { resourceAttributes } };
-  const answer = await kube.call("POST", reviewsPath, { body, timeoutMs });
-  const review = answer.body.status as { readonly allowed?: boolean } | undefined;
-  return answer.status !== 201 || review?.allowed !== false;
+  const response = await kube.call("POST", reviewsPath, { body, timeoutMs });
+  const review = response.body.status as { readonly allowed?: boolean } | undefined;
+  return response.status !== 201 || review?.allowed !== false;
 }
 
 function groupOf(groupVersion: string): { readonly group: string } {

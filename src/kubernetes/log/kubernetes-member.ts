@@ -11,7 +11,7 @@ import type {
   MemberAdmin,
   MoveAdmin,
   UpgradeAdmin,
-  WriteFigures,
+  WriteStats,
 } from "../../cluster/member.js";
 import { pause } from "../../host/pause.js";
 import { exitCode, FatalError, MasterError } from "../../base/errors.js";
@@ -357,5 +357,5 @@ export interface KubernetesStatus {
   readonly hashed?: () => Promise<void>;
   /** Number of active masters, including this one. */
   readonly mastersCount: number;
-  readonly writes: WriteFigures;
+  readonly writes: WriteStats;
 }

@@ -217,10 +217,10 @@ export class Lease {
   async read(): Promise<void> {
     const path = `${this.#path}/${this.#options.name}`;
     const options = { timeoutMs: this.#timeoutMs, isUrgent: true } as const;
-    const answer = await this.#deps.kube.call("GET", path, options);
-    if (answer.status === 404) this.#record({ ...answer, body: {} });
-    else if (answer.status === 200) this.#record(answer);
-    else throw failure(answer);
+    const response = await this.#deps.kube.call("GET", path, options);
+    if (response.status === 404) this.#record({ ...response, body: {} });
+    else if (response.status === 200) this.#record(response);
+    else throw failure(response);
   }
 
   /**
@@ -346,12 +346,12 @@ export class Lease {
       spec: { ...spec, renewTime: microTime(clock.wallMs()) },
     };
     const options = { body, timeoutMs: this.#timeoutMs, isUrgent: true } as const;
-    const answer = isNew
+    const response = isNew
       ? await kube.call("POST", this.#path, options)
       : await kube.call("PUT", `${this.#path}/${name}`, options);
-    if (answer.status === 409 || (answer.status === 404 && !isNew)) return false;
-    if (answer.status !== 200 && answer.status !== 201) throw failure(answer);
-    this.#record(answer);
+    if (response.status === 409 || (response.status === 404 && !isNew)) return false;
+    if (response.status !== 200 && response.status !== 201) throw failure(response);
+    this.#record(response);
     // Use the time of sending, the earliest moment at which the server can have renewed the Lease.
     if (spec.holderIdentity === identity) this.#renewedMs = sentMs;
     return true;
@@ -368,8 +368,8 @@ export class Lease {
     };
   }
 
-  #record(answer: KubeResponse): void {
-    const { metadata, spec } = answer.body;
+  #record(response: KubeResponse): void {
+    const { metadata, spec } = response.body;
     const next: LeaseSpec = spec ?? {};
     // The mark of Raft masters changes only an annotation, and is no sign of a living holder.
     const isRenewed =
@@ -377,7 +377,7 @@ export class Lease {
     if (isRenewed) this.#changedMs = this.#deps.clock.monotonicMs();
     this.#version = metadata?.resourceVersion ?? "";
     this.#spec = next;
-    this.#records = recordsOf(answer);
+    this.#records = recordsOf(response);
     if (this.#spec.holderIdentity !== this.#options.identity) {
       this.#renewedMs = Number.NEGATIVE_INFINITY;
     }

@@ -69,10 +69,10 @@ export function annotationsOf({
 /** @throws MasterError `no_leader`. */
 export async function readLeaseRecords(kube: KubeApi, place: LeasePlace): Promise<LeaseRecords> {
   const path = `${leasePath(place.namespace)}/${place.cluster}`;
-  const answer = await kube.call("GET", path, { timeoutMs: place.requestTimeoutMs });
-  if (answer.status === 404) return { position: 0 };
-  if (answer.status !== 200) throw failure(answer);
-  return recordsOf(answer);
+  const response = await kube.call("GET", path, { timeoutMs: place.requestTimeoutMs });
+  if (response.status === 404) return { position: 0 };
+  if (response.status !== 200) throw failure(response);
+  return recordsOf(response);
 }
 
 /** Returns "" if the Lease is free. @throws MasterError `no_leader`. */
@@ -110,10 +110,10 @@ export async function keepMark(
     const stored = isNew ? { spec: {} } : found.body;
     const metadata = { ...(!isNew && found.body.metadata), name, annotations };
     const body = { ...stored, apiVersion: leaseGroup, kind: "Lease", metadata };
-    const answer = isNew
+    const response = isNew
       ? await kube.call("POST", leasePath(namespace), { ...options, body })
       : await kube.call("PUT", path, { ...options, body });
-    if (answer.status === 200 || answer.status === 201) return true;
-    if (answer.status !== 409) throw failure(answer);
+    if (response.status === 200 || response.status === 201) return true;
+    if (response.status !== 409) throw failure(response);
   }
 }

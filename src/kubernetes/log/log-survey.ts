@@ -70,10 +70,10 @@ export async function writeFences(
   const next = isReserving ? await ring.reserve(claim.position + 1) : undefined;
   for (const { position, over } of [claim, ...fences]) {
     const links = { previous: checksum, ...(position === claim.position && { next }) };
-    const answer = await ring.put(position, data, over, links);
-    if (answer.kind === "taken") throw logBusy();
-    if (answer.kind !== "written") {
-      throw new MasterError("no_leader", `the log cannot be written: ${answer.why}`);
+    const response = await ring.put(position, data, over, links);
+    if (response.kind === "taken") throw logBusy();
+    if (response.kind !== "written") {
+      throw new MasterError("no_leader", `the log cannot be written: ${response.why}`);
     }
   }
   if (!isFenced(await surveyLog(store), plan)) throw logBusy();

@@ -12,7 +12,7 @@
  */
 import { featureGateProblem } from "../../state/commands.js";
 import { isEnabled } from "../../state/versions.js";
-import type { WriteFigures } from "../../cluster/member.js";
+import type { WriteStats } from "../../cluster/member.js";
 import { pause } from "../../host/pause.js";
 import { assert } from "../../base/assert.js";
 import type { Clock } from "../../base/clock.js";
@@ -144,7 +144,7 @@ export class LogWriter {
     this.#reservations = new LogReservations(deps.ring);
   }
 
-  get figures(): WriteFigures {
+  get figures(): WriteStats {
     return { ...this.#figures };
   }
 

@@ -105,9 +105,9 @@ export class MasterList {
   async list(): Promise<readonly ListedMaster[]> {
     const options = { timeoutMs: this.#timeoutMs };
     const requestedMs = this.#deps.clock.monotonicMs();
-    const answer = await this.#deps.kube.call("GET", `${this.#path}?limit=500`, options);
-    if (answer.status !== 200) throw failure(answer);
-    const all = (answer.body.items ?? [])
+    const response = await this.#deps.kube.call("GET", `${this.#path}?limit=500`, options);
+    if (response.status !== 200) throw failure(response);
+    const all = (response.body.items ?? [])
       .map((object) => ({ name: object.metadata?.name ?? "", master: this.#parse(object) }))
       // Another cluster may have its masters in the same namespace.
       .filter(({ name, master }) => name === this.#prefix + objectName(master.nodeId));
@@ -177,10 +177,10 @@ export class MasterList {
     const object = { apiVersion: customGroup, kind: "QuidditchMaster", metadata };
     const options = { body: { ...object, spec: this.#self, status }, timeoutMs };
     if (this.#isStopped) return;
-    const answer = isNew
+    const response = isNew
       ? await kube.call("POST", this.#path, options)
       : await kube.call("PUT", path, options);
-    if (answer.status !== 200 && answer.status !== 201) throw failure(answer);
+    if (response.status !== 200 && response.status !== 201) throw failure(response);
   }
 
   async #deleteExpired(

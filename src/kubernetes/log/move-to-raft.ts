@@ -15,7 +15,7 @@ import {
   unrecordedMoveId,
 } from "../../state/backend-move.js";
 import type { BackendMove } from "../../state/model/backend-move-record.js";
-import { homeOf, type Home } from "../../state/model/model.js";
+import { backendOf, type Backend } from "../../state/model/model.js";
 import { isEnabled } from "../../state/versions.js";
 import type { AdministerOptions, MoveAdmin, MoveOptions, MoveView } from "../../cluster/member.js";
 import type { MachineState } from "../../cluster/machine/machine.js";
@@ -66,7 +66,7 @@ export class MoveToRaft implements MoveAdmin {
     return this.#deps.controlPlane.follower.damage?.text;
   }
 
-  async move(to: Home, { moveId, waitsForMaster, ...options }: MoveOptions): Promise<MoveView> {
+  async move(to: Backend, { moveId, waitsForMaster, ...options }: MoveOptions): Promise<MoveView> {
     await this.#catchUp(options);
     if (to === "kubernetes") {
       if (this.#home === "kubernetes") return this.#view();
@@ -115,9 +115,9 @@ export class MoveToRaft implements MoveAdmin {
   }
 
   /** A master that has not read a cluster yet counts as its home. */
-  get #home(): Home {
+  get #home(): Backend {
     const { cluster } = this.#state;
-    return cluster.clusterUuid === "" ? "kubernetes" : homeOf(cluster);
+    return cluster.clusterUuid === "" ? "kubernetes" : backendOf(cluster);
   }
 
   get #move(): BackendMove | undefined {

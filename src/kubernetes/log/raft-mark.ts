@@ -7,7 +7,7 @@
 import { ownValue } from "../../base/own-value.js";
 import type { EpochLeader } from "../../cluster/machine/machine.js";
 import { isPending, moveFrom, unrecordedMoveId } from "../../state/backend-move.js";
-import { type ClusterState, homeOf } from "../../state/model/model.js";
+import { type ClusterState, backendOf } from "../../state/model/model.js";
 
 export interface RaftMark {
   readonly clusterUuid: string;
@@ -29,7 +29,7 @@ export function markOf(cluster: MarkedState): RaftMark | undefined {
   const move = moveFrom(cluster, "raft");
   if (clusterUuid === "" || move?.id === unrecordedMoveId) return undefined;
   if (isPending(move)) return { clusterUuid, version: move.id };
-  return homeOf(cluster) === "raft" ? { clusterUuid, version: version + 1 } : undefined;
+  return backendOf(cluster) === "raft" ? { clusterUuid, version: version + 1 } : undefined;
 }
 
 /** True if masters could continue a log with this state, although its cluster runs on Raft. */
@@ -38,7 +38,7 @@ export function isObsolete(
   leader: Pick<EpochLeader, "home">,
   marks: RaftMarks | undefined,
 ): boolean {
-  const isClosed = homeOf(leader) === "raft" && homeOf(cluster) === "raft";
+  const isClosed = backendOf(leader) === "raft" && backendOf(cluster) === "raft";
   return !isClosed && (cluster.backendMove?.id ?? cluster.version) < markedVersion(marks, cluster);
 }
 

@@ -1,5 +1,5 @@
 /** Decides whether `cluster rewrite` may start a new log from the state of one master. Pure. */
-import { type ClusterState, homeOf } from "../../state/model/model.js";
+import { type ClusterState, backendOf } from "../../state/model/model.js";
 import { rejection, type Rejection } from "../../state/outcome.js";
 import type { EpochLeader } from "../../cluster/machine/machine.js";
 import type { RecordedBatch } from "./lease-records.js";
@@ -68,7 +68,7 @@ export function unreportedText(masters: readonly MasterAddress[]): string {
 
 /** True after a takeover, and while the log is only a copy of a cluster in Raft mode. */
 export function isLedInRaft(leader: Pick<EpochLeader, "epoch" | "home">): boolean {
-  return leader.epoch > 0 && homeOf(leader) === "raft";
+  return leader.epoch > 0 && backendOf(leader) === "raft";
 }
 
 function ledInRaftText({ leader, isObsolete }: Rewriter): string {
@@ -132,7 +132,7 @@ function forkText(
 
 function lossText(self: Rewriter, survey: LogSurvey): string | undefined {
   const { cluster, position } = self;
-  if (cluster.clusterUuid !== "" && homeOf(cluster) === "raft") {
+  if (cluster.clusterUuid !== "" && backendOf(cluster) === "raft") {
     return (
       "the cluster was moving to Raft, and the log no longer shows whether a Raft master took it " +
       "over. If one did, use that master. Otherwise, stop the master with --from-kubernetes, and " +

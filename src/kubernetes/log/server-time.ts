@@ -30,9 +30,9 @@ export class ServerTime implements Pick<Clock, "wallMs" | "monotonicMs"> {
     return {
       call: async (method, path, options) => {
         const sentMs = this.#clock.monotonicMs();
-        const answer = await kube.call(method, path, options);
-        if (answer.dateMs !== undefined) this.onAnswer(answer.dateMs, sentMs);
-        return answer;
+        const response = await kube.call(method, path, options);
+        if (response.dateMs !== undefined) this.onAnswer(response.dateMs, sentMs);
+        return response;
       },
       watch: (path, resourceVersion, sink) => kube.watch(path, resourceVersion, sink),
       close: () => {

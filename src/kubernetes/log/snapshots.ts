@@ -126,9 +126,9 @@ export class Snapshots {
     const options = { timeoutMs: this.#timeoutMs, metadataOf: "object" } as const;
     for (let chunk = 0; chunk < named.chunks; chunk += 1) {
       const path = `${this.#path}/${this.#chunkName(named, chunk)}`;
-      const answer = await this.#deps.kube.call("GET", path, options);
-      if (answer.status === 404) return false;
-      if (answer.status !== 200) throw failure(answer);
+      const response = await this.#deps.kube.call("GET", path, options);
+      if (response.status === 404) return false;
+      if (response.status !== 200) throw failure(response);
     }
     return true;
   }
@@ -180,9 +180,9 @@ export class Snapshots {
     for await (const data of textsOf(state.cluster, pause)) {
       await beforeBytes(data.length);
       const name = this.#chunkName({ position, writer }, chunks);
-      const answer = await this.#sendChunk(name, { position, data });
+      const response = await this.#sendChunk(name, { position, data });
       // 409 means that the chunk exists from an earlier attempt whose response was lost.
-      if (answer.status !== 201 && answer.status !== 409) throw failure(answer);
+      if (response.status !== 201 && response.status !== 409) throw failure(response);
       chunks += 1;
       bytes += data.length;
     }
@@ -197,9 +197,9 @@ export class Snapshots {
    */
   async #sendChunk(name: string, spec: Partial<Pointer>): Promise<KubeResponse> {
     for (let triesCount = 1; ; triesCount += 1) {
-      const answer = await this.#send("POST", { name }, spec);
-      if (answer.status !== 429 || triesCount === chunkTriesMax) return answer;
-      await pause(this.#deps.clock, answer.retryAfterMs);
+      const response = await this.#send("POST", { name }, spec);
+      if (response.status !== 429 || triesCount === chunkTriesMax) return response;
+      await pause(this.#deps.clock, response.retryAfterMs);
     }
   }
 
@@ -217,9 +217,9 @@ export class Snapshots {
         ...(before !== undefined && { resourceVersion: before.resourceVersion }),
       };
       beforePublish?.();
-      const answer = await this.#send(before === undefined ? "POST" : "PUT", metadata, named);
-      if (answer.status === 200 || answer.status === 201) return named;
-      if (answer.status !== 409) throw failure(answer);
+      const response = await this.#send(before === undefined ? "POST" : "PUT", metadata, named);
+      if (response.status === 200 || response.status === 201) return named;
+      if (response.status !== 409) throw failure(response);
     }
   }
 
@@ -227,20 +227,20 @@ export class Snapshots {
   async #deleteOldChunks(newest: Pointer): Promise<void> {
     for (let next = ""; ;) {
       const path = `${this.#path}?limit=500&continue=${encodeURIComponent(next)}`;
-      const answer = await this.#deps.kube.call("GET", path, {
+      const response = await this.#deps.kube.call("GET", path, {
         timeoutMs: this.#timeoutMs,
         metadataOf: "list",
       });
       // The list expired while it was read. The remaining chunks are deleted after the next
       // snapshot.
-      if (answer.status === 410) return;
-      if (answer.status !== 200) throw failure(answer);
-      const names = (answer.body.items ?? []).map(({ metadata }) => metadata?.name ?? "");
+      if (response.status === 410) return;
+      if (response.status !== 200) throw failure(response);
+      const names = (response.body.items ?? []).map(({ metadata }) => metadata?.name ?? "");
       for (const name of names.filter((one) => this.#isOutdated(one, newest))) {
         const options = { timeoutMs: this.#timeoutMs };
         await this.#deps.kube.call("DELETE", `${this.#path}/${name}`, options);
       }
-      next = answer.body.metadata?.continue ?? "";
+      next = response.body.metadata?.continue ?? "";
       if (next === "") return;
     }
   }
@@ -274,13 +274,13 @@ export class Snapshots {
     progress: { isWhole: boolean },
   ): AsyncGenerator<readonly Item[], undefined> {
     for (let chunk = 0; chunk < named.chunks; chunk += 1) {
-      const answer = await this.#get(this.#chunkName(named, chunk));
-      if (answer.status === 404) {
+      const response = await this.#get(this.#chunkName(named, chunk));
+      if (response.status === 404) {
         progress.isWhole = false;
         return undefined;
       }
-      if (answer.status !== 200) throw failure(answer);
-      yield* pagesOf((answer.body.spec as Pointer).data);
+      if (response.status !== 200) throw failure(response);
+      yield* pagesOf((response.body.spec as Pointer).data);
     }
     return undefined;
   }
@@ -288,10 +288,10 @@ export class Snapshots {
   async #readPointer(): Promise<
     { readonly named: Pointer; readonly resourceVersion: string } | undefined
   > {
-    const answer = await this.#get(this.#cluster);
-    if (answer.status === 404) return undefined;
-    if (answer.status !== 200) throw failure(answer);
-    const { spec, metadata } = answer.body;
+    const response = await this.#get(this.#cluster);
+    if (response.status === 404) return undefined;
+    if (response.status !== 200) throw failure(response);
+    const { spec, metadata } = response.body;
     return { named: spec as Pointer, resourceVersion: metadata?.resourceVersion ?? "" };
   }
 

@@ -53,11 +53,11 @@ export class TakeoverNotice {
     const metadata = { ...(!isNew && found.body.metadata), name: this.#name };
     const status = { renewedAt: new Date(this.#nowMs()).toISOString() };
     const body = { apiVersion: customGroup, kind: "QuidditchMaster", metadata, spec, status };
-    const answer = isNew
+    const response = isNew
       ? await this.#kube.call("POST", this.#collection, { ...options, body })
       : await this.#kube.call("PUT", this.#path, { ...options, body });
     // After a conflict, another waiting master has renewed the notice.
-    if (![200, 201, 409].includes(answer.status)) throw failure(answer);
+    if (![200, 201, 409].includes(response.status)) throw failure(response);
   }
 
   /** @throws MasterError `no_leader`. */

@@ -90,8 +90,8 @@ export class LogCopy {
         return slot.data === data ? "written" : "taken";
       }
       const links = { previous: this.#checksum, next };
-      const answer = await ring.put(position, data, slot?.resourceVersion, links);
-      return answer.kind === "written" ? "written" : "unknown";
+      const response = await ring.put(position, data, slot?.resourceVersion, links);
+      return response.kind === "written" ? "written" : "unknown";
     } catch (thrown) {
       if (thrown instanceof MasterError) return "unknown";
       throw thrown;

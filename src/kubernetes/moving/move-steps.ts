@@ -22,7 +22,7 @@
  */
 import { unrecordedMoveId } from "../../state/backend-move.js";
 import type { BackendMove } from "../../state/model/backend-move-record.js";
-import { type ClusterState, homeOf } from "../../state/model/model.js";
+import { type ClusterState, backendOf } from "../../state/model/model.js";
 import type { EpochLeader } from "../../cluster/machine/machine.js";
 import { type LogSurvey, masterBeyond, reportedBy } from "../log/log-fences.js";
 import { markedVersion } from "../log/raft-mark.js";
@@ -77,7 +77,7 @@ export function isFinished(raft: MovingCluster, log: ApiLogSummary): boolean {
   if (isMarkedByOthers(raft, log)) return true;
   if (log.cluster.clusterUuid !== raft.clusterUuid) return false;
   // A restore of etcd can bring back a log that was led in Kubernetes mode before this move.
-  const wasLed = homeOf(log.leader) === "kubernetes" && log.cluster.version >= raft.move.id;
+  const wasLed = backendOf(log.leader) === "kubernetes" && log.cluster.version >= raft.move.id;
   return wasLed || isNewer(raft, log);
 }
 
@@ -90,7 +90,7 @@ function wasLastLedInKubernetes(
   { leader, cluster }: ApiLogSummary,
   { claimedMoveId }: Unread,
 ): boolean {
-  return homeOf(leader) === "kubernetes" && (claimedMoveId ?? 0) <= cluster.version;
+  return backendOf(leader) === "kubernetes" && (claimedMoveId ?? 0) <= cluster.version;
 }
 
 /** True if other Raft masters have served the cluster after this move began (log/raft-mark.ts). */
@@ -116,7 +116,7 @@ function closedStep(raft: MovingCluster, { cluster }: ApiLogSummary, unread: Unr
   const isFinal = cluster.version === raft.version;
   // For a move that release 0.5 began, the fence is the only record of its cancellation. Each leader
   // writes its own fence, because an earlier leader may still be handing over.
-  const isCancelled = isFinal && homeOf(cluster) === "raft";
+  const isCancelled = isFinal && backendOf(cluster) === "raft";
   if (isCancelled || raft.move.phase === "cancelling") return { kind: "fence" };
   return { kind: isFinal && unread.claimedMoveId === undefined ? "awaitLeader" : "handOver" };
 }
@@ -173,7 +173,7 @@ function moveIdOf({ cluster }: ApiLogSummary): number {
 /** Masters in Kubernetes mode create an empty cluster if they start before the move. */
 function isReplaceable({ cluster, leader, holdsNothing }: ApiLogSummary): boolean {
   if (cluster.clusterUuid === "") return holdsNothing;
-  return holdsNothing && homeOf(cluster) === "kubernetes" && homeOf(leader) === "kubernetes";
+  return holdsNothing && backendOf(cluster) === "kubernetes" && backendOf(leader) === "kubernetes";
 }
 
 const discardAdvice =

@@ -11,7 +11,7 @@ import {
   unrecordedMoveId,
 } from "../../state/backend-move.js";
 import type { BackendMove } from "../../state/model/backend-move-record.js";
-import { type Home, homeOf } from "../../state/model/model.js";
+import { type Backend, backendOf } from "../../state/model/model.js";
 import { isEnabled, upgradeNeeded } from "../../state/versions.js";
 import { Budget } from "../../cluster/machine/budget.js";
 import type {
@@ -73,7 +73,7 @@ export class MoveToKubernetes implements MoveAdmin {
     return this.#runner.isBlocked ? this.#runner.progressText : undefined;
   }
 
-  async move(to: Home, options: MoveOptions): Promise<MoveView> {
+  async move(to: Backend, options: MoveOptions): Promise<MoveView> {
     const last = this.#runner.move;
     if (to === "raft") {
       if (!this.isMoving && !isSourceClosed(last)) return onRaftView;
@@ -152,7 +152,7 @@ export class MoveToKubernetes implements MoveAdmin {
   }
 
   #progressOf(move: BackendMove | undefined): MoveView {
-    const home = homeOf(this.#deps.side.state().cluster);
+    const home = backendOf(this.#deps.side.state().cluster);
     if (move?.phase === "finished") return { home, isDone: true, text: finishedText };
     return { home, isDone: false, text: this.#runner.progressText, ...idFieldOf(move) };
   }

@@ -2,7 +2,7 @@
  * The next step of a Raft master that waits to take over a cluster from the Kubernetes API, as a
  * pure function of the log that it has read to its end.
  */
-import { type ClusterState, homeOf } from "../../state/model/model.js";
+import { type ClusterState, backendOf } from "../../state/model/model.js";
 import type { EpochLeader } from "../../cluster/machine/machine.js";
 
 /**
@@ -20,8 +20,8 @@ export interface FollowedLog {
 }
 
 export function nextTakeoverStep({ cluster, leader }: FollowedLog, selfId: number): TakeoverStep {
-  if (cluster.clusterUuid === "" || homeOf(cluster) === "kubernetes") return "wait";
-  if (homeOf(leader) === "kubernetes") return "take";
+  if (cluster.clusterUuid === "" || backendOf(cluster) === "kubernetes") return "wait";
+  if (backendOf(leader) === "kubernetes") return "take";
   if (leader.memberId !== selfId) return "takenByOther";
   // Releases up to 0.5 record no move.
   const { to = "raft", phase = "closed" } = cluster.backendMove ?? {};

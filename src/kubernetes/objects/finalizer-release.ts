@@ -76,8 +76,8 @@ export class FinalizerRelease {
       const metadata = { name: "namespace-check" };
       const body = { apiVersion: "quidditch.io/v1", kind: "QuidditchCluster", metadata, spec: {} };
       const path = `${customPath(namespace, "quidditchclusters")}?dryRun=All`;
-      const answer = await this.#callWithin(checkMs)("POST", path, { body });
-      isTerminating = isNamespaceTerminating(answer);
+      const response = await this.#callWithin(checkMs)("POST", path, { body });
+      isTerminating = isNamespaceTerminating(response);
       if (isTerminating) await this.#releaseAll(call);
     } catch (thrown) {
       if (!(thrown instanceof MasterError)) throw thrown;
@@ -106,9 +106,9 @@ export class FinalizerRelease {
 
   async #list(call: Call): Promise<readonly KubeMetadata[]> {
     const path = `${this.#path}?labelSelector=${encodeURIComponent(`!${viewLabel}`)}`;
-    const answer = await call("GET", path, { metadataOf: "list" });
-    if (answer.status !== 200) throw responseError(answer);
-    return (answer.body.items ?? []).flatMap(({ metadata }) =>
+    const response = await call("GET", path, { metadataOf: "list" });
+    if (response.status !== 200) throw responseError(response);
+    return (response.body.items ?? []).flatMap(({ metadata }) =>
       metadata?.finalizers?.includes(indexFinalizer) === true ? [metadata] : [],
     );
   }
@@ -118,8 +118,8 @@ export class FinalizerRelease {
     const finalizers = metadata.finalizers?.filter((one) => one !== indexFinalizer);
     const body = { metadata: { resourceVersion, finalizers } };
     const path = `${this.#path}/${name}?fieldManager=${fieldManager}`;
-    const answer = await call("PATCH", path, { body });
-    if (![200, 404, 409].includes(answer.status)) throw responseError(answer);
+    const response = await call("PATCH", path, { body });
+    if (![200, 404, 409].includes(response.status)) throw responseError(response);
   }
 
   #callWithin(budgetMs: number): Call {

@@ -11,7 +11,7 @@ import { MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
 import type { ControlPlane, Proposed, ProposeOptions } from "../../cluster/control-plane.js";
 import type { Command } from "../../state/commands.js";
-import { newIndexWarnings } from "../../state/indices/index-outlook.js";
+import { newIndexWarnings } from "../../state/indices/allocation-forecast.js";
 import { deleteBlock } from "../../state/draft.js";
 import type { ClusterState, IndexRecord } from "../../state/model/model.js";
 import { rejected, rejection } from "../../state/outcome.js";

@@ -21,7 +21,7 @@ import { requireValid } from "../../state/commands.js";
 import { isJsonObject } from "../../base/canonical-json.js";
 import { MasterError } from "../../base/errors.js";
 import { runToEnd } from "../../base/steps.js";
-import { requireNodeWithoutOldFiles } from "../../state/indices/index-outlook.js";
+import { requireNodeWithoutOldFiles } from "../../state/indices/allocation-forecast.js";
 import type {
   ClusterState,
   FieldMapping,

@@ -2,7 +2,7 @@
  * Builds the `status` of a QuidditchIndex: the state of its index, and the result for its `spec`.
  */
 import { indexHealth, whyUnassigned } from "../../state/health.js";
-import { replicaWarnings } from "../../state/indices/index-outlook.js";
+import { replicaWarnings } from "../../state/indices/allocation-forecast.js";
 import { assert } from "../../base/assert.js";
 import { counted } from "../../base/counted.js";
 import { sortedStrings } from "../../base/sorted.js";

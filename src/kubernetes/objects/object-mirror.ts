@@ -100,10 +100,10 @@ export class ObjectMirror {
     let version: string | undefined;
     for (let path: string | undefined = first; path !== undefined;) {
       const options = { timeoutMs: limits.callTimeoutMs };
-      const answer = await this.#deps.kube.call("GET", path, options);
+      const response = await this.#deps.kube.call("GET", path, options);
       if (this.#deps.signal.aborted) return;
-      if (answer.status !== 200) throw responseError(answer);
-      const { items, metadata } = answer.body;
+      if (response.status !== 200) throw responseError(response);
+      const { items, metadata } = response.body;
       for (const item of items ?? []) {
         const object = toKubeObject(item);
         found.set(object.name, object);

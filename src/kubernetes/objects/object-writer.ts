@@ -140,9 +140,9 @@ export class KindWriter {
 
   async delete({ name, version, metadata }: KubeObject): Promise<void> {
     const preconditions = { uid: metadata.uid, resourceVersion: version };
-    const answer = await this.#write("DELETE", `/${name}`, { preconditions });
-    if (answer?.status === 200) this.#deps.mirror.expect(name, deleted);
-    else this.#handleResponse(name, version, answer);
+    const response = await this.#write("DELETE", `/${name}`, { preconditions });
+    if (response?.status === 200) this.#deps.mirror.expect(name, deleted);
+    else this.#handleResponse(name, version, response);
   }
 
   async recordEvent(object: KubeObject, event: ObjectEvent): Promise<void> {
@@ -155,15 +155,15 @@ export class KindWriter {
    * must be valid.
    */
   async terminationReason(name: string, spec: object): Promise<string | undefined> {
-    const answer = await this.#write("POST", "?dryRun=All", this.#bodyOf(name, {}, spec));
-    if (answer === undefined) return undefined;
-    const { status, body } = answer;
+    const response = await this.#write("POST", "?dryRun=All", this.#bodyOf(name, {}, spec));
+    if (response === undefined) return undefined;
+    const { status, body } = response;
     const { message = "" } = body;
     const isClosed = status === 404 || /\bterminat(ed|ing)\b/.test(message);
     if (isClosed) return message;
     // Success, a name conflict and a quota error all show that the server still accepts this kind.
     if (status === 201 || status === 409 || message.includes("quota")) return undefined;
-    throw responseError(answer);
+    throw responseError(response);
   }
 
   /**
@@ -172,10 +172,10 @@ export class KindWriter {
    * @throws MasterError if the server fails or is overloaded.
    */
   async isNamespaceTerminating(name: string, spec: object): Promise<boolean> {
-    const answer = await this.#write("POST", "?dryRun=All", this.#bodyOf(name, {}, spec));
-    if (answer === undefined) return false;
-    if (answer.status === 429 || answer.status >= 500) throw responseError(answer);
-    return isNamespaceTerminating(answer);
+    const response = await this.#write("POST", "?dryRun=All", this.#bodyOf(name, {}, spec));
+    if (response === undefined) return false;
+    if (response.status === 429 || response.status >= 500) throw responseError(response);
+    return isNamespaceTerminating(response);
   }
 
   async #patch(object: KubeObject, subresource: string, patch: Fields): Promise<void> {
@@ -184,11 +184,11 @@ export class KindWriter {
     const body = { ...patch, metadata: { ...metadata, resourceVersion: version } };
     const text = JSON.stringify(body);
     if (this.#ineffectivePatches.get(name) === text) return;
-    const answer = await this.#write("PATCH", `/${name}${subresource}`, body);
-    const hadNoEffect = answer?.body.metadata?.resourceVersion === version;
+    const response = await this.#write("PATCH", `/${name}${subresource}`, body);
+    const hadNoEffect = response?.body.metadata?.resourceVersion === version;
     if (hadNoEffect) this.#ineffectivePatches.set(name, text);
     else this.#ineffectivePatches.delete(name);
-    this.#handleResponse(name, version, answer);
+    this.#handleResponse(name, version, response);
   }
 
   #write(method: KubeMethod, path: string, body: unknown): Promise<KubeResponse | undefined> {
@@ -211,14 +211,14 @@ export class KindWriter {
    *
    * @throws MasterError for all other errors.
    */
-  #handleResponse(name: string, before: string, answer: KubeResponse | undefined): void {
-    if (answer === undefined) return;
-    const { status, body } = answer;
+  #handleResponse(name: string, before: string, response: KubeResponse | undefined): void {
+    if (response === undefined) return;
+    const { status, body } = response;
     if (status === 200 || status === 201) {
       const version = body.metadata?.resourceVersion ?? before;
       if (version !== before) this.#deps.mirror.expect(name, version);
     } else if (status !== 404 && status !== 409) {
-      throw responseError(answer);
+      throw responseError(response);
     }
   }
 }

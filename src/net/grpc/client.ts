@@ -17,7 +17,7 @@ import { status as grpcCodes } from "@grpc/grpc-js";
 import { Bag, type BagMember } from "../../base/shared-timer.js";
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import {
-  type AnswerListener,
+  type ResponseListener,
   type RequestFailure,
   ClientConnection,
   type ClientConnectionOwner,
@@ -252,7 +252,7 @@ interface CallParts {
 const okCode: number = grpcCodes.OK;
 
 /** A call ends once: with the response, at the deadline, on abort, or when its connection fails. */
-class ClientCall implements AnswerListener {
+class ClientCall implements ResponseListener {
   readonly parts: CallParts;
   readonly #owner: CallOwner;
   /** {@link UnaryClient} sets `timer`, `connection`, `stream` and `wasRetried`. */

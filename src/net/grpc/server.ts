@@ -50,7 +50,7 @@ export interface ArrivingCall {
 type Handler = (call: unknown, respond?: (error: unknown, message?: unknown) => void) => void;
 
 /** Flag on a method definition that lets identical unary calls share one run of the handler. */
-export interface SharedAnswers {
+export interface SharedResponses {
   readonly isShared?: boolean;
 }
 
@@ -67,7 +67,7 @@ const notGrpcHead = encodeHeaders([
   ["content-length", String(notGrpc.length)],
 ]);
 
-export class NativeServer {
+export class GrpcServer {
   readonly #methods = new Map<string, Method>();
   readonly #http2: Http2Server;
   readonly #callServer: CallServer;
@@ -95,7 +95,7 @@ export class NativeServer {
   addService(definition: ServiceDefinition, implementation: UntypedServiceImplementation): void {
     for (const [name, method] of Object.entries(definition)) {
       const { path, requestStream, responseStream, originalName = name } = method;
-      const { isShared = false }: SharedAnswers = method as SharedAnswers;
+      const { isShared = false }: SharedResponses = method as SharedResponses;
       const handler = implementation[name] ?? implementation[originalName];
       if (handler === undefined) continue;
       if (requestStream && !responseStream) {

@@ -22,7 +22,7 @@ import {
   windowUpdateFrame,
   withoutPadding,
 } from "./frames.js";
-import { AnswerBlocks, type AnswerBlock } from "./headers.js";
+import { ResponseBlocks, type ResponseBlock } from "./headers.js";
 import type { HeaderField } from "./hpack.js";
 import { answerWindowBytes, requestsAssumedMax, requestsUnsentBytesMax } from "./limits.js";
 import { readBytesMax, streamIdMax } from "./limits.js";
@@ -44,7 +44,7 @@ export type RequestFailure =
  * A request ends with one of these callbacks: `onHead` or `onData` with `isLast`, `onTrailers`, or,
  * if it has failed, `onConnectionFailure`.
  */
-export interface AnswerListener {
+export interface ResponseListener {
   onHead(status: number, fields: readonly HeaderField[], isLast: boolean): void;
   /** A part of the body. The next read from a socket overwrites `bytes`. */
   onData(bytes: Buffer, isLast: boolean): void;
@@ -72,7 +72,7 @@ export interface ClientConnectionOwner {
 
 export class ClientStream implements SendingStream {
   readonly id: number;
-  readonly listener: AnswerListener;
+  readonly listener: ResponseListener;
   /** Only the connection and its sender change this field and the mutable fields below. */
   sendWindow: number;
   waiting: SendingStream["waiting"];
@@ -86,7 +86,7 @@ export class ClientStream implements SendingStream {
    */
   readonly roundsCount: number;
 
-  constructor(id: number, listener: AnswerListener, { sendWindow, roundsCount }: StreamInit) {
+  constructor(id: number, listener: ResponseListener, { sendWindow, roundsCount }: StreamInit) {
     this.id = id;
     this.listener = listener;
     this.sendWindow = sendWindow;
@@ -114,7 +114,7 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
   readonly #socket: Duplex;
   readonly #owner: ClientConnectionOwner;
   readonly #endpoint: Endpoint<ClientStream>;
-  readonly #blocks = new AnswerBlocks();
+  readonly #blocks = new ResponseBlocks();
   /** Undefined until the settings of the server arrive. */
   #streamsCountMax: number | undefined;
   #nextStreamId = 1;
@@ -173,7 +173,7 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
     return this.#readsCount;
   }
 
-  request(message: HttpMessage, listener: AnswerListener): ClientStream {
+  request(message: HttpMessage, listener: ResponseListener): ClientStream {
     assert(this.hasRoom, "the connection must have capacity for another request");
     const { sender, output, counts } = this.#endpoint;
     // The client has no timer that refills the rate limits for received frames, so each request
@@ -309,7 +309,7 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
     }
   }
 
-  #onHead(stream: ClientStream, block: AnswerBlock, isLast: boolean): void {
+  #onHead(stream: ClientStream, block: ResponseBlock, isLast: boolean): void {
     const { status, fields, isLegal } = block;
     if (status === undefined || !isLegal || (status < 200 && isLast)) {
       this.reset(stream, errorCode.protocol);
@@ -322,7 +322,7 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
     }
   }
 
-  #onTrailers(stream: ClientStream, block: AnswerBlock, isLast: boolean): void {
+  #onTrailers(stream: ClientStream, block: ResponseBlock, isLast: boolean): void {
     const { status, fields, isLegal } = block;
     if (!isLast || status !== undefined || !isLegal) {
       this.reset(stream, errorCode.protocol);

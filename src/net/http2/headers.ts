@@ -115,23 +115,23 @@ function contentLengthOf(fields: readonly HeaderField[]): number | undefined {
 
 const pseudoFields: ReadonlySet<string> = new Set([":method", ":scheme", ":path", ":authority"]);
 
-export interface AnswerBlock {
+export interface ResponseBlock {
   /** Undefined for trailers. */
   readonly status: number | undefined;
   readonly fields: readonly HeaderField[];
   readonly isLegal: boolean;
 }
 
-export class AnswerBlocks {
+export class ResponseBlocks {
   readonly #decoder = new HeaderDecoder();
-  readonly #cache = new BlockCache<AnswerBlock>(this.#decoder);
+  readonly #cache = new BlockCache<ResponseBlock>(this.#decoder);
 
   /**
    * Returns undefined if the fields of the block are too many or too large.
    *
    * @throws ConnectionError if it cannot be decoded.
    */
-  read(bytes: Buffer, start: number, end: number): AnswerBlock | undefined {
+  read(bytes: Buffer, start: number, end: number): ResponseBlock | undefined {
     const known = this.#cache.find(bytes, start, end);
     if (known !== undefined) return known;
     const all = this.#decoder.decode(bytes, start, end);

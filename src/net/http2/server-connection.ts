@@ -474,8 +474,8 @@ export class Http2Stream implements SendingStream {
     return this.#owner.socket;
   }
 
-  answer(answer: HttpMessage): void {
-    if (!this.isClosed) this.#owner.sender.message(this, answer);
+  answer(response: HttpMessage): void {
+    if (!this.isClosed) this.#owner.sender.message(this, response);
   }
 
   sendHeaders(block: Buffer, isLast: boolean): void {

@@ -1,6 +1,6 @@
 /**
  * Limits of the communication between members. Members use gRPC, and for frequent messages a faster
- * "plain" connection without gRPC (see plain/link.ts).
+ * "plain" connection without gRPC (see direct/link.ts).
  */
 import type { ChannelOptions } from "@grpc/grpc-js";
 
@@ -53,12 +53,12 @@ export const peerKeepaliveIntervalMs = 5000;
  * Maximum size of a frame on a plain connection: `frameFullBytes`, plus a last message of the
  * maximum size.
  */
-export const plainFrameBytesMax: number = frameFullBytes + peerMessageBytesMax;
+export const directFrameBytesMax: number = frameFullBytes + peerMessageBytesMax;
 /** Maximum number of entries in an append on a plain connection. */
 export const appendEntriesMax = 4096;
 /** Time for an incoming connection to send the first bytes, which show if it is plain or gRPC. */
 export const openingBytesTimeoutMs = 5000;
-export const plainOpeningTimeoutMs = 2000;
+export const directOpeningTimeoutMs = 2000;
 /** Number of failures in a row after which a member pauses plain connections to a peer. */
 export const plainFailuresMax = 3;
 /**

@@ -51,7 +51,7 @@ import { checkedTexts, malformed, memberId, position, text } from "./message-cod
 import type {
   AdministerCall,
   AdministerResult,
-  FormationRecord,
+  BootstrapRecord,
   Introduction,
   MemberDescription,
   MemberRequest,
@@ -62,29 +62,29 @@ import type {
   StateReport,
 } from "./types.js";
 
-export function encodeProbe(answer: ProbeAnswer): ProbeResponse {
+export function encodeProbe(response: ProbeAnswer): ProbeResponse {
   return {
-    nonce: answer.nonce,
-    member_id: answer.memberId,
-    node_id: answer.nodeId,
-    peers: [...answer.peers],
-    formation: answer.formation === undefined ? null : encodeFormation(answer.formation),
-    joining: answer.joining,
-    replaces: answer.replaces?.memberId ?? 0,
-    replaces_reason: answer.replaces?.reason ?? "",
-    members: answer.members.map((member) => ({
+    nonce: response.nonce,
+    member_id: response.memberId,
+    node_id: response.nodeId,
+    peers: [...response.peers],
+    formation: response.formation === undefined ? null : encodeFormation(response.formation),
+    joining: response.joining,
+    replaces: response.replaces?.memberId ?? 0,
+    replaces_reason: response.replaces?.reason ?? "",
+    members: response.members.map((member) => ({
       member: encodeAddress(member),
       learner: member.suffrage === "learner",
     })),
-    removed: [...answer.removed],
-    leader_epoch: answer.leaderEpoch,
-    wanted_cluster_uuid: answer.wantedClusterUuid ?? "",
-    ...(answer.featureVersion === undefined ? {} : { feature_version: answer.featureVersion }),
-    gives_way: answer.leavesIfInvited,
-    probed_by: answer.probedBy ?? "",
-    zone: answer.zone ?? "",
-    takes_empty_disks: answer.takesEmptyDisks === true,
-    lineage: encodeLineage(answer.lineage),
+    removed: [...response.removed],
+    leader_epoch: response.leaderEpoch,
+    wanted_cluster_uuid: response.wantedClusterUuid ?? "",
+    ...(response.featureVersion === undefined ? {} : { feature_version: response.featureVersion }),
+    gives_way: response.leavesIfInvited,
+    probed_by: response.probedBy ?? "",
+    zone: response.zone ?? "",
+    takes_empty_disks: response.takesEmptyDisks === true,
+    lineage: encodeLineage(response.lineage),
   };
 }
 
@@ -156,7 +156,7 @@ export function decodeNewerMaster(bytes: Buffer): Introduction | undefined {
   }
 }
 
-function encodeFormation(formation: FormationRecord): Formation {
+function encodeFormation(formation: BootstrapRecord): Formation {
   const { clusterUuid, members, featureVersion } = formation;
   return {
     cluster_uuid: clusterUuid,
@@ -166,7 +166,7 @@ function encodeFormation(formation: FormationRecord): Formation {
   };
 }
 
-function decodeFormation(wire: Formation__Output): FormationRecord {
+function decodeFormation(wire: Formation__Output): BootstrapRecord {
   if (wire.members.length > membersCountMax) {
     throw malformed("formation.members", wire.members.length);
   }

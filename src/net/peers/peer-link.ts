@@ -1,7 +1,7 @@
 /**
  * The outgoing connection to a peer. It has a gRPC stream, which starts with a hello that
  * identifies both members. If the peer supports it, frequent messages use a "plain" connection,
- * which is faster because it does not use gRPC (see plain/link.ts).
+ * which is faster because it does not use gRPC (see direct/link.ts).
  *
  * Messages are dropped while the stream is not open, or while too much data waits to be sent. If
  * the stream breaks, it is opened again immediately. The peer is reported as lost only if that
@@ -37,8 +37,8 @@ import { encodeLineage, encodePosition } from "./lineage-codec.js";
 import { decodeNewerMaster, encodeReport } from "./member-codec.js";
 import { encodeMessage } from "./message-codec.js";
 import { PeerAddresses } from "./peer-addresses.js";
-import { PlainLink } from "./plain/link.js";
-import { plainTokenKey, plainVersion, plainVersionKey } from "./plain/records.js";
+import { DirectLink } from "./direct/link.js";
+import { plainTokenKey, plainVersion, plainVersionKey } from "./direct/records.js";
 import type {
   DataFacts,
   ForwardRequest,
@@ -91,7 +91,7 @@ type LinkState =
       readonly kind: "up";
       readonly stream: ClientWritableStream<PeerFrame>;
       /** Undefined if the peer does not support plain connections. */
-      readonly plain: PlainLink | undefined;
+      readonly plain: DirectLink | undefined;
       /** Size of the data that the stream has not sent yet. */
       outstandingBytes: number;
     }
@@ -286,9 +286,9 @@ export class PeerLink {
     const deadline = this.#clock.wallMs() + timeoutMs;
     const { ForwardProposal: method } = wire.PeerService.service;
     try {
-      const answer = await unaryCall(this.#client, method, { request: wireRequest, deadline });
-      if (answer.accepted) return { accepted: true };
-      return { accepted: false, code: answer.code, message: answer.message };
+      const response = await unaryCall(this.#client, method, { request: wireRequest, deadline });
+      if (response.accepted) return { accepted: true };
+      return { accepted: false, code: response.code, message: response.message };
     } catch (thrown) {
       const { details } = thrown as ServiceError;
       throw new MasterError("leader_lost", `the leader did not answer: ${details}`);
@@ -324,7 +324,7 @@ export class PeerLink {
   }
 
   /** Opens a plain connection if the `metadata` of the peer's response to the hello offers one. */
-  #openPlain(address: string, metadata: Metadata, isSecured: boolean): PlainLink | undefined {
+  #openPlain(address: string, metadata: Metadata, isSecured: boolean): DirectLink | undefined {
     const [token] = metadata.get(plainTokenKey);
     const [version] = metadata.get(plainVersionKey);
     if (typeof token !== "string" || Number(version) !== plainVersion) return undefined;
@@ -332,7 +332,7 @@ export class PeerLink {
     const ends = { from: this.#self.memberId, to: this.#peerId };
     const security = isSecured ? this.#security : undefined;
     const deps = { clock: this.#clock, log: this.#log, security };
-    const plain = new PlainLink({ address, token, ends }, deps);
+    const plain = new DirectLink({ address, token, ends }, deps);
     plain.open();
     return plain;
   }

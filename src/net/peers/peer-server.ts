@@ -57,8 +57,8 @@ import {
 } from "./member-codec.js";
 import { decodeLineage, decodePosition } from "./lineage-codec.js";
 import { decodeForward, decodeMessages, memberId, position } from "./message-codec.js";
-import { plainTokenKey, plainVersion, plainVersionKey } from "./plain/records.js";
-import { PlainAcceptor, SharedPortServer } from "./plain/server.js";
+import { plainTokenKey, plainVersion, plainVersionKey } from "./direct/records.js";
+import { DirectAcceptor, SharedPortServer } from "./direct/server.js";
 import type { PeerHandlers, PeerHello, Refusal, RefusalCode } from "./types.js";
 
 export interface PeerServerContext {
@@ -76,7 +76,7 @@ export interface PeerServerContext {
 export class PeerServer {
   readonly #context: PeerServerContext;
   readonly #server: SharedPortServer;
-  readonly #plain: PlainAcceptor;
+  readonly #plain: DirectAcceptor;
   readonly #refusersByMember = new Map<MemberId, Set<(refused: Refusal) => void>>();
   /** Functions that end the open streams without an error. */
   readonly #streamClosers = new Set<() => void>();
@@ -84,7 +84,7 @@ export class PeerServer {
 
   constructor(context: PeerServerContext) {
     this.#context = context;
-    this.#plain = new PlainAcceptor(context);
+    this.#plain = new DirectAcceptor(context);
     this.#server = new SharedPortServer(peerServerOptions, context.clock, (socket, token) => {
       this.#plain.accept(socket, token);
     });
@@ -249,14 +249,14 @@ export class PeerServer {
   }
 
   #onProbe(request: ProbeRequest__Output, callback: sendUnaryData<ProbeResponse>): void {
-    let answer: ProbeResponse;
+    let response: ProbeResponse;
     try {
-      answer = encodeProbe(answerProbe(decodeNotice(request), this.#context.receiver()));
+      response = encodeProbe(answerProbe(decodeNotice(request), this.#context.receiver()));
     } catch (thrown) {
       callback({ code: status.INVALID_ARGUMENT, details: MasterError.from(thrown).message });
       return;
     }
-    callback(null, answer);
+    callback(null, response);
   }
 
   async #onAdminister(request: AdministerRequest__Output): Promise<AdministerResponse> {

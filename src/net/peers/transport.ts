@@ -176,28 +176,28 @@ export class GrpcTransport implements Transport {
   async administer(address: string, call: AdministerCall): Promise<AdministerResult> {
     const deadline = this.#clock.wallMs() + call.budgetMs + administerGraceMs;
     const request = encodeAdminister(call);
-    const answer = await responseOrError(address, this.#security, (client) =>
+    const response = await responseOrError(address, this.#security, (client) =>
       unaryCall(client, wire.PeerService.service.Administer, { request, deadline }),
     );
-    if (answer instanceof Error) {
-      throw new MasterError("leader_lost", `no answer from ${address}: ${textOf(answer)}`);
+    if (response instanceof Error) {
+      throw new MasterError("leader_lost", `no answer from ${address}: ${textOf(response)}`);
     }
-    return decodeAdministered(answer);
+    return decodeAdministered(response);
   }
 
   async probe(address: string, timeoutMs: number, notice: ProbeNotice = {}): Promise<ProbeAnswer> {
     const deadline = this.#clock.wallMs() + timeoutMs;
     const request = { nonce: this.#options.nonce, ...encodeNotice(notice) };
     const quiet = notice.isFormerAddress === true ? this.#security?.quiet : undefined;
-    const answer = await responseOrError(address, quiet ?? this.#security, (client) =>
+    const response = await responseOrError(address, quiet ?? this.#security, (client) =>
       unaryCall(client, wire.PeerService.service.Probe, { request, deadline }),
     );
-    if (answer instanceof Error) {
-      const service = guessWrongService(answer);
-      const text = `no answer from ${address}: ${textOf(answer)}`;
+    if (response instanceof Error) {
+      const service = guessWrongService(response);
+      const text = `no answer from ${address}: ${textOf(response)}`;
       throw new MasterError("internal", text, service === undefined ? {} : { service });
     }
-    return decodeProbe(answer);
+    return decodeProbe(response);
   }
 
   fetchSnapshot(from: MemberId, snapshot: SnapshotId): AsyncIterable<Uint8Array> {

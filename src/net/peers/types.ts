@@ -12,7 +12,7 @@ export interface PeerAddress {
 }
 
 /** The cluster as its founders, the first members, have created it. */
-export interface FormationRecord {
+export interface BootstrapRecord {
   readonly clusterUuid: string;
   readonly members: readonly PeerAddress[];
   /**
@@ -94,7 +94,7 @@ export interface ProbeAnswer {
   /** Configured peer addresses, sorted. */
   readonly peers: readonly string[];
   /** Undefined if the member was never in a cluster. */
-  readonly formation: FormationRecord | undefined;
+  readonly formation: BootstrapRecord | undefined;
   /** True if the member waits to be added to an existing cluster. */
   readonly joining: boolean;
   /** Previous identity of this master, which the new `memberId` replaces. */

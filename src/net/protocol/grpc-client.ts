@@ -119,9 +119,9 @@ export class FreshConnection<Client extends { close(): void }> {
     const client = await this.ready(waitMs);
     const answersCountAtStart = this.#answersCount;
     try {
-      const answer = await make(client);
-      if (client === this.#client) this.#noteAnswer();
-      return answer;
+      const response = await make(client);
+      if (client === this.#client) this.#noteResponse();
+      return response;
     } catch (thrown) {
       if (client === this.#client) this.#noteFailure(codeOf(thrown), answersCountAtStart);
       throw thrown;
@@ -138,7 +138,7 @@ export class FreshConnection<Client extends { close(): void }> {
     this.#client?.close();
   }
 
-  #noteAnswer(): void {
+  #noteResponse(): void {
     this.#answersCount += 1;
     this.#isSilent = false;
     this.#mayReconnectHelp = true;
@@ -149,7 +149,7 @@ export class FreshConnection<Client extends { close(): void }> {
     if (code === status.DEADLINE_EXCEEDED)
       this.#isSilent ||= answersCountAtStart === this.#answersCount;
     else if (code === status.UNAVAILABLE) this.#isSilent = false;
-    else this.#noteAnswer();
+    else this.#noteResponse();
   }
 
   async #testConnect(waitMs: number): Promise<boolean> {

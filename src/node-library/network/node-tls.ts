@@ -8,7 +8,7 @@ import type { IncomingSecurity, OutgoingSecurity } from "../../net/protocol/secu
 import { CertificateFiles } from "../../security/tls/certificate-files.js";
 import { Dialer, dialerOfClient, type DialerOptions } from "../../security/tls/dialer.js";
 import { roles } from "../../security/tls/identity.js";
-import type { TlsPaths } from "../../security/tls/material.js";
+import type { TlsPaths } from "../../security/tls/tls-files.js";
 import { type GateOptions, TlsGate } from "../../security/tls/tls-gate.js";
 import { nodeClock } from "../async.js";
 

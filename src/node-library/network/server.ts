@@ -1,5 +1,5 @@
 /**
- * The gRPC server of a data node. It uses {@link NativeServer}, which needs a third of the CPU time
+ * The gRPC server of a data node. It uses {@link GrpcServer}, which needs a third of the CPU time
  * of a grpc-js server.
  */
 import type { handleUnaryCall, sendUnaryData, Server } from "@grpc/grpc-js";
@@ -8,7 +8,7 @@ import { exitCode, FatalError } from "../../base/errors.js";
 import { hostPortText } from "../../base/host-port.js";
 import type { Logger } from "../../base/log.js";
 import { statusText } from "../../base/status-text.js";
-import { NativeServer, type NativeServerOptions } from "../../net/grpc/server.js";
+import { GrpcServer, type NativeServerOptions } from "../../net/grpc/server.js";
 import { BoundedListener } from "../../net/protocol/bounded-listener.js";
 import type { DataServiceHandlers } from "../../generated/quidditch/data/DataService.js";
 import { wire } from "../../net/protocol/load.js";
@@ -33,7 +33,7 @@ export type Admit = NativeServerOptions["admit"];
 
 /** Despite its type, the result has only those methods of a grpc-js server that a node uses. */
 export function createNodeServer(logger: Logger, admit: Admit = () => undefined): Server {
-  const server = new NativeServer({
+  const server = new GrpcServer({
     clock: nodeClock,
     requestBytesMax,
     answerBytesMax: connectionHeldBytesMax,

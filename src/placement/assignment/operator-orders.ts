@@ -329,7 +329,7 @@ interface LeaderData {
   readonly leaderStats: LeaderStats;
 }
 
-export type PlacementAnswer =
+export type PlacementResponse =
   | { readonly kind: "assign"; readonly nodeId: string; readonly assignment: Assignment }
   | { readonly kind: "assigned"; readonly copy: ShardCopy }
   | { readonly kind: "not_found"; readonly text: string }
@@ -344,7 +344,7 @@ export function planPlacement(
   { view, leaderStats }: LeaderData,
   request: PlacementRequest,
   newId: () => string,
-): PlacementAnswer {
+): PlacementResponse {
   const index = view.state.indices.get(request.indexName);
   if (index === undefined) return { kind: "not_found", text: "the index does not exist" };
   const shard = index.shards[request.shard];
@@ -377,7 +377,7 @@ function placeOrMove(
   question: CopyQuestion,
   preferredNodeId: string,
   newId: () => string,
-): PlacementAnswer {
+): PlacementResponse {
   const { copy, index, shard, view } = question;
   const copyDecision = decideCopy(question);
   if (copy.state === "UNASSIGNED" && copyDecision.verdict === "no") {

@@ -22,7 +22,7 @@ import {
 } from "./cells.js";
 import { IndexColumns } from "./index-columns.js";
 import { limits } from "../limits.js";
-import type { DiskFigures, NodeHeat } from "../view/leader-stats.js";
+import type { DiskStats, NodeCpuLoad } from "../view/leader-stats.js";
 
 export class Model {
   readonly nodes: NodeColumns = new NodeColumns();
@@ -343,8 +343,8 @@ interface NodeEntry {
   readonly nodeId: string;
   record: NodeRecord | undefined;
   ready: boolean;
-  disk: DiskFigures | undefined;
-  heat: NodeHeat | undefined;
+  disk: DiskStats | undefined;
+  heat: NodeCpuLoad | undefined;
 }
 
 class NodeColumns {

@@ -106,11 +106,11 @@ export function crowding(indexCopies: number, share: number): number {
  * CPU figures are late and inexact, so the cost is capped: it can make nodes differ by only a few
  * copies.
  */
-export function heatArrivalCost(cpuPercent: number, perCopy: number): number {
-  return Math.min(heatCostPerCopyMax, heatCost(cpuPercent + perCopy) - heatCost(cpuPercent));
+export function cpuLoadArrivalCost(cpuPercent: number, perCopy: number): number {
+  return Math.min(heatCostPerCopyMax, cpuLoadCost(cpuPercent + perCopy) - cpuLoadCost(cpuPercent));
 }
 
-function heatCost(cpuPercent: number): number {
+function cpuLoadCost(cpuPercent: number): number {
   const above = Math.max(0, cpuPercent - warmCpuPercent);
   return heatWeight * above * above;
 }

@@ -41,7 +41,7 @@ import {
   arrivalCost,
   crowding,
   departureGain,
-  heatArrivalCost,
+  cpuLoadArrivalCost,
   notPreferredCost,
 } from "./objective.js";
 import type { PlanRequest } from "./planner-port.js";
@@ -110,7 +110,7 @@ export class PlacementDraft {
   readonly load: Float64Array;
   readonly #arrivingBytes: Float64Array;
   /** CPU part of the cost of one more copy on each node, and of the gain of one less. */
-  readonly #heatCost: Float64Array;
+  readonly #cpuLoadCost: Float64Array;
   readonly #heatGain: Float64Array;
   readonly #sizeUnit: number;
   /** Planned copies and primaries of the current index ("here"), by node number. */
@@ -151,13 +151,13 @@ export class PlacementDraft {
     this.#arrivingBytes = nodes.arrivingBytes.slice(0, nodes.count);
     this.#sizeUnit = unitOf(model.copiesCount === 0 ? 0 : model.bytes / model.copiesCount);
     this.load = nodes.bytes.slice(0, nodes.count).map((bytes) => bytes * this.#sizeUnit);
-    this.#heatCost = new Float64Array(nodes.count);
+    this.#cpuLoadCost = new Float64Array(nodes.count);
     this.#heatGain = new Float64Array(nodes.count);
     for (const [node, { heat }] of nodes.entries.entries()) {
       if (heat === undefined) continue;
       const perCopy = heat.cpuPercent / Math.max(1, int(this.copies, node));
-      this.#heatCost[node] = heatArrivalCost(heat.cpuPercent, perCopy);
-      this.#heatGain[node] = heatArrivalCost(heat.cpuPercent - perCopy, perCopy);
+      this.#cpuLoadCost[node] = cpuLoadArrivalCost(heat.cpuPercent, perCopy);
+      this.#heatGain[node] = cpuLoadArrivalCost(heat.cpuPercent - perCopy, perCopy);
     }
     this.#indexHeld = new Int32Array(nodes.count);
     this.#sharedSpread = new Spread(nodes.count);
@@ -232,14 +232,14 @@ export class PlacementDraft {
       // must count only once.
       2 +
       largest(nodes.map((node) => num(this.#heatGain, node))) -
-      least(nodes.map((node) => num(this.#heatCost, node)))
+      least(nodes.map((node) => num(this.#cpuLoadCost, node)))
     );
   }
 
   /** Cost of one more copy on a node, without the part that depends on its index (`crowding`). */
   nodeCost(node: number, size: number): number {
     return (
-      arrivalCost(int(this.copies, node), num(this.load, node), size) + num(this.#heatCost, node)
+      arrivalCost(int(this.copies, node), num(this.load, node), size) + num(this.#cpuLoadCost, node)
     );
   }
 

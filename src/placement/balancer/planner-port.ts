@@ -16,8 +16,8 @@ import type {
   Tombstone,
 } from "../../state/model/model.js";
 import type {
-  DiskFigures,
-  NodeHeat,
+  DiskStats,
+  NodeCpuLoad,
   ShardWorkload,
   WorkloadSummary,
 } from "../view/leader-stats.js";
@@ -53,8 +53,8 @@ export type FeedItem =
   | {
       readonly kind: "figures";
       readonly nodeId: string;
-      readonly disk: DiskFigures | undefined;
-      readonly heat: NodeHeat | undefined;
+      readonly disk: DiskStats | undefined;
+      readonly heat: NodeCpuLoad | undefined;
     }
   /** Size of a copy of the shard, or 0 if it is unknown. */
   | {

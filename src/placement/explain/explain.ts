@@ -23,7 +23,7 @@ import {
   type NodeQuestion,
 } from "../rules/decision.js";
 import { decideMoveCooldown } from "../rules/workload.js";
-import type { LeaderStats, NodeHeat } from "../view/leader-stats.js";
+import type { LeaderStats, NodeCpuLoad } from "../view/leader-stats.js";
 import { copyCost, copyGain, Loads } from "../view/loads.js";
 import { decideMoveDelay } from "../assignment/moves.js";
 import { bestOf, findPlace } from "../assignment/placement.js";
@@ -42,7 +42,7 @@ export interface NodeWeights {
   readonly indexPrimaries: number;
   /** Used disk space, including copies that are arriving, or undefined if unknown. */
   readonly bytes: number | undefined;
-  readonly heat: NodeHeat | undefined;
+  readonly heat: NodeCpuLoad | undefined;
   /**
    * Amount that the copy adds to the imbalance if it is on this node. The allocator chooses the
    * allowed node with the lowest cost.

@@ -7,7 +7,7 @@ import { allocationSettings } from "../../state/settings/allocation-settings.js"
 import { isRelocationTarget, primaryOf, type ShardRecord } from "../../state/model/model.js";
 import { diskRoom } from "../rules/capacity.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
-import type { DiskFigures, LeaderStats } from "../view/leader-stats.js";
+import type { DiskStats, LeaderStats } from "../view/leader-stats.js";
 
 /** With fewer days of samples, a single bulk import of data would look like steady growth. */
 const historyDaysMin = 4;
@@ -126,7 +126,7 @@ export function forecastOf(
     const grown = ({ riseBytes, perDayBytes }: Trend): number =>
       riseBytes + daysCount * perDayBytes;
     const growthRatios = new Map<string, number>();
-    const all = new Map<string, DiskFigures>();
+    const all = new Map<string, DiskStats>();
     for (const { tier, disks, now, copies, other } of tiers) {
       const ratio = now.copiesBytes > 0 ? grown(copies) / now.copiesBytes : 0;
       growthRatios.set(tier, ratio);
@@ -154,7 +154,7 @@ export function forecastOf(
   return { daysMax: 2 * (days.length - 1), after };
 }
 
-interface NodeDisk extends DiskFigures {
+interface NodeDisk extends DiskStats {
   readonly nodeId: string;
   readonly copiesBytes: number;
 }

@@ -6,7 +6,7 @@
 import { ownValue } from "../../base/own-value.js";
 import { compareStrings } from "../../base/sorted.js";
 import { danglingOn, isRemoved, isRunning } from "../../state/model/absence.js";
-import { absentCopyDetails } from "../../state/nodes/holdings.js";
+import { absentCopyDetails } from "../../state/nodes/shards-by-node.js";
 import {
   type ClusterState,
   type IndexRecord,

@@ -19,7 +19,7 @@ import { eligibleNodes } from "../rules/node-selection.js";
 import { reasonOf } from "../rules/rule-table.js";
 import { decideAwareness } from "../rules/spread.js";
 import { ClusterView, type IndexAndShard, shardKey } from "../view/cluster-view.js";
-import { type DiskFigures, type LeaderStats, noLeaderStats } from "../view/leader-stats.js";
+import { type DiskStats, type LeaderStats, noLeaderStats } from "../view/leader-stats.js";
 import { Loads } from "../view/loads.js";
 import {
   type Forecast,
@@ -116,7 +116,7 @@ export function checkLosses(
 
 /** Omits the files of deleted indices, because the leader purges them if a copy needs the space. */
 function afterPurges({ dataNodes }: ClusterView, sizes: SizesWithDeleted): Sizes {
-  const disks = new Map<string, DiskFigures>();
+  const disks = new Map<string, DiskStats>();
   for (const { nodeId } of dataNodes) {
     const disk = sizes.disk(nodeId);
     if (disk === undefined) continue;

@@ -8,7 +8,7 @@ import type { Assignment } from "../../state/commands/shard-assign.js";
 import type { IndexRecord, InitializingCopy, NodeRecord, ShardRecord } from "../../state/model/model.js";
 import { shardKey, type ClusterView } from "../view/cluster-view.js";
 import type { CopyQuestion } from "../rules/decision.js";
-import type { DiskFigures, LeaderStats } from "../view/leader-stats.js";
+import type { DiskStats, LeaderStats } from "../view/leader-stats.js";
 import { Loads } from "../view/loads.js";
 
 /**
@@ -18,7 +18,7 @@ import { Loads } from "../view/loads.js";
 const whenAllWaitsAreOver = 2 ** 50;
 
 interface Overrides {
-  readonly disks: Map<string, DiskFigures>;
+  readonly disks: Map<string, DiskStats>;
   /** Nodes that the simulation has restarted, so that their earlier rejections of shards end. */
   readonly restarted: Set<string>;
 }
@@ -39,7 +39,7 @@ export class Simulation {
     this.leaderStats = simulatedLeaderStats(this.view, leaderStats, this.#overrides);
   }
 
-  setDisk(nodeId: string, disk: DiskFigures): void {
+  setDisk(nodeId: string, disk: DiskStats): void {
     this.#overrides.disks.set(nodeId, disk);
   }
 

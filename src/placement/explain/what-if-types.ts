@@ -102,7 +102,7 @@ export interface WhatIfPlan {
   readonly isComplete: boolean;
 }
 
-export type WhatIfAnswer =
+export type WhatIfResponse =
   | { readonly ok: true; readonly plan: WhatIfPlan }
   | { readonly ok: false; readonly problem: string };
 

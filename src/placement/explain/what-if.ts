@@ -16,14 +16,14 @@ import { isOlder } from "../rules/node-state.js";
 import type {
   Hypothetical,
   MovePlanner,
-  WhatIfAnswer,
+  WhatIfResponse,
   WhatIfPlan,
   WhatIfStep,
 } from "./what-if-types.js";
 import { labelOf } from "../../state/nodes/node-attributes.js";
 import { type LeaderStats, noLeaderStats } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
-import { Rehearsal } from "./rehearsal.js";
+import { Rehearsal } from "./step-simulation.js";
 import type { Simulation } from "./simulation.js";
 import { decideNode } from "../rules/decider.js";
 import { Loads } from "../view/loads.js";
@@ -57,7 +57,7 @@ export function planWhatIf(
   leaderStats: LeaderStats,
   hypothetical: Hypothetical,
   createPlanner: () => MovePlanner,
-): WhatIfAnswer {
+): WhatIfResponse {
   const rehearsal = new Rehearsal(view, leaderStats);
   const problem = applyHypothetical(rehearsal.simulation, hypothetical);
   if (problem !== undefined) return { ok: false, problem };

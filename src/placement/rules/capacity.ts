@@ -13,7 +13,7 @@ import { watermarkBytes } from "../../state/settings/setting-values.js";
 import { clusterSettings, indexSettings } from "../../state/settings/settings-table.js";
 import { limits } from "../limits.js";
 import type { ClusterView } from "../view/cluster-view.js";
-import type { DiskFigures, LeaderStats, NodeHeat } from "../view/leader-stats.js";
+import type { DiskStats, LeaderStats, NodeCpuLoad } from "../view/leader-stats.js";
 import type { Loads } from "../view/loads.js";
 import { yes, type Decision, type NodeQuestion } from "./decision.js";
 import { eligibleNodes, type EligibleNodes } from "./node-selection.js";
@@ -86,7 +86,7 @@ export interface DiskRoom {
 type Watermarks = Pick<AllocationSettings, "diskLow" | "diskHigh">;
 
 export function diskRoom(
-  { usedBytes, totalBytes }: DiskFigures,
+  { usedBytes, totalBytes }: DiskStats,
   { diskLow, diskHigh }: Watermarks,
 ): DiskRoom {
   return {
@@ -102,7 +102,7 @@ export function diskRoom(
  * again.
  */
 export function excessBytes(
-  disk: DiskFigures,
+  disk: DiskStats,
   watermarks: Watermarks,
   moving: { readonly arrivingBytes: () => number; readonly leavingBytes: () => number },
 ): number | undefined {
@@ -120,8 +120,8 @@ export function excessBytes(
  */
 export function checkedDisk(
   view: ClusterView,
-  disk: DiskFigures | undefined,
-): DiskFigures | undefined {
+  disk: DiskStats | undefined,
+): DiskStats | undefined {
   const { diskThresholdEnabled } = allocationSettings(view.state.settings);
   if (!diskThresholdEnabled || view.dataNodes.length <= 1) return undefined;
   return disk === undefined || disk.totalBytes <= 0 ? undefined : disk;
@@ -189,7 +189,7 @@ function needsNoDiskSpace({ copy, shard, index, node, leaderStats }: NodeQuestio
 function tooFull(
   { node, view }: NodeQuestion,
   details: {
-    readonly disk: DiskFigures;
+    readonly disk: DiskStats;
     readonly usedBytes: number;
     readonly mark: "low" | "high";
     readonly uses: string;
@@ -220,7 +220,7 @@ export function bytesText(bytes: number): string {
 export type DiskStage = "roomy" | "low" | "high" | "flood";
 
 export function diskStage(
-  { usedBytes, totalBytes }: DiskFigures,
+  { usedBytes, totalBytes }: DiskStats,
   clusterSettings: Readonly<Record<string, string>>,
 ): DiskStage {
   const { diskLow, diskHigh, diskFlood } = allocationSettings(clusterSettings);
@@ -229,20 +229,20 @@ export function diskStage(
   return usedBytes >= watermarkBytes(diskLow, totalBytes) ? "low" : "roomy";
 }
 
-export function isBusy(heat: NodeHeat | undefined): boolean {
-  return heat !== undefined && heat.cpuPercent >= limits.hotCpuPercentMin;
+export function isBusy(cpuLoad: NodeCpuLoad | undefined): boolean {
+  return cpuLoad !== undefined && cpuLoad.cpuPercent >= limits.hotCpuPercentMin;
 }
 
 export function areCalm(meanPercent: number): boolean {
   return meanPercent < limits.calmCpuPercentMax;
 }
 
-export function meanCpuPercent(heats: Iterable<NodeHeat | undefined>): number {
+export function meanCpuPercent(heats: Iterable<NodeCpuLoad | undefined>): number {
   let sum = 0;
   let count = 0;
-  for (const heat of heats) {
-    if (heat === undefined) continue;
-    sum += heat.cpuPercent;
+  for (const cpuLoad of heats) {
+    if (cpuLoad === undefined) continue;
+    sum += cpuLoad.cpuPercent;
     count += 1;
   }
   return count === 0 ? 0 : sum / count;
@@ -252,13 +252,13 @@ export function meanCpuPercent(heats: Iterable<NodeHeat | undefined>): number {
  * A node with a busy CPU gets a copy only as a last resort, unless the mean CPU usage of the nodes
  * that the index may use is also high.
  */
-export function decideNodeHeat(question: NodeQuestion): Decision {
+export function decideNodeCpuLoad(question: NodeQuestion): Decision {
   const { node, leaderStats, loads } = question;
-  const heat = leaderStats.heat(node.nodeId);
-  if (heat === undefined || !isBusy(heat)) return yes;
+  const cpuLoad = leaderStats.heat(node.nodeId);
+  if (cpuLoad === undefined || !isBusy(cpuLoad)) return yes;
   const mean = cachedMean(loads, eligibleNodes(question), leaderStats);
   if (!areCalm(mean)) return yes;
-  const usage = `${node.nodeId} uses ${heat.cpuPercent.toFixed(0)} % of its CPU`;
+  const usage = `${node.nodeId} uses ${cpuLoad.cpuPercent.toFixed(0)} % of its CPU`;
   const text = `${usage}; the nodes eligible for this index use ${mean.toFixed(0)} % on average`;
   return { verdict: "not_preferred", code: "node_heat", text };
 }

@@ -17,7 +17,7 @@ import {
   decideDisk,
   decideDiskRemain,
   decideMaxShards,
-  decideNodeHeat,
+  decideNodeCpuLoad,
   decideShardsPerNode,
   decideShardsPerNodeRemain,
 } from "./capacity.js";
@@ -260,7 +260,7 @@ export const rules: { readonly [Name in RuleName]: Rule<RuleCodes[Name]> } = {
   node_heat: {
     settings: [],
     openSearchName: "load_awareness",
-    canPlace: decideNodeHeat,
+    canPlace: decideNodeCpuLoad,
     planner: "checks",
     reasons: { node_heat: { kind: "policy", remedy: "none", rank: 5 } },
   },

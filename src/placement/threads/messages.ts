@@ -14,9 +14,9 @@ import { textSteps } from "../../state/encoding/long-texts.js";
 import type { ClusterState } from "../../state/model/model.js";
 import { ClusterView, shardKey } from "../view/cluster-view.js";
 import {
-  type DiskFigures,
+  type DiskStats,
   type LeaderStats,
-  type NodeHeat,
+  type NodeCpuLoad,
   noLeaderStats,
   type ShardWorkload,
   type WorkloadSummary,
@@ -92,9 +92,9 @@ function numberIn(table: Map<string, number>, text: string): number {
 
 interface NodeStats {
   readonly nodeId: string;
-  readonly disk: DiskFigures | undefined;
+  readonly disk: DiskStats | undefined;
   readonly deletedBytes: number;
-  readonly heat: NodeHeat | undefined;
+  readonly heat: NodeCpuLoad | undefined;
   readonly workload: number | undefined;
   /** Keys of shards that the node rejected. */
   readonly refused: readonly string[];

@@ -9,7 +9,7 @@ import type { PlannedRelocation } from "../explain/what-if.js";
 import type { UsageSample } from "../explain/growth.js";
 import type { LossReport } from "../explain/loss-check.js";
 import { encodePlacement } from "./messages.js";
-import type { Hypothetical, WhatIfAnswer } from "../explain/what-if-types.js";
+import type { Hypothetical, WhatIfResponse } from "../explain/what-if-types.js";
 import { MasterError } from "../../base/errors.js";
 import type { ClusterState } from "../../state/model/model.js";
 import { threadProgram } from "../../host/thread-program.js";
@@ -44,7 +44,7 @@ export class WhatIfThreads {
   plan(
     request: Pick<ThreadRequest, "state" | "leaderStats"> & { readonly hypothetical: Hypothetical },
     signal: CancelSignal,
-  ): Promise<WhatIfAnswer> {
+  ): Promise<WhatIfResponse> {
     const { state, leaderStats, hypothetical } = request;
     return this.#runForOperator(
       { state, leaderStats, question: { kind: "plan", hypothetical } },

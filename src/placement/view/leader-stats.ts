@@ -4,12 +4,12 @@
  */
 import type { ShardRef } from "../../state/model/model.js";
 
-export interface DiskFigures {
+export interface DiskStats {
   readonly totalBytes: number;
   readonly usedBytes: number;
 }
 
-export interface NodeHeat {
+export interface NodeCpuLoad {
   readonly cpuPercent: number;
   readonly searchPerSec: number;
   readonly indexingPerSec: number;
@@ -118,8 +118,8 @@ export interface NodeFigures {
   /** Values of `silentMs` at which the node counts as unhealthy, and as lost. */
   readonly suspectAfterMs: number;
   readonly lostAfterMs: number;
-  readonly disk: DiskFigures | undefined;
-  readonly heat: NodeHeat | undefined;
+  readonly disk: DiskStats | undefined;
+  readonly heat: NodeCpuLoad | undefined;
   /**
    * Time since the last heartbeat. Before the first heartbeat, time since this leader first saw the
    * node's process. Undefined for nodes that send no heartbeats.
@@ -143,8 +143,8 @@ export interface ReportedStats {
   readonly diskUsagePercent: number;
   readonly searchQueriesPerSec: number;
   readonly indexingRatePerSec: number;
-  readonly disk: DiskFigures | undefined;
-  readonly heat: NodeHeat | undefined;
+  readonly disk: DiskStats | undefined;
+  readonly heat: NodeCpuLoad | undefined;
 }
 
 /**
@@ -197,14 +197,14 @@ export interface LeaderStats {
     readonly indexName: string;
     readonly allocationId: string;
   }): number;
-  disk(nodeId: string): DiskFigures | undefined;
+  disk(nodeId: string): DiskStats | undefined;
   /** Returns the bytes of the largest reported copy of a shard, or 0 if they are unknown. */
   shardBytes(key: string): number;
   /**
    * Returns the mean CPU usage and request rates of the last minutes, or undefined if they are
    * unknown.
    */
-  heat(nodeId: string): NodeHeat | undefined;
+  heat(nodeId: string): NodeCpuLoad | undefined;
   /**
    * Undefined, so that placement ignores workloads, unless the workload of a node has recently
    * reached `limits.busyMsPerSecMin`.

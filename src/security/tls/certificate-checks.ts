@@ -12,11 +12,11 @@ import type { FindingKind } from "../../base/finding-kinds.js";
 import { comparableSerial, renewalOf } from "./identity.js";
 import {
   type FileProblem,
-  type Material,
+  type TlsFiles,
   RejectedFile,
   type TlsPaths,
   unsupported,
-} from "./material.js";
+} from "./tls-files.js";
 import { newContext, tryHandshake } from "./secure-context.js";
 
 export interface MasterName {
@@ -36,10 +36,10 @@ type Problem = Pick<FileProblem, "reason" | "advice"> & Partial<FileProblem>;
  */
 export async function checkMasterCertificate(
   paths: TlsPaths,
-  material: Material,
+  tlsFiles: TlsFiles,
   { clusterName, nodeId, nowMs }: MasterName & { readonly nowMs: number },
 ): Promise<void> {
-  const { chain, cas, identity, context } = material;
+  const { chain, cas, identity, context } = tlsFiles;
   const path = paths.cert ?? "";
   const name = identity?.role === "master" ? identity.name : nodeId;
   const commands = [renewalOf({ role: "master", name })];
@@ -52,7 +52,7 @@ export async function checkMasterCertificate(
     const reason = `the certificate is for the cluster ${identity.cluster}, but cluster_name is ${clusterName}`;
     throw new RejectedFile(path, { reason, advice: `issue one with the URI ${uri}`, commands });
   }
-  const untrusted = trustProblem(paths, material, nowMs);
+  const untrusted = trustProblem(paths, tlsFiles, nowMs);
   if (untrusted !== undefined) throw new RejectedFile(path, { commands, ...untrusted });
   const { certificates } = pathToCa(chain, cas, nowMs);
   const missingUsage = missingUsageText(certificates, ["serverAuth", "clientAuth"]);
@@ -73,8 +73,8 @@ export async function checkMasterCertificate(
  *
  * @throws RejectedFile if no client would accept it.
  */
-export async function checkHttpCertificate(paths: TlsPaths, material: Material): Promise<void> {
-  const { chain, context } = material;
+export async function checkHttpCertificate(paths: TlsPaths, tlsFiles: TlsFiles): Promise<void> {
+  const { chain, context } = tlsFiles;
   const path = paths.cert ?? "";
   if (chain === undefined) return;
   if (!hasUsage(chain[0], "serverAuth")) {
@@ -128,7 +128,7 @@ export function hasUsage(certificate: X509Certificate, usage: Usage): boolean {
 /** Explains why the certificate has no path to a trusted CA, or returns undefined if it has one. */
 export function trustProblem(
   paths: TlsPaths,
-  { cas, chain }: Material,
+  { cas, chain }: TlsFiles,
   nowMs: number,
 ): Problem | undefined {
   if (chain === undefined) return undefined;
@@ -273,10 +273,10 @@ function warningPeriodMs(lifetimeMs: number): number {
 
 export function validityProblems(
   paths: TlsPaths,
-  material: Material,
+  tlsFiles: TlsFiles,
   nowMs: number,
 ): ValidityProblem[] {
-  const { chain, cas, identity, revokedSerials } = material;
+  const { chain, cas, identity, revokedSerials } = tlsFiles;
   if (chain === undefined) return [];
   const [certificate, ...issuers] = pathToCa(chain, cas, nowMs).certificates;
   const own = {
@@ -305,10 +305,10 @@ export function validityProblems(
  */
 export function clientProblem(
   paths: TlsPaths,
-  material: Material,
+  tlsFiles: TlsFiles,
   nowMs: number,
 ): FileProblem | undefined {
-  const { chain, identity } = material;
+  const { chain, identity } = tlsFiles;
   const missingUsage = missingUsageText(chain?.slice(0, 1) ?? [], ["clientAuth"]);
   if (missingUsage !== undefined) {
     const reason = `${missingUsage}, which masters require from clients`;
@@ -320,7 +320,7 @@ export function clientProblem(
       commands,
     };
   }
-  return validityProblems(paths, material, nowMs).find(
+  return validityProblems(paths, tlsFiles, nowMs).find(
     ({ kind }) => kind !== "certificate_expires_soon",
   );
 }

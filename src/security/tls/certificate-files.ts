@@ -17,15 +17,15 @@ import type { RefusedPeer } from "./distrust.js";
 import { expiryWarningDays, filesPollMs } from "./limits.js";
 import {
   type FileProblem,
-  judge,
-  type Material,
+  parseTlsFiles,
+  type TlsFiles,
   problemText,
   readTexts,
   RejectedFile,
   type TlsPaths,
   type TlsTexts,
   withNewRevocations,
-} from "./material.js";
+} from "./tls-files.js";
 
 const dayMs = 86_400_000;
 
@@ -44,7 +44,7 @@ export interface FilesDeps {
   readonly onRefused?: ((refused: RefusedPeer) => void) | undefined;
 }
 
-type Check = (paths: TlsPaths, material: Material) => void | Promise<void>;
+type Check = (paths: TlsPaths, tlsFiles: TlsFiles) => void | Promise<void>;
 
 export interface Rejection {
   readonly problem: FileProblem;
@@ -56,7 +56,7 @@ export class CertificateFiles {
   readonly #check: Check;
   readonly #deps: FilesDeps;
   readonly #listeners: (() => void)[] = [];
-  #material: Material;
+  #material: TlsFiles;
   #rejection: Rejection | undefined;
   #loggedReasons: ReadonlySet<string> = new Set();
   /**
@@ -69,11 +69,11 @@ export class CertificateFiles {
   /** Resolves when the latest reload has ended, so that reloads never overlap. */
   #reloaded: Promise<void> = Promise.resolve();
 
-  private constructor(paths: TlsPaths, check: Check, deps: FilesDeps, material: Material) {
+  private constructor(paths: TlsPaths, check: Check, deps: FilesDeps, tlsFiles: TlsFiles) {
     this.paths = paths;
     this.#check = check;
     this.#deps = deps;
-    this.#material = material;
+    this.#material = tlsFiles;
   }
 
   /**
@@ -82,15 +82,15 @@ export class CertificateFiles {
    * @throws FatalError with exit status 78 if a file cannot be used.
    */
   static async open(paths: TlsPaths, check: Check, deps: FilesDeps): Promise<CertificateFiles> {
-    const material = judge(paths, await readTexts(paths));
-    await check(paths, material);
-    const files = new CertificateFiles(paths, check, deps, material);
+    const tlsFiles = parseTlsFiles(paths, await readTexts(paths));
+    await check(paths, tlsFiles);
+    const files = new CertificateFiles(paths, check, deps, tlsFiles);
     files.#logProblems();
     files.#pollLater();
     return files;
   }
 
-  get material(): Material {
+  get material(): TlsFiles {
     return this.#material;
   }
 
@@ -140,10 +140,10 @@ export class CertificateFiles {
   }
 
   async #replace(texts: TlsTexts): Promise<void> {
-    const material = judge(this.paths, texts);
-    await this.#check(this.paths, material);
-    const { revokedSerials } = material;
-    const [problem] = this.#blockingProblems(material);
+    const tlsFiles = parseTlsFiles(this.paths, texts);
+    await this.#check(this.paths, tlsFiles);
+    const { revokedSerials } = tlsFiles;
+    const [problem] = this.#blockingProblems(tlsFiles);
     // Accepts a new certificate with problems only if the certificate in use has problems too, or
     // is on the new revocation list.
     if (
@@ -152,28 +152,28 @@ export class CertificateFiles {
     ) {
       throw new RejectedFile(problem.path, problem);
     }
-    this.#use(material);
+    this.#use(tlsFiles);
     this.#warnedDays = Infinity;
-    const expires = material.chain?.[0].validToDate.toISOString();
+    const expires = tlsFiles.chain?.[0].validToDate.toISOString();
     const fields = { event: "tls-files-read", file: this.paths.cert, expires };
     this.#deps.log.info(fields, "new connections use the new certificates");
   }
 
-  #blockingProblems(material: Material): ValidityProblem[] {
-    const problems = validityProblems(this.paths, material, this.#deps.clock.wallMs());
+  #blockingProblems(tlsFiles: TlsFiles): ValidityProblem[] {
+    const problems = validityProblems(this.paths, tlsFiles, this.#deps.clock.wallMs());
     return problems.filter(({ kind }) => kind !== "certificate_expires_soon");
   }
 
-  #use(material: Material): void {
-    this.#material = material;
+  #use(tlsFiles: TlsFiles): void {
+    this.#material = tlsFiles;
     for (const listener of this.#listeners) listener();
   }
 
   /** A revocation takes effect even if another file is rejected. */
   async #reloadRevocations(): Promise<void> {
     try {
-      const material = await withNewRevocations(this.paths, this.#material);
-      if (material !== this.#material) this.#use(material);
+      const tlsFiles = await withNewRevocations(this.paths, this.#material);
+      if (tlsFiles !== this.#material) this.#use(tlsFiles);
     } catch (thrown) {
       if (!(thrown instanceof RejectedFile)) throw thrown;
     }
@@ -306,10 +306,10 @@ export function checkerOf(
   listener: Listener,
   { clusterName, nodeId }: Pick<MasterConfig, "clusterName" | "nodeId">,
   nowMs: () => number,
-): (paths: TlsPaths, material: Material) => Promise<void> {
+): (paths: TlsPaths, tlsFiles: TlsFiles) => Promise<void> {
   if (listener === "http") return checkHttpCertificate;
-  return (paths, material) =>
-    checkMasterCertificate(paths, material, { clusterName, nodeId, nowMs: nowMs() });
+  return (paths, tlsFiles) =>
+    checkMasterCertificate(paths, tlsFiles, { clusterName, nodeId, nowMs: nowMs() });
 }
 
 /**

@@ -8,7 +8,7 @@ import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
 import { type Caller, certifiedCaller } from "../access/callers.js";
 import { hasUsage, isTrustedAt } from "./certificate-checks.js";
 import { identityOf, refusalOf, roles } from "./identity.js";
-import type { Material } from "./material.js";
+import type { TlsFiles } from "./tls-files.js";
 
 const chainLengthMax = 5;
 /** Every data node receives the certificates of masters and of other data nodes. */
@@ -28,7 +28,7 @@ export function chainOfPeer(connection: TLSSocket): string {
 /** Returns undefined if the master does not accept this result of {@link chainOfPeer}. */
 export function callerOfChain(
   text: string,
-  { material, cluster }: { readonly material: Material; readonly cluster: string },
+  { material, cluster }: { readonly material: TlsFiles; readonly cluster: string },
   nowMs: number,
 ): Caller | undefined {
   const [first, ...issuers] = certificatesOf(text);

@@ -24,7 +24,7 @@ import { splitAddress } from "../../base/host-port.js";
 import type { OutgoingSecurity, SecuredAddress } from "../../net/protocol/security.js";
 import { type Expected, identityOf, isRevoked, refusalOf } from "./identity.js";
 import { tlsHandshakeMsMax } from "./limits.js";
-import { judge, type Material, readTexts, type TlsPaths } from "./material.js";
+import { parseTlsFiles, type TlsFiles, readTexts, type TlsPaths } from "./tls-files.js";
 
 type Connector = experimental.SecureConnector;
 type Connected = experimental.SecureConnectResult;
@@ -47,12 +47,12 @@ export interface DialerOptions {
 
 export class Dialer extends ChannelCredentials implements OutgoingSecurity {
   readonly #options: DialerOptions;
-  readonly #material: () => Material;
+  readonly #material: () => TlsFiles;
 
-  constructor(options: DialerOptions, material: () => Material) {
+  constructor(options: DialerOptions, tlsFiles: () => TlsFiles) {
     super();
     this.#options = options;
-    this.#material = material;
+    this.#material = tlsFiles;
   }
 
   get credentials(): ChannelCredentials {
@@ -139,13 +139,13 @@ export class Dialer extends ChannelCredentials implements OutgoingSecurity {
 
   #identityError(certificate: X509Certificate, host: string): Error | undefined {
     const { expected, trustsHostNames } = this.#options;
-    const material = this.#material();
-    const refusal = refusalOf(certificate, expected, material);
+    const tlsFiles = this.#material();
+    const refusal = refusalOf(certificate, expected, tlsFiles);
     if (refusal === undefined) return undefined;
     const matchesHostName =
       trustsHostNames &&
       identityOf(certificate) === undefined &&
-      !isRevoked(certificate, material) &&
+      !isRevoked(certificate, tlsFiles) &&
       checkServerIdentity(host, certificate.toLegacyObject()) === undefined;
     if (matchesHostName) return undefined;
     return new Error(`${host} is not trusted: ${refusal.reason}`, { cause: refusal });
@@ -178,7 +178,7 @@ function isNotTls(thrown: unknown): boolean {
  * master's certificate at any address, if it names the same cluster as the client's certificate
  * (any cluster, if the client has no certificate that names one).
  */
-export function dialerOfClient(material: () => Material, clock: Pick<Clock, "after">): Dialer {
+export function dialerOfClient(material: () => TlsFiles, clock: Pick<Clock, "after">): Dialer {
   const expected = { cluster: material().identity?.cluster, roles: ["master"] } as const;
   return new Dialer({ expected, trustsHostNames: true, onPlain: undefined, clock }, material);
 }
@@ -190,6 +190,6 @@ export function dialerOfClient(material: () => Material, clock: Pick<Clock, "aft
  * @throws FatalError with exit status 78 if a file cannot be used.
  */
 export async function openDialer(paths: TlsPaths, clock: Pick<Clock, "after">): Promise<Dialer> {
-  const material = judge(paths, await readTexts(paths));
-  return dialerOfClient(() => material, clock);
+  const tlsFiles = parseTlsFiles(paths, await readTexts(paths));
+  return dialerOfClient(() => tlsFiles, clock);
 }

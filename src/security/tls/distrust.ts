@@ -9,7 +9,7 @@ import type { Logger } from "../../base/log.js";
 import { hasSigned, hasUsage } from "./certificate-checks.js";
 import type { TlsRefusal } from "./identity.js";
 import { distrustedCountMax, distrustKeptMs, refusalLogMs } from "./limits.js";
-import type { Material } from "./material.js";
+import type { TlsFiles } from "./tls-files.js";
 
 /** Explanation of a rejected certificate, in fixed texts: clauses without a full stop. */
 export interface Distrust {
@@ -94,7 +94,7 @@ function distrustOf(code: string): Distrust | undefined {
 export function distrustOfClient(
   code: string,
   certificate: X509Certificate,
-  { cas, chain }: Pick<Material, "cas" | "chain">,
+  { cas, chain }: Pick<TlsFiles, "cas" | "chain">,
 ): Distrust | undefined {
   const distrust = distrustByCode.get(code);
   if (code === "INVALID_PURPOSE") {

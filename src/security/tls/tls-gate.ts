@@ -30,7 +30,7 @@ import {
   tlsHandshakeMsMax,
   timerMsMax,
 } from "./limits.js";
-import type { Material } from "./material.js";
+import type { TlsFiles } from "./tls-files.js";
 import { newTlsServer, useContext } from "./secure-context.js";
 
 export interface GateOptions {
@@ -280,7 +280,7 @@ class CertificateHolders {
     return true;
   }
 
-  endRevoked({ revokedSerials }: Pick<Material, "revokedSerials">): void {
+  endRevoked({ revokedSerials }: Pick<TlsFiles, "revokedSerials">): void {
     for (const [connection, { serial }] of this.#connections) {
       if (revokedSerials.has(serial)) connection.destroy();
     }

@@ -19,7 +19,7 @@ import type { AnySetting } from "../../config/setting.js";
 import { isWildcard } from "../../config/values.js";
 import type { DataNodeOptions } from "../../node-library/data-node-options.js";
 import type { PlainTextRole } from "../../node-library/network/node-tls.js";
-import type { TlsPaths } from "../../security/tls/material.js";
+import type { TlsPaths } from "../../security/tls/tls-files.js";
 import { settings } from "./settings.js";
 
 export interface NodeConfig {

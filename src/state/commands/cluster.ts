@@ -3,7 +3,7 @@ import { afterMoveEvent, lostVersionsCount, type MoveEvent } from "../backend-mo
 import { boolean, natural, object, oneOf, optional, string, union, type Codec } from "../encoding/codec.js";
 import type { Draft } from "../draft.js";
 import { limits } from "../limits.js";
-import { homeOf, homeField, type Home } from "../model/model.js";
+import { backendOf, backendField, type Backend } from "../model/model.js";
 import { done, rejected, rejection, type CommandResult } from "../outcome.js";
 import { integerProblem, wordProblem } from "../validation.js";
 import { featureVersionProblem, introducedBy, isEnabled } from "../versions.js";
@@ -34,7 +34,7 @@ export interface ClusterUpgrade {
  */
 export interface ClusterMove {
   readonly kind: "cluster.move";
-  readonly to: Home;
+  readonly to: Backend;
 }
 
 /** Starts, continues or ends a move to the other backend (backend-move.ts). */
@@ -101,7 +101,7 @@ export const clusterCommands: CommandTable<
     codec: { to: oneOf("raft", "kubernetes") },
     apply: (draft, { to }) => {
       if (draft.before.clusterUuid === "") return rejected(noClusterToMove);
-      if (homeOf(draft.before) !== to) draft.setCluster(homeField(to));
+      if (backendOf(draft.before) !== to) draft.setCluster(backendField(to));
       return done();
     },
     since: introducedBy("move", "moving the cluster"),
@@ -138,7 +138,7 @@ function applyMoveStep(draft: Draft, { event }: ClusterMoveStep): CommandResult 
   if (before.clusterUuid === "") return rejected(noClusterToMove);
   const { version } = before;
   const after = afterMoveEvent(before, event, {
-    side: homeOf(context),
+    side: backendOf(context),
     nowMs: context.nowMs,
     version,
   });

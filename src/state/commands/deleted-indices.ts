@@ -10,7 +10,7 @@ import { isLeaving, isRemoved, isRunning } from "../model/absence.js";
 import { boolean, list, natural, object, optional, string } from "../encoding/codec.js";
 import { deleteBlock, findIndex, staleEpoch, type Draft, type IndexTarget } from "../draft.js";
 import { limits } from "../limits.js";
-import { absentCopyDetails } from "../nodes/holdings.js";
+import { absentCopyDetails } from "../nodes/shards-by-node.js";
 import {
   isActive,
   missingOn,

@@ -3,7 +3,7 @@ import { assert } from "../../base/assert.js";
 import { isRemoved } from "../model/absence.js";
 import type { Draft } from "../draft.js";
 import { engineKindField, engineText } from "../nodes/engine-kind.js";
-import { isFailedByPrimary } from "../nodes/holdings.js";
+import { isFailedByPrimary } from "../nodes/shards-by-node.js";
 import { isActive, type NodeRecord, type ShardRecord } from "../model/model.js";
 import type { Absence, NodeAttributes } from "../nodes/node-facts.js";
 import { type Cause, loseCopy, lossSteps, withCopy } from "../indices/shard-copies.js";

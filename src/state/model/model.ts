@@ -44,10 +44,10 @@ import type { Template } from "./template.js";
 import { type DanglingShard, shardRefCodec } from "./shard-ref.js";
 
 /** The backend that stores the replicated log: the Raft members, or the Kubernetes API. */
-export type Home = "raft" | "kubernetes";
+export type Backend = "raft" | "kubernetes";
 
 /** In stored records, a missing `home` means Raft. */
-export interface WithHome {
+export interface WithBackend {
   readonly home?: "kubernetes" | undefined;
 }
 
@@ -584,7 +584,7 @@ export const moveCodec: TextCodec<MoveRecord> = withText(
  * currently runs on. After a move to the other backend, the members on the old one reject every
  * command except the steps of a move.
  */
-export interface ClusterState extends WithHome {
+export interface ClusterState extends WithBackend {
   /** Increases by one with each entry that changes the state. */
   readonly version: number;
   /** Empty until the cluster is initialized. */
@@ -648,11 +648,11 @@ export function initialState(): ClusterState {
   };
 }
 
-export function homeOf({ home }: WithHome): Home {
+export function backendOf({ home }: WithBackend): Backend {
   return home ?? "raft";
 }
 
-export function homeField(home: Home): Required<WithHome> {
+export function backendField(home: Backend): Required<WithBackend> {
   return { home: home === "raft" ? undefined : home };
 }
 

@@ -17,7 +17,7 @@ import { movedError } from "../../../src/cluster/machine/machine.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import { unaryCall } from "../../../src/net/protocol/grpc-client.js";
 import { wire } from "../../../src/net/protocol/load.js";
-import { type Home, homeField } from "../../../src/state/model/model.js";
+import { type Backend, backendField } from "../../../src/state/model/model.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
@@ -42,10 +42,10 @@ beforeEach(async () => {
 
 afterEach(() => old.stop());
 
-function move(to: Home, phase: "closed" | "finished"): void {
+function move(to: Backend, phase: "closed" | "finished"): void {
   const { controlPlane } = old;
   const backendMove = { id: 1, to, phase, atMs: 0 };
-  controlPlane.state = { ...controlPlane.state, ...homeField(to), backendMove };
+  controlPlane.state = { ...controlPlane.state, ...backendField(to), backendMove };
   moveAdmin.isMoving = phase === "closed";
   controlPlane.setLeader({ ...unknownLeader, movedTo: to });
 }

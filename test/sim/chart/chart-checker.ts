@@ -1,7 +1,7 @@
 /** Checks that the Job and Helm never remove a workload, a pod or a volume that the cluster needs. */
 import type { MemberView } from "../../../src/cluster/member.js";
 import { claimOf } from "../../../src/kubernetes/hooks/master-facts.js";
-import { type Home, homeOf } from "../../../src/state/model/model.js";
+import { type Backend, backendOf } from "../../../src/state/model/model.js";
 import { featureVersions } from "../../../src/state/versions.js";
 import type { RaftMachine } from "../site/raft-machine.js";
 import type { SiteMaster } from "../site/site-master.js";
@@ -10,7 +10,7 @@ import { changeKey, type Values } from "./revisions.js";
 import { type Master, podNameOf, type Workloads } from "./workloads.js";
 
 interface Leadership {
-  readonly side: Home;
+  readonly side: Backend;
   readonly version: number;
   readonly logIndex: number;
   /** Empty in Kubernetes mode. */
@@ -117,7 +117,7 @@ export class ChartChecker {
     if (member === undefined) return undefined;
     const { state, leader } = member.controlPlane.local();
     const { version } = state;
-    if (homeOf(state) !== side || leader.nodeId === "") return undefined;
+    if (backendOf(state) !== side || leader.nodeId === "") return undefined;
     if (side === "kubernetes") return { side, version, logIndex: 0, members: [] };
     const logIndex = this.#site.machines[place]?.status()?.appliedLogIndex ?? 0;
     const members = leader.isSelf ? member.admin.known()?.members : undefined;

@@ -10,7 +10,7 @@
  * the exception of the guarantees applies: etcd was restored while no master ran.
  */
 import { leaseWitnessMs } from "../../../src/kubernetes/limits.js";
-import { type ClusterState, type Home, homeOf } from "../../../src/state/model/model.js";
+import { type ClusterState, type Backend, backendOf } from "../../../src/state/model/model.js";
 import { isEnabled } from "../../../src/state/versions.js";
 import { isWaiting } from "../move/operator.js";
 import { type Pod, positionOf } from "../site/pod.js";
@@ -38,7 +38,7 @@ interface Rollback {
 
 interface Announcement {
   readonly command: string;
-  readonly side: Home;
+  readonly side: Backend;
   /** State that the command keeps. */
   readonly state: ClusterState;
 }
@@ -205,7 +205,7 @@ export class ApiLosses {
     const state = leader?.member?.running?.machine.state.cluster;
     if (leader === undefined || state === undefined || site.isObsolete(leader)) return undefined;
     const { backendMove: move } = state;
-    if (homeOf(state) !== "raft") return undefined;
+    if (backendOf(state) !== "raft") return undefined;
     if (move?.phase === "copying") return move.id;
     return Math.max(move?.id ?? 0, site.movedVersion, site.clients.kubernetesVersion) + 1;
   }

@@ -2,7 +2,7 @@
  * The commands that messages name for a damaged log on the API. The operator obeys the conditions
  * in those messages before a command that announces data loss.
  */
-import { homeOf } from "../../../src/state/model/model.js";
+import { backendOf } from "../../../src/state/model/model.js";
 import { isWaiting } from "../move/operator.js";
 import { streamOf } from "../seeded.js";
 import { type Pod, positionOf } from "../site/pod.js";
@@ -114,7 +114,7 @@ export class ApiRemedies {
       if (isWaiting(machine) || !site.mayServe(machine)) return false;
       if (leader.movedTo !== undefined) return true;
       const state = machine.member?.running?.machine.state.cluster;
-      return state === undefined || homeOf(state) === "raft" || state.version > own.version;
+      return state === undefined || backendOf(state) === "raft" || state.version > own.version;
     });
     if (hasRaftCluster) return;
     const stopsAll = this.#losses.mayHaveReopenedRaft || message.includes("stop them all");
@@ -211,7 +211,7 @@ function restart(master: Pod | RaftMachine | undefined): void {
 function canContinue({ member }: SiteMaster): boolean {
   if (member === undefined) return true;
   const { state, leader } = member.controlPlane.local();
-  const isCopy = homeOf(state) === "raft" && leader.movedTo !== undefined;
+  const isCopy = backendOf(state) === "raft" && leader.movedTo !== undefined;
   return member.waitsBecause === undefined && !isCopy;
 }
 

@@ -5,7 +5,7 @@
 import type { Random } from "../../../src/base/random.js";
 import { leaseWitnessMs, outageMs, restoreMinMs } from "../../../src/kubernetes/limits.js";
 import type { DataNodeStats } from "../../../src/generated/quidditch/data/DataNodeStats.js";
-import { homeOf } from "../../../src/state/model/model.js";
+import { backendOf } from "../../../src/state/model/model.js";
 import type { Backup } from "../../support/kubernetes/model-server.js";
 import { moveTo } from "../move/moves.js";
 import { Operator } from "../move/operator.js";
@@ -253,7 +253,7 @@ export class LastDisasters {
     let backup: Backup | undefined;
     site.faultOfWrite = (master, kind) => {
       const state = master.member?.controlPlane.local().state;
-      const isHandedOver = master.side === "kubernetes" && state && homeOf(state) === "kubernetes";
+      const isHandedOver = master.side === "kubernetes" && state && backendOf(state) === "kubernetes";
       if (backup === undefined && isHandedOver === true && site.belongsToCluster(master)) {
         backup = site.server.backup();
         site.world.after(0, () => {

@@ -8,7 +8,7 @@ import type { DurablePosition } from "../../../src/net/peers/types.js";
 import {
   dataPaths,
   type DataPaths,
-  readFormation,
+  readBootstrapRecord,
   readIdentity,
 } from "../../../src/storage/data-directory.js";
 import type { Incarnation } from "../../../src/storage/incarnation.js";
@@ -50,7 +50,7 @@ export function isRevivalPrepared(disk: MemoryDisk): boolean {
 /** Returns undefined if the disk has no member of this cluster, or its revival has not begun. */
 export function incarnationOn(disk: MemoryDisk, clusterUuid: string): IncarnationKey | undefined {
   return unlessDamaged(() => {
-    const formation = readFormation(disk, dataDir);
+    const formation = readBootstrapRecord(disk, dataDir);
     if (formation?.clusterUuid !== clusterUuid) return undefined;
     return isRevivalPrepared(disk) ? undefined : (formation.incarnation ?? original);
   });

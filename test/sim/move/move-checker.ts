@@ -3,7 +3,7 @@
  * confirmed cancellation, the other side acknowledges no write without a new request to move. An
  * accepted request to move to Kubernetes stays valid until a cancellation.
  */
-import type { Home } from "../../../src/state/model/model.js";
+import type { Backend } from "../../../src/state/model/model.js";
 import type { AcknowledgedWrite } from "../site/site-clients.js";
 import type { Site } from "../site/site.js";
 
@@ -11,7 +11,7 @@ export interface MoveCall {
   /** A poll names its move, so it never starts one. */
   readonly command: "move" | "poll" | "cancel";
   /** Side on which the cluster is to be. */
-  readonly home: Home;
+  readonly home: Backend;
   readonly sentMs: number;
   /** Infinite while the call is open. */
   endedMs: number;
@@ -39,7 +39,7 @@ export class MoveChecker {
   }
 
   /** The caller updates the returned record when the call ends. */
-  begin(command: MoveCall["command"], home: Home): MoveCall {
+  begin(command: MoveCall["command"], home: Backend): MoveCall {
     const sentMs = this.#site.world.nowMs;
     const call: MoveCall = { command, home, sentMs, endedMs: Infinity, outcome: "unknown" };
     this.#calls.push(call);
@@ -71,7 +71,7 @@ export class MoveChecker {
     this.#site.findings.add("cancellation is final", text);
   }
 
-  #confirmed(command: MoveCall["command"], home: Home): MoveCall[] {
+  #confirmed(command: MoveCall["command"], home: Backend): MoveCall[] {
     return this.#calls.filter(
       (call) =>
         call.command === command &&
@@ -82,7 +82,7 @@ export class MoveChecker {
   }
 
   /** True if such a call was open during `earlier`, or began after it, and was not rejected. */
-  #mayFollow(earlier: MoveCall, command: MoveCall["command"], home: Home): boolean {
+  #mayFollow(earlier: MoveCall, command: MoveCall["command"], home: Backend): boolean {
     return this.#calls.some(
       (call) =>
         call.command === command &&

@@ -1,6 +1,6 @@
 /** The part that moves the cluster in both directions. */
 import { exitCode } from "../../../src/base/errors.js";
-import type { Home } from "../../../src/state/model/model.js";
+import type { Backend } from "../../../src/state/model/model.js";
 import { featureVersionMax, isEnabled } from "../../../src/state/versions.js";
 import { chance, streamOf } from "../seeded.js";
 import {
@@ -168,7 +168,7 @@ async function finish(site: Site, operator: Operator, recovery: Recovery): Promi
 }
 
 /** Starts the masters of that side, and repeats the request until they accept writes. */
-export async function moveTo(to: Home, site: Site, recovery: Recovery): Promise<void> {
+export async function moveTo(to: Backend, site: Site, recovery: Recovery): Promise<void> {
   const operator = Operator.of(site);
   const from = otherSide(to);
   let isOpen = false;

@@ -1,6 +1,6 @@
 /** An operator who moves the cluster, cancels moves, and starts and removes masters. */
 import type { MoveOptions, MoveView } from "../../../src/cluster/member.js";
-import type { Home } from "../../../src/state/model/model.js";
+import type { Backend } from "../../../src/state/model/model.js";
 import type { RaftMachine } from "../site/raft-machine.js";
 import type { SiteMaster } from "../site/site-master.js";
 import type { Site } from "../site/site.js";
@@ -13,7 +13,7 @@ const startMs = 600;
 /** `repeats` is true if the command line program would send the request again. */
 type OnEnd = (repeats: boolean, moveId?: number) => void;
 
-export function otherSide(side: Home): Home {
+export function otherSide(side: Backend): Backend {
   return side === "raft" ? "kubernetes" : "raft";
 }
 
@@ -36,7 +36,7 @@ export class Operator {
   }
 
   /** The master that a command for this side reaches: the leader if there is one. */
-  contactOf(side: Home, who = 0): SiteMaster | undefined {
+  contactOf(side: Backend, who = 0): SiteMaster | undefined {
     const site = this.#site;
     const masters = site.reachable(side);
     const leader = side === "raft" ? site.raftLeader() : undefined;
@@ -46,7 +46,7 @@ export class Operator {
   }
 
   /** With `moveId`, the call only polls that move. */
-  move(master: SiteMaster, to: Home, onEnd: OnEnd = () => undefined, moveId?: number): void {
+  move(master: SiteMaster, to: Backend, onEnd: OnEnd = () => undefined, moveId?: number): void {
     this.#send(
       master,
       { command: moveId === undefined ? "move" : "poll", home: to, moveId },
@@ -80,7 +80,7 @@ export class Operator {
   }
 
   /** Starts the masters that a move to this side needs. */
-  prepare(side: Home): void {
+  prepare(side: Backend): void {
     const { pods, machines } = this.#site;
     if (side === "kubernetes") for (const pod of pods) pod.deploy();
     else if (!machines.some((one) => one.isUp && isWaiting(one))) this.startTakeover();

@@ -182,7 +182,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: "plan-omits-unusable-shards",
-    file: "placement/explain/rehearsal.ts",
+    file: "placement/explain/step-simulation.ts",
     find: 'unplaced.filter(({ role }) => role === "primary").length',
     replace: "0",
     foundBy: "plan",

@@ -1,6 +1,6 @@
 /** Faults for the short windows of a protocol. Other parts draw them with a trigger. */
 import type { Random } from "../../../src/base/random.js";
-import type { Home } from "../../../src/state/model/model.js";
+import type { Backend } from "../../../src/state/model/model.js";
 import type { RequestFault } from "../../support/kubernetes/model-client.js";
 import { between, chance, exponential, pick, streamOf } from "../seeded.js";
 import { type ActivePart, drawStep, type Effect, once, type Part, type Step } from "./part.js";
@@ -39,7 +39,7 @@ export function drawBurst(
 function open(site: Site): ActivePart {
   const { coverage, machines, pods, world } = site;
   const random = streamOf(site.seed, "aimed faults");
-  const next: Record<Home, RequestFault[]> = { raft: [], kubernetes: [] };
+  const next: Record<Backend, RequestFault[]> = { raft: [], kubernetes: [] };
   let slowWriteMs = 0;
   let race: RacingCopies | undefined;
   const faultOfLeader = (kind: WriteKind): RequestFault => {

@@ -1,5 +1,5 @@
 /** The configuration of a run with both kinds of masters, drawn from its seed. */
-import type { Home } from "../../../src/state/model/model.js";
+import type { Backend } from "../../../src/state/model/model.js";
 import { drawConfig, type SwarmConfig } from "../config.js";
 import { chance, pick, streamOf, wholeBetween } from "../seeded.js";
 
@@ -9,7 +9,7 @@ export const firstPodPlace = 10;
 
 /** `mastersCount` is the number of Raft masters that found the cluster, if it starts on Raft. */
 export interface SiteConfig extends Omit<SwarmConfig, "faults" | "replacement"> {
-  readonly startsOn: Home;
+  readonly startsOn: Backend;
   /** Number of masters in Kubernetes mode. */
   readonly podsCount: number;
   readonly ringSize: number;

@@ -6,7 +6,7 @@ import { clusterFindings } from "../../../src/api/findings/cluster-findings.js";
 import { masterFindings } from "../../../src/api/findings/master-findings.js";
 import type { ClusterFacts } from "../../../src/api/findings/facts.js";
 import { limits as nodeLimits } from "../../../src/data-nodes/limits.js";
-import { homeOf } from "../../../src/state/model/model.js";
+import { backendOf } from "../../../src/state/model/model.js";
 import type { SiteMaster } from "./site-master.js";
 import type { Site } from "./site.js";
 
@@ -167,7 +167,7 @@ function movedAdvice({ member, moveAdmin }: SiteMaster): string | undefined {
   if (state === undefined || leader?.movedTo === undefined) return undefined;
   const facts: Partial<ClusterFacts> = {
     state,
-    home: homeOf(state),
+    home: backendOf(state),
     movedTo: leader.movedTo,
     ...(moveAdmin?.isMoving === true && {
       pendingMove: { blockedBecause: moveAdmin.blockedBecause },

@@ -1,7 +1,7 @@
 /** Clients that write and read at the masters of both sides, and report to the history. */
 import type { ControlPlane } from "../../../src/cluster/control-plane.js";
 import type { Command } from "../../../src/state/commands.js";
-import type { Home } from "../../../src/state/model/model.js";
+import type { Backend } from "../../../src/state/model/model.js";
 import { indexCreate } from "../../support/state/commands.js";
 import { nothingProposed } from "../client-checker.js";
 import type { Request } from "../plan.js";
@@ -37,7 +37,7 @@ export class SiteClients {
   }
 
   /** The side that accepted writes last. */
-  get side(): Home {
+  get side(): Backend {
     return this.last?.master.side ?? this.#site.config.startsOn;
   }
 

@@ -1,13 +1,13 @@
 /** The interface that both kinds of simulated masters have for clients and operators. */
 import type { ClusterMember, MoveAdmin } from "../../../src/cluster/member.js";
-import type { Home } from "../../../src/state/model/model.js";
+import type { Backend } from "../../../src/state/model/model.js";
 import type { ModelClient } from "../../support/kubernetes/model-client.js";
 import type { EventLoop } from "../event-loop.js";
 import type { Exit } from "../master.js";
 
 export interface SiteMaster {
   readonly name: string;
-  readonly side: Home;
+  readonly side: Backend;
   readonly place: number;
   readonly isUp: boolean;
   readonly loop: EventLoop | undefined;

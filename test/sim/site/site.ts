@@ -3,7 +3,7 @@
  * in Kubernetes mode (pods), the API server, data nodes, clients and checkers, all on one clock.
  */
 import { MasterError } from "../../../src/base/errors.js";
-import { type Home, homeOf } from "../../../src/state/model/model.js";
+import { type Backend, backendOf } from "../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import type { RequestFault } from "../../support/kubernetes/model-client.js";
 import { ModelServer } from "../../support/kubernetes/model-server.js";
@@ -61,7 +61,7 @@ export class Site extends WorldRun<SiteConfig> implements SiteContext {
   readonly #removedIds = new Set<number>();
   readonly #openCalls = new Set<{ readonly place: number; readonly onLost: () => void }>();
   readonly #touched = new Set<number>();
-  #newest: { readonly version: number; readonly home: Home };
+  #newest: { readonly version: number; readonly home: Backend };
 
   constructor(seed: number, config: SiteConfig) {
     super(seed, config);
@@ -108,7 +108,7 @@ export class Site extends WorldRun<SiteConfig> implements SiteContext {
   }
 
   /** The running masters of the cluster, including those of a side that it has left. */
-  reachable(side?: Home): SiteMaster[] {
+  reachable(side?: Backend): SiteMaster[] {
     return this.masters.filter(
       (one) => (side ?? one.side) === one.side && this.belongsToCluster(one),
     );
@@ -265,7 +265,7 @@ export class Site extends WorldRun<SiteConfig> implements SiteContext {
       this.clusterUuid = state.clusterUuid;
     }
     if (state.clusterUuid !== this.clusterUuid || state.version <= this.#newest.version) return;
-    const home = homeOf(state);
+    const home = backendOf(state);
     const hasChanged = home !== this.#newest.home;
     this.#newest = { version: state.version, home };
     if (!hasChanged) return;

@@ -2,7 +2,7 @@
 import { status } from "@grpc/grpc-js";
 
 import type { Clock } from "../../../src/base/clock.js";
-import type { SimulatedHardware } from "../../../src/devnode/equipment.js";
+import type { SimulatedHardware } from "../../../src/devnode/simulated-hardware.js";
 import type { Faults } from "../../../src/devnode/faults.js";
 import { pause } from "../../../src/host/pause.js";
 import type { PutDocumentRequest } from "../../../src/generated/quidditch/devnode/PutDocumentRequest.js";

@@ -16,7 +16,7 @@ import { forwardedMarker } from "../../../src/api/request-origin.js";
 import { withSharedCalls } from "../../../src/api/operations/allocation-deps.js";
 import { LateCapabilities } from "../../../src/api/operations/node-registration.js";
 import type { LeaderLink, ForwardedCall } from "../../../src/api/operations/leader-calls.js";
-import { StateAnswers } from "../../../src/api/operations/cluster-state.js";
+import { StateResponses } from "../../../src/api/operations/cluster-state.js";
 import { Watches } from "../../../src/api/grpc/watch.js";
 import { heartbeatForwardMs } from "../../../src/api/limits.js";
 import { Reader } from "../../../src/api/read-policy.js";
@@ -84,7 +84,7 @@ export function createDirectService(given: DirectServiceDeps): DirectCall {
     lateCapabilities: new LateCapabilities(),
     watches: new Watches(deps, gate),
     admission: new Admission({ plainRoles: ["admin"] }),
-    answers: new StateAnswers({ ...deps, fragments }),
+    answers: new StateResponses({ ...deps, fragments }),
   };
   const drains = new DrainWatches(answering, gate);
   const handlers = serviceImplementation({ ...answering, drains }, gate);

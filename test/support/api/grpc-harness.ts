@@ -7,7 +7,7 @@ import type { Finding } from "../../../src/base/finding.js";
 import type { LogFields, Logger } from "../../../src/base/log.js";
 import type {
   BackupAdmin,
-  SelfCheckFigures,
+  SelfCheckStats,
   LogAdmin,
   MoveAdmin,
   MemberAdmin,
@@ -24,7 +24,7 @@ import type { WithFindings } from "../../../src/api/findings/monitor.js";
 import { withFindings } from "../../../src/api/operations/with-findings.js";
 import type { AllocationDeps } from "../../../src/api/operations/allocation-deps.js";
 import { withLeaderLink } from "../../../src/api/grpc/leader-link.js";
-import { createGrpcServer, type GrpcServer } from "../../../src/api/grpc/server.js";
+import { createGrpcServer, type GrpcApiServer } from "../../../src/api/grpc/server.js";
 import { createMetrics } from "../../../src/api/metrics.js";
 import { Reader } from "../../../src/api/read-policy.js";
 import { requestIdMaker } from "../../../src/api/request-origin.js";
@@ -35,7 +35,7 @@ import { descriptorSetFile, messages, wire } from "../../../src/net/protocol/loa
 import type { ConnectionSecurity } from "../../../src/net/protocol/security.js";
 import { mustMakeLine } from "../log-lines.js";
 import { FakeControlPlane } from "../fake-control-plane.js";
-import { FakeLeaderQueries } from "./fake-desk.js";
+import { FakeLeaderQueries } from "./fake-leader-queries.js";
 import { inlineWhatIf } from "./inline-what-if.js";
 import { VirtualClock } from "../virtual-clock.js";
 
@@ -209,7 +209,7 @@ export class GrpcHarness {
   readonly controlPlane: FakeControlPlane;
   readonly clock: VirtualClock = new VirtualClock();
   readonly deps: ReturnType<typeof testDeps>;
-  readonly server: GrpcServer;
+  readonly server: GrpcApiServer;
   port = 0;
   #client: InstanceType<typeof wire.MasterService> | undefined;
 
@@ -227,7 +227,7 @@ export class GrpcHarness {
       admission?: Admission;
       audit?: Audit | undefined;
       /** Self-check results of this member. The default reports a state that differs. */
-      care?: SelfCheckFigures;
+      care?: SelfCheckStats;
       logLevels?: LogLevels;
       ownFindings?: () => readonly Finding[];
     } = {},

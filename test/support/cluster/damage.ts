@@ -15,7 +15,7 @@ import { itemsOf } from "../../../src/state/encoding/items.js";
 import { createDisk } from "../../../src/storage/disk.js";
 import {
   type DataPaths,
-  readFormation,
+  readBootstrapRecord,
   readIdentity,
 } from "../../../src/storage/data-directory.js";
 import { openLevel } from "../../../src/storage/level-key-value.js";
@@ -49,7 +49,7 @@ export function tearTail(paths: DataPaths): void {
   const disk = createDisk();
   const { directory, wal } = paths;
   const { memberId } = assertDefined(readIdentity(disk, directory), "it is formatted");
-  const { clusterUuid } = assertDefined(readFormation(disk, directory), "it is in a cluster");
+  const { clusterUuid } = assertDefined(readBootstrapRecord(disk, directory), "it is in a cluster");
   const { end, file } = logEnd(paths);
   const { writer, recovered } = openHeld({
     disk,

@@ -27,7 +27,7 @@ import {
 } from "../../../src/cluster/raft-backend/recovery/formation.js";
 import type { ProbedAddress } from "../../../src/cluster/raft-backend/recovery/probe-peers.js";
 import { steadyChecksMin } from "../../../src/cluster/limits.js";
-import type { FormationRecord, PeerAddress, ProbeAnswer } from "../../../src/net/peers/types.js";
+import type { BootstrapRecord, PeerAddress, ProbeAnswer } from "../../../src/net/peers/types.js";
 import { encodeMembershipChange } from "../../../src/raft/membership.js";
 import { majorityCount } from "../../../src/raft/quorum.js";
 import type { MembershipChange } from "../../../src/raft/types.js";
@@ -65,7 +65,7 @@ export class ReplacementModel {
   readonly #match = new Map<number, number>();
   #leader: number | undefined;
   #watch = new MemberWatch();
-  readonly #formation: FormationRecord;
+  readonly #formation: BootstrapRecord;
   /** Processes with empty disks that are not members yet. */
   readonly #waiting = new Set<PeerAddress>();
 

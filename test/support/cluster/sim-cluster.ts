@@ -29,7 +29,7 @@ import {
 import { mustMakeLine } from "../log-lines.js";
 import { VirtualClock } from "../virtual-clock.js";
 import { FakeTransport } from "./fake-transport.js";
-import { Lane } from "./lane.js";
+import { Lane } from "./process-loop.js";
 import { MemoryNetwork } from "./network.js";
 
 export interface ClusterOptions {

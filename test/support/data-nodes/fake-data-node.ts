@@ -2,14 +2,14 @@
  * A fake data node without sockets. It imitates either the Go node or a node with all capabilities.
  * Its disk outlives its process. A test can kill, silence, restart and wipe it.
  */
-import type { DiskFigures, NodeHeat } from "../../../src/placement/view/leader-stats.js";
+import type { DiskStats, NodeCpuLoad } from "../../../src/placement/view/leader-stats.js";
 import { grpcStatus } from "../../../src/base/errors.js";
 import {
   emptyReport,
   type CreateOrder,
-  type NodeAnswer,
-  type Order,
-  type OrderAuthority,
+  type NodeResponse,
+  type ShardRequest,
+  type ShardRequestAuthority,
   type ReportedShard,
 } from "../../../src/data-nodes/requests/data-node.js";
 import type {
@@ -36,8 +36,8 @@ export class FakeDataNode {
   processUuid = "";
   engineKind: string | undefined;
   coordinationCallAgeMs: number | undefined;
-  disk: DiskFigures | undefined;
-  heat: NodeHeat | undefined;
+  disk: DiskStats | undefined;
+  heat: NodeCpuLoad | undefined;
   /** Returns the reported size of a shard, in bytes. */
   bytesOf: (shard: ReportedShard) => number = () => 0;
   /** Milliseconds per second that a started copy spends on searches. Undefined: not measured. */
@@ -49,7 +49,7 @@ export class FakeDataNode {
   lostOrdersCount = 0;
   /** Received shard requests, such as `create logs/0`. */
   readonly orders: string[] = [];
-  readonly received: (Order & OrderAuthority)[] = [];
+  readonly received: (ShardRequest & ShardRequestAuthority)[] = [];
   clusterUuid = "";
   epoch = 0;
   /** Calls of GetNodeStats so far. */
@@ -162,11 +162,11 @@ export class FakeDataNode {
     return act();
   }
 
-  #stats(includeShards: boolean, includeWorkloads: boolean): CallResult<NodeAnswer> {
+  #stats(includeShards: boolean, includeWorkloads: boolean): CallResult<NodeResponse> {
     const shards = [...this.#loaded.values()].map((shard) =>
       this.capable ? shard : entryOf(shard),
     );
-    const value: NodeAnswer = {
+    const value: NodeResponse = {
       nodeId: this.answersAs,
       clusterUuid: this.clusterUuid,
       epoch: this.epoch,
@@ -192,7 +192,7 @@ export class FakeDataNode {
     return { ok: true, value };
   }
 
-  #workloads(): NodeAnswer["workloads"] {
+  #workloads(): NodeResponse["workloads"] {
     const { workloadOf } = this;
     if (workloadOf === undefined) return undefined;
     return this.reportedShards
@@ -200,7 +200,7 @@ export class FakeDataNode {
       .map((shard) => ({ ...shard, searchMsPerSec: workloadOf(shard), writeMsPerSec: 0 }));
   }
 
-  #obey(order: Order, authority: OrderAuthority): CallResult<void> {
+  #obey(order: ShardRequest, authority: ShardRequestAuthority): CallResult<void> {
     this.orders.push(`${order.kind} ${order.indexName}/${String(order.shard)}`);
     this.received.push({ ...order, ...authority });
     const planned = this.failures.shift();
@@ -208,7 +208,7 @@ export class FakeDataNode {
     return this.capable ? this.#obeyCapable(order, authority) : this.#obeyGo(order);
   }
 
-  #obeyCapable(order: Order, authority: OrderAuthority): CallResult<void> {
+  #obeyCapable(order: ShardRequest, authority: ShardRequestAuthority): CallResult<void> {
     if (this.clusterUuid !== "" && this.clusterUuid !== authority.clusterUuid) {
       return failed(grpcStatus.failedPrecondition, "another cluster");
     }
@@ -250,7 +250,7 @@ export class FakeDataNode {
     return done;
   }
 
-  #obeyGo(order: Order): CallResult<void> {
+  #obeyGo(order: ShardRequest): CallResult<void> {
     const name = `${order.indexName}:${String(order.shard)}`;
     const key = `${order.indexName}/${String(order.shard)}`;
     switch (order.kind) {

@@ -1,5 +1,5 @@
 /** Converts a decoded response of GetNodeStats to the controller's types. */
-import type { NodeAnswer, ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
+import type { NodeResponse, ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
 import { answerWith } from "../../../src/data-nodes/requests/data-node-wire.js";
 import type { DataNodeStats__Output } from "../../../src/generated/quidditch/data/DataNodeStats.js";
 import type { ShardStats__Output } from "../../../src/generated/quidditch/data/ShardStats.js";
@@ -10,7 +10,7 @@ const phases = new Map<string | undefined, ReportedShard["phase"]>([
   ["SHARD_STATE_RELOCATING", "started"],
 ]);
 
-export function answerOf(stats: DataNodeStats__Output): NodeAnswer {
+export function answerOf(stats: DataNodeStats__Output): NodeResponse {
   return answerWith(stats, stats.shards.map(reportedOf));
 }
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 import { credentials, type Client, type ServiceError } from "@grpc/grpc-js";
 
-import { plainEquipment, type SimulatedHardware } from "../../../src/devnode/equipment.js";
+import { plainEquipment, type SimulatedHardware } from "../../../src/devnode/simulated-hardware.js";
 import { createJsonLog } from "../../../src/devnode/json-log.js";
 import { startDevNode, type DevNodeHandle } from "../../../src/devnode/node.js";
 import type { DevNodeOptions } from "../../../src/devnode/options.js";

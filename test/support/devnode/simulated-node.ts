@@ -11,7 +11,7 @@ import type { Logger } from "../../../src/base/log.js";
 import type { Random } from "../../../src/base/random.js";
 import type { DevNodeBehaviour, DocumentCalls } from "../../../src/devnode/document-calls.js";
 import type { StoredDocument } from "../../../src/devnode/document-log.js";
-import { plainEquipment, type SimulatedHardware } from "../../../src/devnode/equipment.js";
+import { plainEquipment, type SimulatedHardware } from "../../../src/devnode/simulated-hardware.js";
 import { FaultGate, type Faults, noFaults } from "../../../src/devnode/faults.js";
 import { openGoNode } from "../../../src/devnode/go-node.js";
 import { registerLikeGo } from "../../../src/devnode/go-registration.js";

@@ -14,7 +14,7 @@ import {
 import type { Proposed } from "../../../src/cluster/control-plane.js";
 import type { Command } from "../../../src/state/commands.js";
 import { budgetedPlane, type BudgetedPlane } from "../cluster/budgeted.js";
-import { Lane } from "../cluster/lane.js";
+import { Lane } from "../cluster/process-loop.js";
 import { mustMakeLine } from "../log-lines.js";
 import { settle, type KubernetesWorld, type Way } from "./worlds.js";
 

@@ -7,7 +7,7 @@ import { createRandom, type Random } from "../../../src/base/random.js";
 import { KubeClient } from "../../../src/kubernetes/client/client.js";
 import type { KubeApi } from "../../../src/kubernetes/client/types.js";
 import { systemClock } from "../../../src/host/system-clock.js";
-import type { Lane } from "../cluster/lane.js";
+import type { Lane } from "../cluster/process-loop.js";
 import { VirtualClock } from "../virtual-clock.js";
 import { Link } from "./link.js";
 import { ModelClient } from "./model-client.js";

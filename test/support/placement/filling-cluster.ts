@@ -3,7 +3,7 @@
  * runs through the state machine and the allocator, on a copy of it.
  */
 import { type ClusterView, shardKey } from "../../../src/placement/view/cluster-view.js";
-import type { DiskFigures } from "../../../src/placement/view/leader-stats.js";
+import type { DiskStats } from "../../../src/placement/view/leader-stats.js";
 import { AllocationLife } from "../data-nodes/allocation-life.js";
 import { indexCreate, nodeOffline } from "../state/commands.js";
 import { StateFixture } from "../state/state-fixture.js";
@@ -65,7 +65,7 @@ export class FillingCluster {
     return life;
   }
 
-  #diskOf(view: ClusterView, nodeId: string): DiskFigures {
+  #diskOf(view: ClusterView, nodeId: string): DiskStats {
     const { held, incoming } = view.load(nodeId);
     let usedBytes = this.otherBytes;
     for (const key of held) if (!incoming.has(key)) usedBytes += this.sizes.get(key) ?? 0;

@@ -4,7 +4,7 @@
  */
 import { type Change, commandOf, freeNodeId } from "../../../src/placement/explain/changes.js";
 import {
-  type DiskFigures,
+  type DiskStats,
   type LeaderStats,
   noLeaderStats,
 } from "../../../src/placement/view/leader-stats.js";
@@ -22,7 +22,7 @@ const patienceMs = 10_000_000;
 export class PlacementCluster {
   readonly cluster: StateFixture = new StateFixture();
   readonly view: ClusterView = new ClusterView(this.cluster.state, 0);
-  readonly disks: Map<string, DiskFigures> = new Map<string, DiskFigures>();
+  readonly disks: Map<string, DiskStats> = new Map<string, DiskStats>();
   readonly sizes: Map<string, number> = new Map<string, number>();
   /** Nodes that reject every shard until they register again. */
   readonly refusing: Set<string> = new Set<string>();

@@ -7,9 +7,9 @@ import type { Random } from "../../../src/base/random.js";
 import { PersistentMap } from "../../../src/base/persistent-map.js";
 import {
   noLeaderStats,
-  type DiskFigures,
+  type DiskStats,
   type LeaderStats,
-  type NodeHeat,
+  type NodeCpuLoad,
 } from "../../../src/placement/view/leader-stats.js";
 import {
   feedOfState,
@@ -55,8 +55,8 @@ export class PlannedCluster {
   readonly nodes: Map<string, NodeRecord> = new Map<string, NodeRecord>();
   readonly indices: Map<string, IndexRecord> = new Map<string, IndexRecord>();
   readonly intents: Map<string, NodeIntent> = new Map<string, NodeIntent>();
-  readonly disks: Map<string, DiskFigures> = new Map<string, DiskFigures>();
-  readonly heat: Map<string, NodeHeat> = new Map<string, NodeHeat>();
+  readonly disks: Map<string, DiskStats> = new Map<string, DiskStats>();
+  readonly heat: Map<string, NodeCpuLoad> = new Map<string, NodeCpuLoad>();
   readonly sizes: Map<string, number> = new Map<string, number>();
   readonly silent: Set<string> = new Set<string>();
   /** Nodes that have rejected the first shard of the index i0. */

@@ -11,7 +11,7 @@ import { limits } from "../../../src/state/limits.js";
 import {
   type ClusterState,
   formerPrimaries,
-  homeOf,
+  backendOf,
   type IndexRecord,
   intentKey,
   isActive,
@@ -107,7 +107,7 @@ export function checkDelta({ before, after, changes }: StateDelta): string[] {
     ...unless(isNextVersion(before, after), "version", "did not grow by one"),
     ...unless(changes.length > 0, "a step", "has no changes"),
   ];
-  const isMoved = before.clusterUuid !== "" && homeOf(before) !== homeOf(after);
+  const isMoved = before.clusterUuid !== "" && backendOf(before) !== backendOf(after);
   problems.push(...unless(!isMoved || changes.length === 1, "a move", "changed something else"));
   const recorded = after.lastMoveSeq - before.lastMoveSeq;
   const moves = changes.filter((change) => change.kind === "move");

@@ -13,8 +13,8 @@ import type { Assignment } from "../../../src/state/commands/shard-assign.js";
 import type { CommandResult, ItemResult, Rejection } from "../../../src/state/outcome.js";
 import {
   type ClusterState,
-  type Home,
-  homeField,
+  type Backend,
+  backendField,
   type IndexRecord,
   initialState,
   isActive,
@@ -24,7 +24,7 @@ import {
   type ShardRef,
 } from "../../../src/state/model/model.js";
 import { hashState, type StateHash, updateHash } from "../../../src/state/encoding/hash.js";
-import { heldIn, type HeldShard, Holdings } from "../../../src/state/nodes/holdings.js";
+import { heldIn, type HeldShard, Holdings } from "../../../src/state/nodes/shards-by-node.js";
 import { checkDelta, checkState, shardsIn } from "./invariants.js";
 import { itemDelta } from "../../../src/state/encoding/items.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
@@ -39,7 +39,7 @@ export class StateFixture {
   state: ClusterState = initialState();
   epoch = 1;
   /** Backend of the leader that stamps the commands. */
-  home: Home = "raft";
+  home: Backend = "raft";
   nowMs = 1_000;
   /** If false, only the state is checked. That is several times faster, for long histories. */
   isThorough = true;
@@ -203,7 +203,7 @@ export class StateFixture {
   #context(): ApplyContext {
     this.#ids += 1;
     const uuid = `u${String(this.#ids)}`.padEnd(22, "_");
-    return { nowMs: this.nowMs, uuid, epoch: this.epoch, ...homeField(this.home) };
+    return { nowMs: this.nowMs, uuid, epoch: this.epoch, ...backendField(this.home) };
   }
 
   /**

@@ -11,9 +11,9 @@ import { acquireProcessLock, type ProcessLock } from "../../../src/storage/proce
 import {
   dataPaths,
   prepareDataDirectory,
-  readFormation,
+  readBootstrapRecord,
   readIdentity,
-  writeFormation,
+  writeBootstrapRecord,
   writeIdentity,
 } from "../../../src/storage/data-directory.js";
 import type { OpenKeyValue } from "../../../src/storage/key-value.js";
@@ -146,9 +146,9 @@ export class StorageMember {
     if (known === undefined) writeIdentity(disk, dataDirectory, identity);
     else assert(known.memberId === memberId, "an identity never changes");
     const founders = [{ memberId, nodeId: "m1", address: "10.0.0.1:9300" }];
-    const formation = readFormation(disk, dataDirectory);
+    const formation = readBootstrapRecord(disk, dataDirectory);
     if (formation === undefined)
-      writeFormation(disk, dataDirectory, { clusterUuid, members: founders });
+      writeBootstrapRecord(disk, dataDirectory, { clusterUuid, members: founders });
     else assert(formation.clusterUuid === clusterUuid, "a formation never changes");
     const bootId = readBootId(disk);
     const store = await openStateStore({ disk, directory: paths.state, bootId, openKeyValue });

@@ -13,7 +13,7 @@ import type {
   Page,
   ShardGrid,
   UnassignedGroup,
-} from "../../../src/api/dashboard/answers.js";
+} from "../../../src/api/dashboard/responses.js";
 import { withFindings } from "../../../src/api/operations/with-findings.js";
 import { createHttpServer, type HttpServer } from "../../../src/api/http/server.js";
 import { featureVersionMax } from "../../../src/state/versions.js";

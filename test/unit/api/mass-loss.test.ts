@@ -5,7 +5,7 @@ import { createHttpServer } from "../../../src/api/http/server.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
-import { createIndex } from "../../support/data-nodes/pictures.js";
+import { createIndex } from "../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 

@@ -3,12 +3,12 @@ import { expect, it } from "vitest";
 
 import { createMetrics } from "../../../src/api/metrics.js";
 import { exposeCluster } from "../../../src/api/cluster-gauges.js";
-import type { KubernetesFigures, ServerDeps } from "../../../src/api/deps.js";
+import type { KubernetesStats, ServerDeps } from "../../../src/api/deps.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
-const figures: KubernetesFigures = {
+const figures: KubernetesStats = {
   epoch: 4,
   writes: {
     writtenCount: 9,

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { MasterError } from "../../../src/base/errors.js";
 import type { ReadView } from "../../../src/cluster/control-plane.js";
 import { Fragments, routingEntryBytes } from "../../../src/api/operations/encoded-records.js";
-import { pageAfterOf, StateAnswers, type StateQuery } from "../../../src/api/operations/cluster-state.js";
+import { pageAfterOf, StateResponses, type StateQuery } from "../../../src/api/operations/cluster-state.js";
 import { answerBytesMax } from "../../../src/api/limits.js";
 import type { ClusterState, IndexRecord, ShardCopy } from "../../../src/state/model/model.js";
 import { messages } from "../../../src/net/protocol/load.js";
@@ -31,9 +31,9 @@ function viewOf(state: ClusterState): ReadView {
   return { state, leader, stale: false };
 }
 
-function newAnswers(): { readonly answers: StateAnswers; readonly near: boolean[] } {
+function newAnswers(): { readonly answers: StateResponses; readonly near: boolean[] } {
   const near: boolean[] = [];
-  const answers = new StateAnswers({
+  const answers = new StateResponses({
     clock: new VirtualClock(),
     nodeReports: { lastSeenMs: () => undefined },
     metrics: {

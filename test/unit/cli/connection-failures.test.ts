@@ -4,7 +4,7 @@ import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo, Server } from "node:net";
 import { promisify } from "node:util";
 
-import { Server as GrpcServer, ServerCredentials } from "@grpc/grpc-js";
+import { Server as GrpcApiServer, ServerCredentials } from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { connectionReason } from "../../../src/cli/connection/call-failures.js";
@@ -56,7 +56,7 @@ beforeAll(async () => {
     createTlsServer(shown, (_, response) => response.end("{}")),
   );
   // Like the Raft port, it speaks gRPC, but does not know the calls of this program.
-  const raft = new GrpcServer();
+  const raft = new GrpcApiServer();
   const bind = promisify(raft.bindAsync.bind(raft));
   ports.set("plain Raft", await bind("127.0.0.1:0", ServerCredentials.createInsecure()));
   closers.push(() => {

@@ -13,7 +13,7 @@ import { exitCode, FatalError } from "../../../src/base/errors.js";
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
 import { outputForms, type Command, type OutputForm } from "../../../src/cli/command-line/command.js";
 import { commands } from "../../../src/cli/command-line/commands.js";
-import { withOutputFormat } from "../../../src/cli/output/forms.js";
+import { withOutputFormat } from "../../../src/cli/output/output-formats.js";
 import { runCommand, runCommandLine } from "../../../src/cli/run.js";
 import { adminVariables } from "../../../src/config/environment.js";
 import { systemClock } from "../../../src/host/system-clock.js";

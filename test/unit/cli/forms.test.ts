@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
 import type { OutputForm } from "../../../src/cli/command-line/command.js";
-import { withOutputFormat } from "../../../src/cli/output/forms.js";
+import { withOutputFormat } from "../../../src/cli/output/output-formats.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 
 const nodes = {

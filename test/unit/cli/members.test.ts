@@ -1,5 +1,5 @@
 /** The commands on members against a real server over members that a test makes up. */
-import { Server as GrpcServer, ServerCredentials } from "@grpc/grpc-js";
+import { Server as GrpcApiServer, ServerCredentials } from "@grpc/grpc-js";
 import { createServer as createHttpServer } from "node:http";
 import { createServer, type Server, type Socket } from "node:net";
 import { promisify } from "node:util";
@@ -86,7 +86,7 @@ async function httpEndpoint(): Promise<string> {
 
 /** The endpoint of a server that speaks gRPC and has none of a master's services. */
 async function strangeEndpoint(): Promise<string> {
-  const server = new GrpcServer();
+  const server = new GrpcApiServer();
   onTestFinished(() => {
     server.forceShutdown();
   });

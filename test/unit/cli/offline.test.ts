@@ -11,7 +11,7 @@ import { createDisk } from "../../../src/storage/disk.js";
 import { acquireProcessLock } from "../../../src/storage/process-lock.js";
 import {
   markLogCreated,
-  writeFormation,
+  writeBootstrapRecord,
   writeIdentity,
 } from "../../../src/storage/data-directory.js";
 import { openLevel } from "../../../src/storage/level-key-value.js";
@@ -221,7 +221,7 @@ function belongTo(memberId: number, clusterUuid: string): void {
   disk.makeDirectory("/data");
   writeIdentity(disk, "/data", { memberId, nodeId: "m1", createdMs: 1 });
   const founder = { memberId, nodeId: "m1", address: "m1:9300" };
-  writeFormation(disk, "/data", { clusterUuid, members: [founder] });
+  writeBootstrapRecord(disk, "/data", { clusterUuid, members: [founder] });
 }
 
 describe("a log in a data directory", () => {
@@ -279,7 +279,7 @@ describe("a directory without a log", () => {
     });
     disk.vanish("/data/wal");
     const founder = { memberId: 1, nodeId: "m1", address: "m1:9300" };
-    writeFormation(disk, "/data", { clusterUuid: "c", members: [founder] });
+    writeBootstrapRecord(disk, "/data", { clusterUuid: "c", members: [founder] });
     expect((await failure(run("wal", "verify", "/data"))).exit).toBe(1);
     disk.makeDirectory("/data/wal");
     markLogCreated(disk, "/data");

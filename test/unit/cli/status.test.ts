@@ -8,7 +8,7 @@ import { freePorts } from "../../support/processes.js";
 import { AllocationScene } from "../../support/api/allocation-scene.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
-import { healthyCare } from "../../support/api/healthy-care.js";
+import { healthyCare } from "../../support/api/healthy-self-check.js";
 import { intentSet } from "../../support/state/commands.js";
 
 let admin: FakeMemberAdmin;

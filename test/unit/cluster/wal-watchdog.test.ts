@@ -6,7 +6,7 @@ import type { LogFields, Logger } from "../../../src/base/log.js";
 import { syncSlowMs, syncStalledMs, syncWatchIntervalMs } from "../../../src/cluster/limits.js";
 import { WalWatchdog, type WatchedMember } from "../../../src/cluster/raft-backend/replica/disk-watch.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
-import { Lane } from "../../support/cluster/lane.js";
+import { Lane } from "../../support/cluster/process-loop.js";
 
 interface Watched {
   readonly clock: VirtualClock;

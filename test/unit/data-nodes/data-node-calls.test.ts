@@ -3,13 +3,13 @@
  */
 import { describe, expect, it } from "vitest";
 import { grpcStatus } from "../../../src/base/errors.js";
-import type { Order, ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
+import type { ShardRequest, ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
 import {
   type CallFailure,
   type CallResult,
   type DataNodeClient,
-  executeOrder,
-  type OrderOutcome,
+  executeShardRequest,
+  type ShardRequestOutcome,
 } from "../../../src/data-nodes/requests/data-node-calls.js";
 
 const base = {
@@ -20,7 +20,7 @@ const base = {
   allocationId: "a",
   primaryTerm: 1,
 };
-const create: Order = {
+const create: ShardRequest = {
   ...base,
   kind: "create",
   acceptDataLoss: false,
@@ -30,8 +30,8 @@ const create: Order = {
   from: undefined,
   shardVersion: 1,
 };
-const fromPeer: Order = { ...create, source: "peer" };
-const update: Order = {
+const fromPeer: ShardRequest = { ...create, source: "peer" };
+const update: ShardRequest = {
   ...base,
   kind: "update",
   primary: true,
@@ -39,7 +39,7 @@ const update: Order = {
   writeBlocked: false,
   shardVersion: 1,
 };
-const remove: Order = { ...base, kind: "delete" };
+const remove: ShardRequest = { ...base, kind: "delete" };
 
 function failure(
   message: string,
@@ -50,20 +50,20 @@ function failure(
 }
 
 function run(
-  order: Order,
+  order: ShardRequest,
   answer: CallResult<void>,
   more: {
     readonly phase?: CallResult<ReportedShard["phase"]>;
     readonly peerRecovery?: boolean;
   } = {},
-): Promise<OrderOutcome> {
+): Promise<ShardRequestOutcome> {
   const client: DataNodeClient = {
     getNodeStats: () => Promise.reject(new Error("not asked")),
     getShardPhase: () => Promise.resolve(more.phase ?? failure("gone", grpcStatus.notFound)),
     send: () => Promise.resolve(answer),
     close: () => undefined,
   };
-  return executeOrder({
+  return executeShardRequest({
     client,
     order,
     authority: { clusterUuid: "c", epoch: 1, processUuid: "" },

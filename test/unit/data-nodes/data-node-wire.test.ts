@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { createRandom, type Random } from "../../../src/base/random.js";
 import { answerOf } from "../../support/data-nodes/wire-answer.js";
-import { NodeAnswerReader } from "../../../src/data-nodes/requests/data-node-wire.js";
+import { NodeResponseReader } from "../../../src/data-nodes/requests/data-node-wire.js";
 import type { DataNodeStats } from "../../../src/generated/quidditch/data/DataNodeStats.js";
 import type { ShardStats } from "../../../src/generated/quidditch/data/ShardStats.js";
 import { wire } from "../../../src/net/protocol/load.js";
@@ -90,7 +90,7 @@ describe("an answer to GetNodeStats", () => {
   it("is read as the generated decoder reads it, whatever was read before", () => {
     const random = createRandom(1);
     for (let history = 0; history < 40; history += 1) {
-      const reader = new NodeAnswerReader();
+      const reader = new NodeResponseReader();
       let shards: ShardStats[] = [];
       for (let step = 0; step < 20; step += 1) {
         shards = shards.filter(() => random.below(8) > 0);
@@ -106,17 +106,17 @@ describe("an answer to GetNodeStats", () => {
   it("has no impossible workloads, and not too many", () => {
     const read = (figures: readonly number[]): number[] | undefined => {
       const copies = figures.map((figure) => ({ write_ms_per_sec: figure }));
-      const { workloads } = new NodeAnswerReader().read(responseSerialize({ load: { copies } }));
+      const { workloads } = new NodeResponseReader().read(responseSerialize({ load: { copies } }));
       return workloads?.map(({ writeMsPerSec }) => writeMsPerSec);
     };
     expect(read([NaN, -1, 7, Infinity, 1e300])).toEqual([7]);
     expect(read([])).toEqual([]);
     expect(read(new Array<number>(5_000).fill(1))).toHaveLength(1_000);
-    expect(new NodeAnswerReader().read(responseSerialize({})).workloads).toBeUndefined();
+    expect(new NodeResponseReader().read(responseSerialize({})).workloads).toBeUndefined();
   });
 
   it("has the same objects for the shards that it repeats", () => {
-    const reader = new NodeAnswerReader();
+    const reader = new NodeResponseReader();
     const shards = Array.from({ length: 20 }, (_, at) => ({
       index_name: `logs-${String(at)}`,
       allocation_id: `a${String(at)}`,
@@ -137,10 +137,10 @@ describe("an answer to GetNodeStats", () => {
       node_id: "n1",
       shards: [{ index_name: "logs", shard_id: 3 }],
     });
-    const whole = new NodeAnswerReader();
+    const whole = new NodeResponseReader();
     expect(whole.read(bytes).shards).toHaveLength(1);
     for (let length = 1; length < bytes.length; length += 1) {
-      const cut = (): unknown => new NodeAnswerReader().read(bytes.subarray(0, length));
+      const cut = (): unknown => new NodeResponseReader().read(bytes.subarray(0, length));
       const isWhole = length === 4 || length === 6;
       if (isWhole) continue;
       expect(cut, String(length)).toThrow(RangeError);

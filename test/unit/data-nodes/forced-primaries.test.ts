@@ -3,7 +3,7 @@
  */
 import { describe, expect, it } from "vitest";
 
-import { danglingOf, shardDispositionOf } from "../../../src/data-nodes/requests/shard-fate.js";
+import { danglingOf, shardDispositionOf } from "../../../src/data-nodes/requests/keep-or-delete.js";
 import {
   isBlockChange,
   isWriteBlocked,
@@ -20,7 +20,7 @@ import {
   pictureOf,
   reported,
   reportedCopy,
-} from "../../support/data-nodes/pictures.js";
+} from "../../support/data-nodes/report-builders.js";
 
 interface Forced {
   readonly cluster: StateFixture;

@@ -2,8 +2,8 @@
 import { describe, expect, it } from "vitest";
 
 import type { ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
-import { shardDispositionOf } from "../../../src/data-nodes/requests/shard-fate.js";
-import { createIndex, pictureOf, reported } from "../../support/data-nodes/pictures.js";
+import { shardDispositionOf } from "../../../src/data-nodes/requests/keep-or-delete.js";
+import { createIndex, pictureOf, reported } from "../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 

@@ -6,7 +6,7 @@ import { diskStage } from "../../../src/placement/rules/capacity.js";
 import {
   ChangedStats,
   isDiskChanged,
-  isHeatChanged,
+  isCpuLoadChanged,
   isSizeChanged,
 } from "../../../src/data-nodes/health/leader-stats.js";
 import type { DataNodeClient } from "../../../src/data-nodes/requests/data-node-calls.js";
@@ -23,7 +23,7 @@ const heat = (
   cpuPercent: number,
   searchPerSec = 0,
   indexingPerSec = 0,
-): Parameters<typeof isHeatChanged>[0] => ({ cpuPercent, searchPerSec, indexingPerSec });
+): Parameters<typeof isCpuLoadChanged>[0] => ({ cpuPercent, searchPerSec, indexingPerSec });
 
 describe("an update", () => {
   it.each([
@@ -47,7 +47,7 @@ describe("an update", () => {
     [heat(50, 100), heat(50, 201), true],
     [heat(50, 0, 100), heat(50, 0, 10), true],
   ])("of load: %o to %o is reported: %s", (told, now, isNews) => {
-    expect(isHeatChanged(told, now)).toBe(isNews);
+    expect(isCpuLoadChanged(told, now)).toBe(isNews);
   });
 
   it("of a size adds up, however small the steps", () => {

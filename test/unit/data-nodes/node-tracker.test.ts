@@ -18,7 +18,7 @@ it("keeps the figures of a probe that a heartbeat does not have", () => {
   const disk = { totalBytes: 100, usedBytes: 10 };
   tracker.applyStats({ ...toStats(null), heat, disk }, 0);
   tracker.applyStats(toStats(null), 1);
-  expect(tracker).toMatchObject({ lastHeat: heat, disk });
+  expect(tracker).toMatchObject({ lastCpuLoad: heat, disk });
 });
 
 it.each([60_000, Infinity])("a later failure does not shorten a refusal until %d", (untilMs) => {

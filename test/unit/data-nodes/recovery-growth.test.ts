@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { limits } from "../../../src/data-nodes/limits.js";
 import { RecoveryGrowth } from "../../../src/data-nodes/health/node-tracker.js";
 import type { ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
-import { reported } from "../../support/data-nodes/pictures.js";
+import { reported } from "../../support/data-nodes/report-builders.js";
 
 const { recoveryIdleMs } = limits;
 const copy = { allocationId: "a1", phase: "initializing" } as const;

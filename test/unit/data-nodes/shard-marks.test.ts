@@ -11,7 +11,7 @@ import { type Capability, formerPrimaries, type NodeStatus } from "../../../src/
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { FakeDataNode } from "../../support/data-nodes/fake-data-node.js";
-import { LookingLeader } from "../../support/data-nodes/looking-leader.js";
+import { LookingLeader } from "../../support/data-nodes/manual-leader.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../support/state/commands.js";
 
 const names = ["a", "b", "c", "d"];

@@ -4,7 +4,7 @@ import {
   danglingOf,
   shardDispositionOf,
   isTombstoneDone,
-} from "../../../src/data-nodes/requests/shard-fate.js";
+} from "../../../src/data-nodes/requests/keep-or-delete.js";
 import { reconcileShard } from "../../../src/data-nodes/requests/shard-reconciler.js";
 import { nodeOffline } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
@@ -15,7 +15,7 @@ import {
   reported,
   reportedCopy,
   startedOn,
-} from "../../support/data-nodes/pictures.js";
+} from "../../support/data-nodes/report-builders.js";
 
 describe("creating", () => {
   it("orders an initializing primary that the node does not hold, empty", () => {

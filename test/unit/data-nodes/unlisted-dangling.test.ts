@@ -5,7 +5,7 @@
 import { describe, expect, it } from "vitest";
 
 import type { ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
-import { danglingOf, shardDispositionOf } from "../../../src/data-nodes/requests/shard-fate.js";
+import { danglingOf, shardDispositionOf } from "../../../src/data-nodes/requests/keep-or-delete.js";
 import { reconcileShard } from "../../../src/data-nodes/requests/shard-reconciler.js";
 import { limits } from "../../../src/state/limits.js";
 import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
@@ -15,7 +15,7 @@ import {
   pictureOf,
   reported,
   startedOn,
-} from "../../support/data-nodes/pictures.js";
+} from "../../support/data-nodes/report-builders.js";
 import type { StateFixture } from "../../support/state/state-fixture.js";
 
 const listedMax = limits.danglingShardsPerNodeMax;

@@ -4,7 +4,7 @@ import { createServer } from "node:net";
 
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
-import { plainEquipment } from "../../../src/devnode/equipment.js";
+import { plainEquipment } from "../../../src/devnode/simulated-hardware.js";
 import { Fleet } from "../../../src/devnode/fleet.js";
 import { createJsonLog } from "../../../src/devnode/json-log.js";
 import type { DevNodeOptions, FleetPlan } from "../../../src/devnode/options.js";

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 
 import { RateMeter } from "../../../src/node-library/meters.js";
-import { RecoveryPace, type PaceRules } from "../../../src/devnode/equipment.js";
+import { RecoveryPace, type PaceRules } from "../../../src/devnode/simulated-hardware.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
 const { signal } = new AbortController();

@@ -12,7 +12,7 @@ import { parse } from "yaml";
 
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
 import { runPage } from "../../support/page-commands.js";
-import { callsOf } from "../../support/stand-ins.js";
+import { callsOf } from "../../support/stub-programs.js";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 const chart = join(root, "config/kubernetes");

@@ -10,7 +10,7 @@ import { beforeAll, expect, it } from "vitest";
 import { parseOptions } from "../../chaos/options.js";
 import { parseArguments } from "../../sim/arguments.js";
 import { runPage } from "../../support/page-commands.js";
-import { callsOf } from "../../support/stand-ins.js";
+import { callsOf } from "../../support/stub-programs.js";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 const testFiles = readdirSync(join(root, "test"), { recursive: true, encoding: "utf8" })

@@ -20,7 +20,7 @@ import type {
   Verdict,
 } from "../../../src/placement/rules/decision.js";
 import { reasonOf, rules } from "../../../src/placement/rules/rule-table.js";
-import type { NodeHeat } from "../../../src/placement/view/leader-stats.js";
+import type { NodeCpuLoad } from "../../../src/placement/view/leader-stats.js";
 import { clusterSettings, indexSettings } from "../../../src/state/settings/settings-table.js";
 import { nodeOffline } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
@@ -32,7 +32,7 @@ import {
   register,
   said,
 } from "../../support/placement/questions.js";
-import { createIndex } from "../../support/data-nodes/pictures.js";
+import { createIndex } from "../../support/data-nodes/report-builders.js";
 
 /** The primary of `logs` on n1, its replica nowhere; n2 and n3 are empty. */
 function started(): StateFixture {
@@ -123,7 +123,7 @@ function objectionable(kinds: readonly Verdict[]): NodeQuestion {
   }
   if (kinds.includes("no")) intend(cluster, "n2", "drain");
   const hottest = kinds.includes("not_preferred") ? "n2" : "";
-  const heat = (nodeId: string): NodeHeat => {
+  const heat = (nodeId: string): NodeCpuLoad => {
     const cpuPercent = nodeId === hottest ? 95 : 5;
     return { cpuPercent, searchPerSec: 0, indexingPerSec: 0 };
   };

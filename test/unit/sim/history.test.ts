@@ -1,7 +1,7 @@
 /** The checks of the modes `move` and `disaster`, with hand-written answers. */
 import { describe, expect, it } from "vitest";
 
-import { type ClusterState, type Home, initialState } from "../../../src/state/model/model.js";
+import { type ClusterState, type Backend, initialState } from "../../../src/state/model/model.js";
 import { type MoveCall, MoveChecker } from "../../sim/move/move-checker.js";
 import { drawSiteConfig } from "../../sim/site/config.js";
 import type { SiteMaster } from "../../sim/site/site-master.js";
@@ -11,7 +11,7 @@ function newSite(): Site {
   return new Site(1, drawSiteConfig(1));
 }
 
-function masterOn(site: Site, side: Home): SiteMaster {
+function masterOn(site: Site, side: Backend): SiteMaster {
   const master = site.masters.find((one) => one.side === side);
   if (master === undefined) throw new Error("a site has masters on both sides");
   return master;

@@ -5,7 +5,7 @@ import {
   defaultReplicas,
   newIndexWarnings,
   requireNodeWithoutOldFiles,
-} from "../../../src/state/indices/index-outlook.js";
+} from "../../../src/state/indices/allocation-forecast.js";
 import { clusterHealth } from "../../../src/state/health.js";
 import { itemsOf, stateFromItems } from "../../../src/state/encoding/items.js";
 import { engineKindFor } from "../../../src/state/nodes/kind-choice.js";

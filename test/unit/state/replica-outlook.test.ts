@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 
 import type { ClusterState, IndexSettings } from "../../../src/state/model/model.js";
-import { newIndexWarnings } from "../../../src/state/indices/index-outlook.js";
+import { newIndexWarnings } from "../../../src/state/indices/allocation-forecast.js";
 import { PlannedCluster } from "../../support/placement/planned-cluster.js";
 import { indexSettings } from "../../support/state/commands.js";
 

@@ -7,7 +7,7 @@ import { describe, expect, it } from "vitest";
 
 import { editDistance } from "../../../src/base/edit-distance.js";
 import { isWriteBlocked } from "../../../src/data-nodes/requests/shard-reconciler.js";
-import { defaultReplicas } from "../../../src/state/indices/index-outlook.js";
+import { defaultReplicas } from "../../../src/state/indices/allocation-forecast.js";
 import {
   checkClusterSettings,
   checkIndexSettings,

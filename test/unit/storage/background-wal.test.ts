@@ -13,7 +13,7 @@ import { preparedName } from "../../../src/storage/wal/segment.js";
 import type { Wal } from "../../../src/storage/wal/wal.js";
 import { WalWriter } from "../../../src/storage/wal/writer.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
-import { Lane } from "../../support/cluster/lane.js";
+import { Lane } from "../../support/cluster/process-loop.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { MemoryDisk } from "../../support/storage/memory-disk.js";
 import { directory, entriesOf, identity } from "../../support/storage/wal-fixtures.js";

@@ -13,9 +13,9 @@ import {
   type Formation,
   type Identity,
   prepareDataDirectory,
-  readFormation,
+  readBootstrapRecord,
   readIdentity,
-  writeFormation,
+  writeBootstrapRecord,
   writeIdentity,
 } from "../../../src/storage/data-directory.js";
 import { isHeldElsewhere, openLevel } from "../../../src/storage/level-key-value.js";
@@ -55,9 +55,9 @@ describe("the data directory", () => {
     expect(readIdentity(disk, directory)).toBeUndefined();
     writeIdentity(disk, directory, identity);
     expect(readIdentity(disk, directory)).toEqual(identity);
-    expect(readFormation(disk, directory)).toBeUndefined();
-    writeFormation(disk, directory, formation);
-    expect(readFormation(disk, directory)).toEqual(formation);
+    expect(readBootstrapRecord(disk, directory)).toBeUndefined();
+    writeBootstrapRecord(disk, directory, formation);
+    expect(readBootstrapRecord(disk, directory)).toEqual(formation);
   });
 
   it("is formatted and formed only once", () => {
@@ -65,15 +65,15 @@ describe("the data directory", () => {
     expect(() => {
       writeIdentity(disk, directory, identity);
     }).toThrow(/formatted once/);
-    writeFormation(disk, directory, formation);
+    writeBootstrapRecord(disk, directory, formation);
     expect(() => {
-      writeFormation(disk, directory, formation);
+      writeBootstrapRecord(disk, directory, formation);
     }).toThrow(/recorded once/);
   });
 
   it("refuses each changed byte of its files, naming file and byte", () => {
     const disk = formatted();
-    writeFormation(disk, directory, formation);
+    writeBootstrapRecord(disk, directory, formation);
     for (const path of [paths.identity, paths.formation]) {
       const { byteLength } = disk.bytesOf(path);
       for (let at = 0; at < byteLength; at += 1) {
@@ -82,7 +82,7 @@ describe("the data directory", () => {
           bytes[at] = (bytes[at] ?? 0) ^ 0x10;
           return bytes;
         });
-        const read = path === paths.identity ? readIdentity : readFormation;
+        const read = path === paths.identity ? readIdentity : readBootstrapRecord;
         const error = refusal(() => read(damaged, directory));
         expect(error.exit).toBe(exitCode.dataRefused);
         expect(error.message).toMatch(new RegExp(`${path} is damaged at byte \\d+:.*replace`));
@@ -97,9 +97,9 @@ describe("the data directory", () => {
 
     const swapped = formatted();
     const bytes = swapped.bytesOf(paths.identity).slice();
-    writeFormation(swapped, directory, formation);
+    writeBootstrapRecord(swapped, directory, formation);
     swapped.damage(paths.formation, () => bytes);
-    expect(refusal(() => readFormation(swapped, directory)).message).toContain("another kind");
+    expect(refusal(() => readBootstrapRecord(swapped, directory)).message).toContain("another kind");
   });
 
   it("refuses data without an identity, and a log without a formation", () => {
@@ -110,10 +110,10 @@ describe("the data directory", () => {
     );
     const unformed = formatted();
     unformed.plant(segment, Uint8Array.of(1));
-    expect(refusal(() => readFormation(unformed, directory)).exit).toBe(exitCode.dataRefused);
+    expect(refusal(() => readBootstrapRecord(unformed, directory)).exit).toBe(exitCode.dataRefused);
     const logless = formatted();
     logless.makeDirectory(paths.snapshots);
-    expect(refusal(() => readFormation(logless, directory)).message).toContain(paths.snapshots);
+    expect(refusal(() => readBootstrapRecord(logless, directory)).message).toContain(paths.snapshots);
   });
 
   it("may have a mount point where the log is to be", () => {
@@ -122,7 +122,7 @@ describe("the data directory", () => {
     prepareDataDirectory(disk, directory);
     expect(readIdentity(disk, directory)).toBeUndefined();
     writeIdentity(disk, directory, identity);
-    expect(readFormation(disk, directory)).toBeUndefined();
+    expect(readBootstrapRecord(disk, directory)).toBeUndefined();
   });
 
   it.each(["raft", "raft/raft"])("is not formatted beside a Go master's log: %s", (folder) => {

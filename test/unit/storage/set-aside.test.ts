@@ -9,9 +9,9 @@ import {
   dataPaths,
   type Identity,
   prepareDataDirectory,
-  readFormation,
+  readBootstrapRecord,
   readIdentity,
-  writeFormation,
+  writeBootstrapRecord,
   writeIdentity,
 } from "../../../src/storage/data-directory.js";
 import { setAsideCountMax } from "../../../src/storage/limits.js";
@@ -49,7 +49,7 @@ function grown(): MemoryDisk {
   const disk = new MemoryDisk();
   prepareDataDirectory(disk, directory);
   writeIdentity(disk, directory, old);
-  writeFormation(disk, directory, formation);
+  writeBootstrapRecord(disk, directory, formation);
   writeSuspicion(disk, directory, { reason: "suspect-tail", detail: "bytes" });
   disk.plant(`${paths.wal}/000001.wal`, Uint8Array.of(1));
   disk.plant(`${paths.wal}/000002.wal`, Uint8Array.of(2));
@@ -93,7 +93,7 @@ function expectAllOf(disk: MemoryDisk, base: string): void {
   ]);
   for (const [name, byte] of contents) expect(disk.bytesOf(`${base}/${name}`)[0]).toBe(byte);
   expect(readIdentity(disk, base)).toEqual(old);
-  expect(readFormation(disk, base)).toEqual(formation);
+  expect(readBootstrapRecord(disk, base)).toEqual(formation);
   expect(readSuspicion(disk, base)?.reason).toBe("suspect-tail");
 }
 
@@ -104,7 +104,7 @@ describe("a member that becomes another one", () => {
     expectAllOf(disk, place);
     expect(readIdentity(disk, directory)).toEqual(plan.identity);
     expect(disk.list(directory)).toEqual(["identity", "lock", "set-aside"]);
-    expect(readFormation(disk, directory)).toBeUndefined();
+    expect(readBootstrapRecord(disk, directory)).toBeUndefined();
     expect(readSuspicion(disk, directory)).toBeUndefined();
   });
 
@@ -131,7 +131,7 @@ describe("a member that becomes another one", () => {
           } else newCount += 1;
           expectAllOf(after, place);
           expect(readIdentity(after, directory)).toEqual(plan.identity);
-          expect(after.stat(paths.rebirth)).toBeUndefined();
+          expect(after.stat(paths.rejoinPlan)).toBeUndefined();
         }
       }
     }
@@ -200,10 +200,10 @@ describe("a member that becomes another one", () => {
     disk.crashAt = disk.mutations + 6;
     expect(() => replaceIdentity(disk, directory, plan)).toThrow(DiskCrash);
     const cut = disk.crash(createRandom(1), "kept");
-    const { byteLength } = cut.bytesOf(paths.rebirth);
+    const { byteLength } = cut.bytesOf(paths.rejoinPlan);
     for (let at = 0; at < byteLength; at += 1) {
       const damaged = cut.restart();
-      damaged.damage(paths.rebirth, (bytes) => {
+      damaged.damage(paths.rejoinPlan, (bytes) => {
         bytes[at] = (bytes[at] ?? 0) ^ 1;
         return bytes;
       });
@@ -211,7 +211,7 @@ describe("a member that becomes another one", () => {
         finishIdentityReplacement(damaged, directory);
       });
       expect(error instanceof FatalError && error.exit).toBe(exitCode.dataRefused);
-      expect(String(error)).toContain(paths.rebirth);
+      expect(String(error)).toContain(paths.rejoinPlan);
     }
   });
 
@@ -238,7 +238,7 @@ describe("a member that becomes another one", () => {
     expectAllOf(disk, place);
     expect(disk.list(directory)).toContain("wal");
     expect(readIdentity(disk, directory)).toEqual(plan.identity);
-    expect(readFormation(disk, directory)).toBeUndefined();
+    expect(readBootstrapRecord(disk, directory)).toBeUndefined();
   });
 });
 

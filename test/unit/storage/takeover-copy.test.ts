@@ -1,7 +1,7 @@
 /** A master that has lost a takeover can start with --join, however far its copy had come. */
 import { describe, expect, it } from "vitest";
 
-import { dataPaths, readFormation } from "../../../src/storage/data-directory.js";
+import { dataPaths, readBootstrapRecord } from "../../../src/storage/data-directory.js";
 import { setAsideTakeoverCopy } from "../../../src/storage/takeover-copy.js";
 import { MemoryDisk } from "../../support/storage/memory-disk.js";
 
@@ -16,6 +16,6 @@ describe("an unfinished copy that was set aside", () => {
       if ((mask & (1 << at)) === 0) disk.plant(`${part}/file`, new Uint8Array(1));
     }
     setAsideTakeoverCopy(disk, paths.directory, 0);
-    expect(readFormation(disk, paths.directory)).toBeUndefined();
+    expect(readBootstrapRecord(disk, paths.directory)).toBeUndefined();
   });
 });

@@ -5,8 +5,8 @@
 import { ExactNumber } from "../../../base/exact-number.js";
 import { sortedBy } from "../../../base/sorted.js";
 import { isActive, type ShardCopy, type ShardRecord } from "../../../state/model/model.js";
-import { constantMembers, zeros } from "./joined-members.js";
-import type { CopyFigures } from "../../rest/figures.js";
+import { constantMembers, zeros } from "./joined-properties.js";
+import type { CopyStats } from "../../rest/stats.js";
 import type { Query } from "../../rest/parameters.js";
 import { LazyJson, type Member, type Step, type TextRun } from "../../rest/lazy-json.js";
 
@@ -132,32 +132,32 @@ export class IndexStatistics {
     this.#idleCopy = constantMembers(withPhases, "text");
   }
 
-  ofIndex(figures: CopyFigures): readonly Step[] {
-    return [...this.#reported(figures), ...this.#idleIndex];
+  ofIndex(stats: CopyStats): readonly Step[] {
+    return [...this.#reported(stats), ...this.#idleIndex];
   }
 
   /**
    * Returns the statistics of a node, which unlike those of an index include the phases of
    * searches.
    */
-  ofNode(figures: CopyFigures): readonly Step[] {
-    return [...this.#reported(figures), ...this.#idleNode];
+  ofNode(stats: CopyStats): readonly Step[] {
+    return [...this.#reported(stats), ...this.#idleNode];
   }
 
   /** Returns the node ID and the statistics of each active copy of a shard. */
-  ofShard(shard: ShardRecord, figures: CopyFigures): readonly (readonly [string, LazyJson])[] {
+  ofShard(shard: ShardRecord, stats: CopyStats): readonly (readonly [string, LazyJson])[] {
     return activeCopiesByNode(shard).map((copy) => [
       copy.nodeId,
       new LazyJson("{}", [
         ["routing", { ...routingOf(copy), relocating_node: targetOf(copy, shard) }],
-        ...this.#reported(figures),
+        ...this.#reported(stats),
         ...this.#idleCopy,
-        ...commitMembers(shard, figures),
+        ...commitMembers(shard, stats),
       ]),
     ]);
   }
 
-  #reported({ docsCount, bytes }: CopyFigures): readonly Member[] {
+  #reported({ docsCount, bytes }: CopyStats): readonly Member[] {
     return [
       ...(this.#hasDocs ? [["docs", { count: docsCount, deleted: 0 }] as const] : []),
       ...(this.#hasStore
@@ -186,7 +186,7 @@ const unknownCheckpoints = { local_checkpoint: "-1", max_seq_no: "-1" };
 /** Masters do not know the sequence numbers and checkpoints of a copy, so they report -1. */
 function commitMembers(
   { copies, primaryTerm, version }: ShardRecord,
-  { docsCount }: CopyFigures,
+  { docsCount }: CopyStats,
 ): readonly Member[] {
   const userData = { translog_uuid: "", history_uuid: "", ...unknownCheckpoints };
   const leases = copies.filter(isActive).map(({ nodeId }) => ({

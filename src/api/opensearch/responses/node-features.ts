@@ -2,7 +2,7 @@
  * The constant sections of `/_nodes`: thread pools, plugins, aggregations and pipelines. Tools
  * compare them between nodes, so they are the same for all nodes.
  */
-import { constantMembers } from "./joined-members.js";
+import { constantMembers } from "./joined-properties.js";
 import type { TextRun } from "../../rest/lazy-json.js";
 import { threadPools } from "./thread-pools.js";
 

@@ -3,7 +3,7 @@
  * machine. Data nodes report their CPU and disk. Everything else is "idle": 0 or empty, as in an
  * OpenSearch node that was never used.
  */
-import { constantMembers, joinedMembers, zeros } from "./joined-members.js";
+import { constantMembers, joinedMembers, zeros } from "./joined-properties.js";
 import type { ConnectionCounts } from "../../rest/connections.js";
 import { sizeText } from "../../rest/human.js";
 import type { Member, TextRun } from "../../rest/lazy-json.js";

@@ -19,7 +19,7 @@ import {
   type ShardRecord,
 } from "../../../state/model/model.js";
 import { addressOf } from "../../../state/nodes/node-attributes.js";
-import type { ShardFiguresByIndex } from "../../rest/figures.js";
+import type { ShardStatsByIndex } from "../../rest/stats.js";
 import { recoverySources } from "./shard-routing.js";
 
 export interface RecoveryNode {
@@ -51,7 +51,7 @@ export interface Recovery {
 
 export interface KnownCopies {
   readonly state: ClusterState;
-  readonly figures: ShardFiguresByIndex;
+  readonly figures: ShardStatsByIndex;
 }
 
 type RecoveryDetails = Pick<Recovery, "type" | "isPrimary" | "startMs" | "stopMs"> & {

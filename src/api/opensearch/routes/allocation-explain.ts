@@ -19,7 +19,7 @@ import { shown } from "../../rest/body.js";
 import { contentError, flagField, integerField, textField } from "../requests/content-fields.js";
 import { shownDeciders, decisionWordOf, rebalanceDeciderOf } from "../responses/deciders.js";
 import { RestError } from "../../rest/errors.js";
-import type { NodeFiguresById } from "../../rest/figures.js";
+import type { NodeStatsById } from "../../rest/stats.js";
 import { attributesOf, knownNodes, soleNode, type ListedNode } from "../responses/node-list.js";
 import { flagOf } from "../../rest/parameters.js";
 import {
@@ -105,7 +105,7 @@ async function explain(request: ReadRequest, deps: HttpDeps): Promise<RouteRespo
     });
   const copy = copyOf(explained, requested && { ...requested, node });
   const nodes = new Map(listed.map((one) => [one.id, one]));
-  const figures = flagOf(query, "include_disk_info")
+  const stats = flagOf(query, "include_disk_info")
     ? await deps.figures.nodes(context)
     : undefined;
   const withYes = flagOf(query, "include_yes_decisions");
@@ -122,7 +122,7 @@ async function explain(request: ReadRequest, deps: HttpDeps): Promise<RouteRespo
       ...(copy.state === "SHARD_STATE_UNASSIGNED"
         ? unassignedInfoBody(copy)
         : { current_node: currentNodeBody(copy, nodes.get(copy.node_id)) }),
-      ...(figures === undefined ? {} : { cluster_info: clusterInfoBody(figures) }),
+      ...(stats === undefined ? {} : { cluster_info: clusterInfoBody(stats) }),
       ...(copy.state === "SHARD_STATE_UNASSIGNED"
         ? unassignedBody(copy, explainContext)
         : copy.state === "SHARD_STATE_STARTED"
@@ -199,12 +199,12 @@ function copyOf(
   throw new MasterError("invalid_argument", text);
 }
 
-function clusterInfoBody(figures: NodeFiguresById): object {
-  return { nodes: disksOf(figures), shard_sizes: {}, shard_paths: {}, reserved_sizes: [] };
+function clusterInfoBody(stats: NodeStatsById): object {
+  return { nodes: disksOf(stats), shard_sizes: {}, shard_paths: {}, reserved_sizes: [] };
 }
 
-function disksOf(figures: NodeFiguresById): object {
-  const disks = [...figures].flatMap(([nodeId, node]) => {
+function disksOf(stats: NodeStatsById): object {
+  const disks = [...stats].flatMap(([nodeId, node]) => {
     const { disk_total_bytes: total = 0, disk_used_bytes: used = 0 } = node;
     if (total === 0) return [];
     const disk = {

@@ -5,7 +5,7 @@
 import { clusterHealth } from "../../../state/health.js";
 import { isActive } from "../../../state/model/model.js";
 import { listed, Quantity, right, tableRoute, type Row } from "../responses/cat-table.js";
-import type { ShardFiguresByIndex } from "../../rest/figures.js";
+import type { ShardStatsByIndex } from "../../rest/stats.js";
 import { listedNodes, selectNodes } from "../responses/node-list.js";
 import type { ApiRoute, ReadRequest } from "../../rest/route.js";
 
@@ -28,7 +28,7 @@ export const catAllocation: ApiRoute = tableRoute({
   ],
   find: async (request, deps) => {
     const { view, context, part } = request;
-    const figures = await deps.figures.nodes(context);
+    const stats = await deps.figures.nodes(context);
     const usage = await request.slicer.runAll(
       usageByNode(request, await deps.figures.shards(context)),
     );
@@ -36,7 +36,7 @@ export const catAllocation: ApiRoute = tableRoute({
     const selected = await request.slicer.runAll(selectNodes(dataNodes, part("nodes")));
     const rows = selected.map(({ id, host }): Row => {
       const { copiesCount = 0, bytes = 0 } = usage.get(id) ?? {};
-      const { disk_total_bytes: total, disk_used_bytes: used = 0 } = figures.get(id) ?? {};
+      const { disk_total_bytes: total, disk_used_bytes: used = 0 } = stats.get(id) ?? {};
       return {
         shards: copiesCount,
         host,
@@ -66,7 +66,7 @@ interface NodeUsage {
 
 function* usageByNode(
   { view: { state } }: ReadRequest,
-  figures: ShardFiguresByIndex,
+  stats: ShardStatsByIndex,
 ): Generator<undefined, ReadonlyMap<string, NodeUsage>> {
   // The sums of a node are in two arrays, at the index that `positions` has for the node, because
   // V8 updates a number in an array without allocating memory.
@@ -74,7 +74,7 @@ function* usageByNode(
   const copiesCounts: number[] = [];
   const bytes: number[] = [];
   for (const { name, shards } of state.indices.values()) {
-    const sizes = figures.get(name);
+    const sizes = stats.get(name);
     for (const { number, copies } of shards) {
       for (const copy of copies) {
         if (copy.state === "UNASSIGNED") continue;

@@ -22,8 +22,8 @@ import {
   indexTotals,
   shownTotals,
   type IndexTotals,
-  type ShardFiguresByIndex,
-} from "../../rest/figures.js";
+  type ShardStatsByIndex,
+} from "../../rest/stats.js";
 import { selectionParameters } from "../requests/index-expressions.js";
 import { selectedIndices, selectedOpenIndices } from "../requests/index-selection.js";
 import type { ApiRoute, HttpDeps, ReadRequest } from "../../rest/route.js";
@@ -34,8 +34,8 @@ interface IndexRow {
   readonly totals: IndexTotals | undefined;
 }
 
-const sizeOf = (figures: { readonly bytes: number } | undefined): Quantity | null =>
-  figures === undefined ? null : new Quantity("bytes", figures.bytes);
+const sizeOf = (stats: { readonly bytes: number } | undefined): Quantity | null =>
+  stats === undefined ? null : new Quantity("bytes", stats.bytes);
 
 const statistics: readonly Column<IndexRow>[] = [
   ...statisticColumns<IndexRow>(
@@ -138,7 +138,7 @@ export const catCount: ApiRoute = tableRoute({
 
 function* countDocuments(
   indices: readonly IndexRecord[],
-  known: ShardFiguresByIndex,
+  known: ShardStatsByIndex,
 ): Generator<undefined, number> {
   let count = 0;
   for (const index of indices) {

@@ -1,6 +1,6 @@
 /** `/_cat/recovery`: running and completed recoveries. */
 import { left, Quantity, tableRoute } from "../responses/cat-table.js";
-import { recoveryKey } from "../../rest/figures.js";
+import { recoveryKey } from "../../rest/stats.js";
 import { selectionParameters } from "../requests/index-expressions.js";
 import { selectedIndices } from "../requests/index-selection.js";
 import { flagOf } from "../../rest/parameters.js";

@@ -19,12 +19,12 @@ import {
   type Rows,
   type Table,
 } from "../responses/cat-table.js";
-import { shownFigures, type CopyFigures, type KnownFigures } from "../../rest/figures.js";
+import { shownFigures, type CopyStats, type KnownStats } from "../../rest/stats.js";
 import { selectedIndices, selectedOpenIndices } from "../requests/index-selection.js";
 import type { ApiRoute, HttpDeps, ReadRequest } from "../../rest/route.js";
 import { reasonNames, recoverySources } from "../responses/shard-routing.js";
 
-interface TableContext extends KnownFigures {
+interface TableContext extends KnownStats {
   readonly state: ClusterState;
 }
 
@@ -148,9 +148,9 @@ export async function shardRows(
   };
 }
 
-function sizeOf(figures: CopyFigures | undefined): SizeCells {
-  if (figures === undefined) return unknownSize;
-  return { docs: figures.docsCount, store: new Quantity("bytes", figures.bytes) };
+function sizeOf(stats: CopyStats | undefined): SizeCells {
+  if (stats === undefined) return unknownSize;
+  return { docs: stats.docsCount, store: new Quantity("bytes", stats.bytes) };
 }
 
 function nodeCell({ copy, shard, known: { state } }: ShardRow): string | null {

@@ -120,8 +120,8 @@ async function updateSettings(request: ChangeRequest, { api }: HttpDeps): Promis
     const message = {
       changes: changes.map(([key, value]) => (value === null ? { key } : { key, value })),
     };
-    const answer = await api.call("UpdateClusterSettings", message, context);
-    request.warn(answer.warnings);
+    const response = await api.call("UpdateClusterSettings", message, context);
+    request.warn(response.warnings);
   }
   return {
     acknowledged: true,

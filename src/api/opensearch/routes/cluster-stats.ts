@@ -6,7 +6,7 @@ import { ExactNumber } from "../../../base/exact-number.js";
 import { clusterHealth, indexHealth } from "../../../state/health.js";
 import { isActive, type IndexRecord } from "../../../state/model/model.js";
 import { RestError } from "../../rest/errors.js";
-import { indexTotals, type NodeFiguresById, type ShardFiguresByIndex } from "../../rest/figures.js";
+import { indexTotals, type NodeStatsById, type ShardStatsByIndex } from "../../rest/stats.js";
 import { MappingStats } from "../responses/mapping-stats.js";
 import { listedNodes, selectNodes, type ListedNode } from "../responses/node-list.js";
 import { measureProcess, type ProcessStats } from "../responses/process-stats.js";
@@ -161,7 +161,7 @@ interface MinMaxSum {
 }
 
 interface IndexScope {
-  readonly figures: ShardFiguresByIndex;
+  readonly figures: ShardStatsByIndex;
   /** Counts only copies on these nodes. Undefined for all. */
   readonly nodeIds: ReadonlySet<string> | undefined;
   readonly metrics: Metrics;
@@ -288,9 +288,9 @@ interface IndexCounts {
   readonly bytes: number;
 }
 
-function countsOnAll(index: IndexRecord, figures: ShardFiguresByIndex): IndexCounts {
+function countsOnAll(index: IndexRecord, stats: ShardStatsByIndex): IndexCounts {
   const { activeShards, activePrimaryShards } = indexHealth(index);
-  const totals = indexTotals(index, figures);
+  const totals = indexTotals(index, stats);
   return {
     shards: activeShards,
     primaries: activePrimaryShards,
@@ -302,13 +302,13 @@ function countsOnAll(index: IndexRecord, figures: ShardFiguresByIndex): IndexCou
 function countsOn(
   nodeIds: ReadonlySet<string>,
   { name, shards }: IndexRecord,
-  figures: ShardFiguresByIndex,
+  stats: ShardStatsByIndex,
 ): IndexCounts {
   const counts = { shards: 0, primaries: 0, docsCount: 0, bytes: 0 };
   for (const { number, copies } of shards) {
     for (const copy of copies) {
       if (!isActive(copy) || !nodeIds.has(copy.nodeId)) continue;
-      const { docsCount = 0, bytes = 0 } = figures.get(name)?.get(number) ?? {};
+      const { docsCount = 0, bytes = 0 } = stats.get(name)?.get(number) ?? {};
       const isPrimary = copy.role === "primary";
       counts.shards += 1;
       counts.primaries += Number(isPrimary);
@@ -334,7 +334,7 @@ function minMaxAvg({ min, max, sum }: MinMaxSum, count: number): object {
 }
 
 interface NodeScope {
-  readonly nodeFigures: NodeFiguresById;
+  readonly nodeFigures: NodeStatsById;
   readonly own: ProcessStats;
   readonly version: string;
   readonly metrics: Metrics;
@@ -442,11 +442,11 @@ function processBody(own: ProcessStats, nodesCount: number): object {
   };
 }
 
-function diskBody(nodes: readonly ListedNode[], figures: NodeFiguresById): object {
+function diskBody(nodes: readonly ListedNode[], stats: NodeStatsById): object {
   let total = 0;
   let free = 0;
   for (const { id } of nodes) {
-    const { disk_total_bytes: size = 0, disk_used_bytes: used = 0 } = figures.get(id) ?? {};
+    const { disk_total_bytes: size = 0, disk_used_bytes: used = 0 } = stats.get(id) ?? {};
     total += size;
     free += size - used;
   }

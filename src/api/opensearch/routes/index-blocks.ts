@@ -46,8 +46,8 @@ async function addBlock(change: ChangeRequest, deps: HttpDeps): Promise<unknown>
   await changeEach(indices, deps.clock, async ({ name, uuid }) => {
     const settings = { ...unchangedSettings, custom: { [key]: "true" } };
     const request = { index_name: name, expected_index_uuid: uuid, settings };
-    const answer = await deps.api.call("UpdateIndexSettings", request, change.context);
-    for (const one of answer.warnings) warnings.add(one);
+    const response = await deps.api.call("UpdateIndexSettings", request, change.context);
+    for (const one of response.warnings) warnings.add(one);
   });
   change.warn([...warnings]);
   return {

@@ -163,8 +163,8 @@ async function updateSettings(change: ChangeRequest, deps: HttpDeps): Promise<un
   const warnings = new Set<string>();
   await changeEach(changes, deps.clock, async (request) => {
     if (Object.keys(request.settings.custom).length === 0) return;
-    const answer = await deps.api.call("UpdateIndexSettings", request, context);
-    for (const text of answer.warnings) warnings.add(text);
+    const response = await deps.api.call("UpdateIndexSettings", request, context);
+    for (const text of response.warnings) warnings.add(text);
   });
   change.warn([...warnings]);
   return { acknowledged: true };

@@ -4,14 +4,14 @@
  */
 import { indexHealth } from "../../../state/health.js";
 import type { IndexRecord } from "../../../state/model/model.js";
-import { joinedMembers } from "../responses/joined-members.js";
+import { joinedMembers } from "../responses/joined-properties.js";
 import { RestError } from "../../rest/errors.js";
 import {
   indexTotals,
-  type CopyFigures,
+  type CopyStats,
   type IndexTotals,
-  type ShardFiguresByIndex,
-} from "../../rest/figures.js";
+  type ShardStatsByIndex,
+} from "../../rest/stats.js";
 import { selectionParameters } from "../requests/index-expressions.js";
 import { selectedIndices } from "../requests/index-selection.js";
 import {
@@ -38,7 +38,7 @@ import {
   text,
 } from "../../rest/schema.js";
 
-const none: CopyFigures = { docsCount: 0, bytes: 0 };
+const none: CopyStats = { docsCount: 0, bytes: 0 };
 const noTotals: IndexTotals = { primaries: none, total: none };
 const usage = object({ "docs?": docs, "store?": store });
 
@@ -69,8 +69,8 @@ export const indexStatsRoutes: readonly ApiRoute[] = [
       const indices = await selectIndicesForStats(request);
       const shardFigures = await figures.shards(request.context);
       const sum = await slicer.runAll(sumOf(indices, shardFigures));
-      const toBody = (of: CopyFigures): LazyJson => new LazyJson("{}", statistics.ofIndex(of));
-      const ofAll = (of: CopyFigures): LazyJson =>
+      const toBody = (of: CopyStats): LazyJson => new LazyJson("{}", statistics.ofIndex(of));
+      const ofAll = (of: CopyStats): LazyJson =>
         sum.activeCount === 0 ? new LazyJson("{}", []) : toBody(of);
       const members: Member[] = [
         ["_shards", shardsSummary(sum)],
@@ -145,7 +145,7 @@ interface Sum extends IndexTotals {
 
 function* sumOf(
   indices: readonly IndexRecord[],
-  shardFigures: ShardFiguresByIndex,
+  shardFigures: ShardStatsByIndex,
 ): Generator<undefined, Sum> {
   let sum: Sum = { ...noTotals, copiesCount: 0, activeCount: 0 };
   for (const index of indices) {
@@ -162,7 +162,7 @@ function* sumOf(
   return sum;
 }
 
-function added(one: CopyFigures, other: CopyFigures): CopyFigures {
+function added(one: CopyStats, other: CopyStats): CopyStats {
   return { docsCount: one.docsCount + other.docsCount, bytes: one.bytes + other.bytes };
 }
 
@@ -183,7 +183,7 @@ function* indexBodies(
 
 function shardsOf(
   { name, shards }: IndexRecord,
-  shardFigures: ShardFiguresByIndex,
+  shardFigures: ShardStatsByIndex,
   statistics: IndexStatistics,
 ): Member {
   const ofIndex = shardFigures.get(name);

@@ -5,9 +5,9 @@
 import { MasterError } from "../../../base/errors.js";
 import type { DataNode__Output } from "../../../generated/quidditch/master/DataNode.js";
 import { isActive, type ShardRecord } from "../../../state/model/model.js";
-import { sumsByNode, type CopyFigures, type ShardFiguresByIndex } from "../../rest/figures.js";
+import { sumsByNode, type CopyStats, type ShardStatsByIndex } from "../../rest/stats.js";
 import { hasFields, indexMetrics, IndexStatistics } from "../responses/index-statistics.js";
-import { joinedMembers } from "../responses/joined-members.js";
+import { joinedMembers } from "../responses/joined-properties.js";
 import { LazyJson, type Member, type Step } from "../../rest/lazy-json.js";
 import { measureMachine } from "../responses/machine-stats.js";
 import { selectMetrics } from "../requests/metric-selection.js";
@@ -79,7 +79,7 @@ async function statsResponse(request: ReadRequest, deps: HttpDeps): Promise<Rout
   if (ofIndices !== undefined && !["node", "indices", "shards"].includes(level)) {
     return unknownLevelResponse(request, deps, level);
   }
-  const figures = await deps.figures.nodes(context);
+  const stats = await deps.figures.nodes(context);
   const own: NodeMeasures = {
     process: await measureProcess(deps),
     machine: await measureMachine(deps.self.dataDirectory),
@@ -93,7 +93,7 @@ async function statsResponse(request: ReadRequest, deps: HttpDeps): Promise<Rout
     ...(indices === undefined ? [] : [indices(node.id)]),
     ...(node.isSelf
       ? statistics.ofSelf(own)
-      : statistics.ofOther(reportedMeasures(figures.get(node.id)))),
+      : statistics.ofOther(reportedMeasures(stats.get(node.id)))),
   ]);
 }
 
@@ -142,7 +142,7 @@ function reportedMeasures(node: DataNode__Output | undefined): NodeMeasures {
   };
 }
 
-const none: CopyFigures = { docsCount: 0, bytes: 0 };
+const none: CopyStats = { docsCount: 0, bytes: 0 };
 
 /**
  * Returns a function that builds the field `indices` of a node: the totals of its copies and,
@@ -188,7 +188,7 @@ async function indicesOfNodes(
 
 interface IndexOnNode {
   readonly nodeId: string;
-  readonly known: ReturnType<ShardFiguresByIndex["get"]>;
+  readonly known: ReturnType<ShardStatsByIndex["get"]>;
   readonly statistics: IndexStatistics;
 }
 

@@ -8,7 +8,7 @@ import { getHeapSpaceStatistics } from "node:v8";
 
 import type { ClusterState } from "../../../state/model/model.js";
 import { httpBodyBytesMax } from "../../limits.js";
-import { joinedMembers } from "../responses/joined-members.js";
+import { joinedMembers } from "../responses/joined-properties.js";
 import { LazyJson, type Member, type Step } from "../../rest/lazy-json.js";
 import { distributionName } from "../responses/machine-stats.js";
 import { namesIn } from "../requests/metric-selection.js";

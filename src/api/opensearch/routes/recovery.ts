@@ -1,5 +1,5 @@
 /** `/_recovery`: running and completed recoveries of copies. */
-import { recoveryKey, type RecoveredBytes } from "../../rest/figures.js";
+import { recoveryKey, type RecoveredBytes } from "../../rest/stats.js";
 import { selectionParameters } from "../requests/index-expressions.js";
 import { selectedIndices } from "../requests/index-selection.js";
 import { LazyJson, type Step } from "../../rest/lazy-json.js";

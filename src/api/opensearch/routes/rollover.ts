@@ -11,7 +11,7 @@ import type { ClusterState, IndexRecord } from "../../../state/model/model.js";
 import { isEnabled } from "../../../state/versions.js";
 import { providedNameKey } from "../../operations/indices.js";
 import { resolveNames } from "../dates/date-math.js";
-import { indexTotals } from "../../rest/figures.js";
+import { indexTotals } from "../../rest/stats.js";
 import { flagOf } from "../../rest/parameters.js";
 import { rolloverBodyOf, type IndexAmounts } from "../requests/rollover-conditions.js";
 import { changeRoute, type ApiRoute, type ChangeRequest, type HttpDeps } from "../../rest/route.js";

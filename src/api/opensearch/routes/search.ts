@@ -4,7 +4,7 @@ import { asInteger } from "../../../base/exact-number.js";
 import { keysOf } from "../../../base/large-json.js";
 import { indexHealth } from "../../../state/health.js";
 import { coordinationError } from "../../rest/errors.js";
-import { indexTotals } from "../../rest/figures.js";
+import { indexTotals } from "../../rest/stats.js";
 import { selectedIndices, withDefaultWildcards } from "../requests/index-selection.js";
 import { flagOf } from "../../rest/parameters.js";
 import {

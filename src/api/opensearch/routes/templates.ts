@@ -6,7 +6,7 @@ import {
   type ResolvedTemplate,
   withIndexName,
 } from "../../../state/indices/apply-templates.js";
-import { replicaWarnings } from "../../../state/indices/index-outlook.js";
+import { replicaWarnings } from "../../../state/indices/allocation-forecast.js";
 import type { ClusterState } from "../../../state/model/model.js";
 import { newIndexSettings } from "../../../state/settings/requested-settings.js";
 import {

@@ -105,19 +105,19 @@ export class RaftMemberAdmin implements MemberAdmin {
       if (earlierResult !== undefined) return earlierResult;
       if (firstLeader === noMember) this.#throwIfWithoutCluster();
       const leader = this.#parts()?.replica.driver.softState.leader ?? noMember;
-      const answer = await this.#sendOnce(request, budget, deadlineMs);
-      const isUnknown = isOutcomeUnknown(answer);
+      const response = await this.#sendOnce(request, budget, deadlineMs);
+      const isUnknown = isOutcomeUnknown(response);
       if (isUnknown && firstLeader === noMember) firstLeader = leader;
-      if (answer === "expired") break;
-      if (answer.accepted) return answer;
-      if (!isUnknown && !transientCodes.has(answer.code)) {
+      if (response === "expired") break;
+      if (response.accepted) return response;
+      if (!isUnknown && !transientCodes.has(response.code)) {
         // An earlier attempt may have taken effect since `findEarlierResult` last ran, and may be
         // the cause of this error.
         const done = await findEarlierResult();
         if (done !== undefined) return done;
-        throw new MasterError(answer.code as ErrorCode, answer.message);
+        throw new MasterError(response.code as ErrorCode, response.message);
       }
-      lastError = `: ${answer.message}`;
+      lastError = `: ${response.message}`;
       await budget.pause(administerRetryMs);
     }
     throw this.#timeoutError(request.kind === "list" ? noMember : firstLeader, lastError);
@@ -169,7 +169,7 @@ export class RaftMemberAdmin implements MemberAdmin {
     if (leader !== replica.identity.memberId && address === undefined) {
       return noLeader("no leader is known");
     }
-    const answer = await budget.wait<AdministerResult>((resolve) => {
+    const response = await budget.wait<AdministerResult>((resolve) => {
       const call =
         address === undefined || leader === replica.identity.memberId
           ? leaderAdmin.execute(request, deadlineMs)
@@ -191,12 +191,12 @@ export class RaftMemberAdmin implements MemberAdmin {
         if (now.leader !== leader || now.term !== term) lost("the leader changed");
       });
     });
-    return "accepted" in answer ? answer : "expired";
+    return "accepted" in response ? response : "expired";
   }
 }
 
-function isOutcomeUnknown(answer: AdministerResult | "expired"): boolean {
-  return answer === "expired" || (!answer.accepted && answer.code === "leader_lost");
+function isOutcomeUnknown(response: AdministerResult | "expired"): boolean {
+  return response === "expired" || (!response.accepted && response.code === "leader_lost");
 }
 
 function noLeader(message: string): Refused {

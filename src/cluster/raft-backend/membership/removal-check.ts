@@ -50,9 +50,9 @@ export class RemovalCheck {
       stop();
       return;
     }
-    const answer = await this.#probe(from, fromAddress);
-    if (signal.aborted || answer?.memberId !== from || !answer.removed.includes(selfId())) return;
-    const voters = answer.members.filter(({ suffrage }) => suffrage === "voter");
+    const response = await this.#probe(from, fromAddress);
+    if (signal.aborted || response?.memberId !== from || !response.removed.includes(selfId())) return;
+    const voters = response.members.filter(({ suffrage }) => suffrage === "voter");
     const voterIds = voters.map(({ memberId }) => memberId);
     if (isVoteUnneeded(voterIds, this.#refusers)) {
       stop();
@@ -71,8 +71,8 @@ export class RemovalCheck {
     if (this.#deps.signal.aborted || this.#probing.has(memberId)) return undefined;
     this.#probing.add(memberId);
     const probing = this.#deps.transport().probe(address, memberProbeTimeoutMs);
-    const answer = await probing.catch(() => undefined);
+    const response = await probing.catch(() => undefined);
     this.#probing.delete(memberId);
-    return answer;
+    return response;
   }
 }

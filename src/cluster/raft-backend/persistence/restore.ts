@@ -17,7 +17,7 @@ import { openLevel } from "../../../storage/level-key-value.js";
 import { SnapshotStore } from "../../../storage/snapshot/snapshot-store.js";
 import { openStateStore, readBootId, type StateStore } from "../../../storage/state-store.js";
 import type { LogWitness, RecoveredLog } from "../../../storage/wal/types.js";
-import type { FormationRecord } from "../../../net/peers/types.js";
+import type { BootstrapRecord } from "../../../net/peers/types.js";
 import type { MachineState } from "../../machine/machine.js";
 import {
   buildMachineState,
@@ -169,7 +169,7 @@ export interface StoresDeps {
 
 export async function openStores(
   paths: DataPaths,
-  formation: FormationRecord,
+  formation: BootstrapRecord,
   deps: StoresDeps,
 ): Promise<Stores> {
   const { disk, logger, openKeyValue, soon } = deps;

@@ -1,5 +1,5 @@
 /**
- * Reads and writes the cluster record (`FormationRecord`): the UUID and the initial members of the
+ * Reads and writes the cluster record (`BootstrapRecord`): the UUID and the initial members of the
  * cluster that a data directory belongs to. A starting member checks its configuration against this
  * record and against the applied list of members (`Directory`). The file also builds the errors
  * that end a removed or outdated member.
@@ -8,16 +8,16 @@ import { exitCode, FatalError } from "../../../base/errors.js";
 import { areSameAddresses } from "../../../base/host-port.js";
 import type { Logger } from "../../../base/log.js";
 import type { Disk } from "../../../storage/disk.js";
-import { readFormation, writeFormation, type Identity } from "../../../storage/data-directory.js";
-import type { FormationRecord } from "../../../net/peers/types.js";
+import { readBootstrapRecord, writeBootstrapRecord, type Identity } from "../../../storage/data-directory.js";
+import type { BootstrapRecord } from "../../../net/peers/types.js";
 import { recordOf, type Directory } from "../../machine/member-directory.js";
 import type { MemberOptions } from "../member-options.js";
 
 export const addMembersHint: string =
   "start others with --join and add them (`quidditch-admin member add`)";
 
-export function recordedCluster(disk: Disk, dataDir: string): FormationRecord | undefined {
-  const recorded = readFormation(disk, dataDir);
+export function recordedCluster(disk: Disk, dataDir: string): BootstrapRecord | undefined {
+  const recorded = readBootstrapRecord(disk, dataDir);
   if (recorded === undefined) return undefined;
   const { clusterUuid, members, featureVersion, incarnation, joinTerm } = recorded;
   return {
@@ -36,12 +36,12 @@ export function recordedCluster(disk: Disk, dataDir: string): FormationRecord | 
 export function recordCluster(
   disk: Disk,
   dataDir: string,
-  formation: FormationRecord & { readonly logCreated?: boolean },
+  formation: BootstrapRecord & { readonly logCreated?: boolean },
   hints?: readonly string[],
 ): void {
   const { clusterUuid, members, featureVersion, logCreated, incarnation, joinTerm } = formation;
   const record = { clusterUuid, hints, members, featureVersion, logCreated, incarnation, joinTerm };
-  writeFormation(disk, dataDir, record);
+  writeBootstrapRecord(disk, dataDir, record);
 }
 
 /**

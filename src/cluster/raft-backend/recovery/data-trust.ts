@@ -20,7 +20,7 @@ import type { Disk } from "../../../storage/disk.js";
 import {
   dataPaths,
   type Identity,
-  readFormation,
+  readBootstrapRecord,
   readIdentity,
   writeIdentity,
 } from "../../../storage/data-directory.js";
@@ -128,7 +128,7 @@ export async function healDirectory(
   const { identity, suspicion, nonce } = damaged;
   const { dataDir, nodeId, peerAddress } = options;
   const { disk, clock, logger } = deps;
-  const formation = readFormation(disk, dataDir);
+  const formation = readBootstrapRecord(disk, dataDir);
   const clusterUuid = formation?.clusterUuid ?? identity.replaces?.clusterUuid;
   if (clusterUuid === undefined) throw noPeersError(dataDir, suspicion);
   const memberId = knownIdOf(identity, disk, dataDir);
@@ -173,7 +173,7 @@ function createIdentity(
 
 /** ID under which the cluster knows this member: the old one until the new one has joined. */
 function knownIdOf(identity: Identity, disk: Disk, dataDir: string): MemberId {
-  const hasJoined = readFormation(disk, dataDir) !== undefined;
+  const hasJoined = readBootstrapRecord(disk, dataDir) !== undefined;
   return hasJoined ? identity.memberId : (identity.replaces?.memberId ?? identity.memberId);
 }
 
@@ -182,7 +182,7 @@ function knownIdOf(identity: Identity, disk: Disk, dataDir: string): MemberId {
  * identity and `peers`. The log and the state are not read: they may be damaged.
  */
 function otherAddresses(options: MemberOptions, identity: Identity, disk: Disk): readonly string[] {
-  const formation = readFormation(disk, options.dataDir);
+  const formation = readBootstrapRecord(disk, options.dataDir);
   if (formation === undefined && identity.replaces === undefined) return [];
   const known = formation?.hints ?? formation?.members.map((member) => member.address) ?? [];
   const all = new Set([...known, ...(identity.replaces?.addresses ?? []), ...options.peers]);

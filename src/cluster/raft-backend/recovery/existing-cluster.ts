@@ -7,7 +7,7 @@
  */
 import type { Clock, TimerHandle } from "../../../base/clock.js";
 import type { KnownCluster, Transport } from "../../../net/peers/types.js";
-import { type Identity, readFormation } from "../../../storage/data-directory.js";
+import { type Identity, readBootstrapRecord } from "../../../storage/data-directory.js";
 import type { Disk } from "../../../storage/disk.js";
 import {
   clusterProbeFreshMs,
@@ -115,7 +115,7 @@ function clusterToAnnounce(
   disk: Disk,
 ): KnownCluster | undefined {
   const { dataDir, peerAddress, peers } = options;
-  const record = readFormation(disk, dataDir);
+  const record = readBootstrapRecord(disk, dataDir);
   const clusterUuid = record?.clusterUuid ?? replaces?.clusterUuid;
   const founders = record?.members.map(({ address }) => address);
   const recorded = record?.hints ?? founders ?? replaces?.addresses ?? [];

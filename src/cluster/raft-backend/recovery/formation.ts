@@ -29,7 +29,7 @@ import type { PreviousIdentity, Identity } from "../../../storage/data-directory
 import { restoreReason } from "../../../storage/set-aside.js";
 import { emptyDiskReason, isPlaceholderId } from "../../member.js";
 import type {
-  FormationRecord,
+  BootstrapRecord,
   KnownCluster,
   PeerAddress,
   ProbeAnswer,
@@ -47,7 +47,7 @@ import { findCopiedDirectory, findDuplicate } from "./founder-duplicates.js";
 import { requestRejoin } from "./healing.js";
 
 /** Founding members, and the newest feature version that all of them support. */
-type Founding = Required<Pick<FormationRecord, "members" | "featureVersion">>;
+type Founding = Required<Pick<BootstrapRecord, "members" | "featureVersion">>;
 
 export type FormationStep =
   /** Probe again, and show `why` to the operator. */
@@ -77,7 +77,7 @@ export type FormationStep =
   /** Create a new cluster. */
   | ({ readonly kind: "found" } & Founding)
   /** Join the cluster that `formation` (its UUID and founders) describes. */
-  | { readonly kind: "adopt"; readonly formation: FormationRecord }
+  | { readonly kind: "adopt"; readonly formation: BootstrapRecord }
   | { readonly kind: "refuse"; readonly exit: ExitCode; readonly text: string };
 
 export interface FormingMember {
@@ -97,7 +97,7 @@ export interface FormingMember {
 /** The step that follows from the response of one peer that belongs to a cluster. */
 interface PeerVerdict {
   readonly address: string;
-  readonly formation: FormationRecord;
+  readonly formation: BootstrapRecord;
   readonly step: FormationStep;
 }
 
@@ -212,10 +212,10 @@ function severalClusters(verdicts: readonly PeerVerdict[]): FormationStep {
  */
 function decideForCluster(
   address: string,
-  answer: ProbeAnswer & { readonly formation: FormationRecord },
+  response: ProbeAnswer & { readonly formation: BootstrapRecord },
   self: MemberWithAddresses,
 ): FormationStep {
-  const { formation, members, removed } = answer;
+  const { formation, members, removed } = response;
   const { clusterUuid } = formation;
   const id = String(self.memberId);
   if (removed.includes(self.memberId)) {
@@ -232,46 +232,46 @@ function decideForCluster(
     return { kind: "adopt", formation };
   }
   const current = members.find((member) => member.memberId === self.memberId);
-  if (current?.suffrage === "learner") return { kind: "adopt", formation: withJoinTerm(answer) };
+  if (current?.suffrage === "learner") return { kind: "adopt", formation: withJoinTerm(response) };
   if (current !== undefined) {
     const text = `member ID ${id} is a voter of cluster ${clusterUuid}, but its data directory has no record of the cluster: ${replaceMemberAdvice}`;
     return { kind: "refuse", exit: exitCode.dataRefused, text };
   }
   // A member that restores a backup lists no members until it runs Raft, so it cannot show a
   // placeholder for this member yet (see `findPlaceholder`).
-  if (answer.replaces?.reason === restoreReason && members.length === 0) {
+  if (response.replaces?.reason === restoreReason && members.length === 0) {
     return { kind: "wait", why: `${address} is restoring cluster ${clusterUuid}` };
   }
-  const place = findPlaceholder(answer, self) ?? findPreviousIdentity(answer, self);
+  const place = findPlaceholder(response, self) ?? findPreviousIdentity(response, self);
   if (place !== undefined) return place;
   if (self.joining) {
     const cluster = { clusterUuid, addresses: members.map((member) => member.address) };
     return { kind: "wait", why: notAddedText(clusterUuid, members, self), cluster };
   }
-  return decideForForeignCluster(address, answer, self);
+  return decideForForeignCluster(address, response, self);
 }
 
 function withJoinTerm({
   formation,
   lineage,
-}: ProbeAnswer & { readonly formation: FormationRecord }): FormationRecord {
+}: ProbeAnswer & { readonly formation: BootstrapRecord }): BootstrapRecord {
   return lineage === undefined ? formation : { ...formation, joinTerm: lineage.logTerm };
 }
 
 /** Decides for a member that the cluster does not list and that was started without --join. */
 function decideForForeignCluster(
   address: string,
-  answer: ProbeAnswer & { readonly formation: FormationRecord },
+  response: ProbeAnswer & { readonly formation: BootstrapRecord },
   self: FormingMember,
 ): FormationStep {
-  const { clusterUuid } = answer.formation;
-  if (!knowsMembers(answer)) {
+  const { clusterUuid } = response.formation;
+  if (!knowsMembers(response)) {
     return {
       kind: "wait",
       why: `${address} does not know the members of cluster ${clusterUuid} yet`,
     };
   }
-  if (isClusterOfOne(answer)) return decideForClusterOfOne(address, answer, self);
+  if (isClusterOfOne(response)) return decideForClusterOfOne(address, response, self);
   const text =
     `${address} belongs to cluster ${clusterUuid}, which does not include this member, and the` +
     " data directory is empty. If the member is new, start it with --join and add it" +
@@ -285,7 +285,7 @@ function decideForForeignCluster(
  * the same node ID replaces.
  */
 function findPlaceholder(
-  { formation, members }: ProbeAnswer & { readonly formation: FormationRecord },
+  { formation, members }: ProbeAnswer & { readonly formation: BootstrapRecord },
   { nodeId }: MemberWithAddresses,
 ): FormationStep | undefined {
   const placeholder = members.find((one) => isPlaceholderId(one.memberId) && one.nodeId === nodeId);
@@ -300,10 +300,10 @@ function findPlaceholder(
 
 /** Finds a member with the same node ID and address, whose disk was probably erased. */
 function findPreviousIdentity(
-  answer: ProbeAnswer & { readonly formation: FormationRecord },
+  response: ProbeAnswer & { readonly formation: BootstrapRecord },
   { nodeId, address, addresses: own }: MemberWithAddresses,
 ): FormationStep | undefined {
-  const { formation, members, takesEmptyDisks } = answer;
+  const { formation, members, takesEmptyDisks } = response;
   if (takesEmptyDisks !== true) return undefined;
   const former = members.find(
     (one) => one.nodeId === nodeId && own.includes(comparableAddress(one.address)),
@@ -334,11 +334,11 @@ function knowsMembers({ memberId, members }: ProbeAnswer): boolean {
  */
 function decideForClusterOfOne(
   address: string,
-  answer: ProbeAnswer,
+  response: ProbeAnswer,
   self: FormingMember,
 ): FormationStep {
   const why =
-    `${answer.nodeId} at ${address} has its own cluster, which is not empty. ` +
+    `${response.nodeId} at ${address} has its own cluster, which is not empty. ` +
     `On that host, add this member: \`quidditch-admin member add ${self.address}\``;
   return { kind: "wait", why, joins: true };
 }
@@ -405,21 +405,21 @@ function commonFeatureVersion(probed: readonly ProbedAddress[]): number {
 
 function reasonNotToFoundWith(
   address: string,
-  answer: ProbeAnswer,
+  response: ProbeAnswer,
   self: FormingMember,
 ): string | undefined {
-  if (answer.replaces !== undefined) {
+  if (response.replaces !== undefined) {
     return `${address} belongs to an existing cluster: start this member with --join`;
   }
-  if (answer.probedBy !== undefined) {
-    return `${address} was probed by a member of cluster ${answer.probedBy}`;
+  if (response.probedBy !== undefined) {
+    return `${address} was probed by a member of cluster ${response.probedBy}`;
   }
-  if (!answer.leavesIfInvited && !areSameAddresses(answer.peers, self.peers)) {
-    const [theirs, own] = [answer.peers, self.peers].map((list) => sortedStrings(list).join(","));
+  if (!response.leavesIfInvited && !areSameAddresses(response.peers, self.peers)) {
+    const [theirs, own] = [response.peers, self.peers].map((list) => sortedStrings(list).join(","));
     return `${address} has different peers: ${theirs ?? ""}; here: ${own ?? ""}`;
   }
-  if (answer.wantedClusterUuid === self.clusterUuid) return undefined;
-  const [other, own] = [answer.wantedClusterUuid ?? "none", self.clusterUuid ?? "none"];
+  if (response.wantedClusterUuid === self.clusterUuid) return undefined;
+  const [other, own] = [response.wantedClusterUuid ?? "none", self.clusterUuid ?? "none"];
   return `${address} has a different cluster_uuid: ${other}; here: ${own}`;
 }
 
@@ -451,7 +451,7 @@ export interface FormationDeps {
 export async function awaitFormation(
   initialSelf: FormingMember,
   deps: FormationDeps,
-): Promise<FormationRecord> {
+): Promise<BootstrapRecord> {
   let self = initialSelf;
   let lastWhy = "";
   let loggedAtMs = deps.clock.monotonicMs();
@@ -539,7 +539,7 @@ export async function findCluster(
   identity: Identity,
   options: MemberOptions,
   deps: FindingDeps,
-): Promise<FormationRecord> {
+): Promise<BootstrapRecord> {
   const joining = waitsToBeAdded(options, identity);
   const isAlone = options.peers.length === 0 && !joining;
   const existing = isAlone ? await awaitExistingCluster(identity, deps) : undefined;

@@ -10,7 +10,7 @@ import type { Logger } from "../../../base/log.js";
 import type {
   CurrentMember,
   DurablePosition,
-  FormationRecord,
+  BootstrapRecord,
   Introduction,
   Lineage,
   ProbeAnswer,
@@ -119,16 +119,16 @@ export class IncarnationWatch {
     notice: ProbeNotice = {},
   ): Promise<ProbeAnswer> => {
     const introductions = { sender: this.#deps.self(), newer: this.newer };
-    const answer = await this.#deps.probe(address, timeoutMs, { ...notice, ...introductions });
-    const { formation, lineage, memberId, nodeId } = answer;
-    if (formation === undefined) return answer;
+    const response = await this.#deps.probe(address, timeoutMs, { ...notice, ...introductions });
+    const { formation, lineage, memberId, nodeId } = response;
+    if (formation === undefined) return response;
     const master = { clusterUuid: formation.clusterUuid, memberId, nodeId, address };
     if (lineage === undefined) {
-      if (this.#isReplacedByRestore(answer))
+      if (this.#isReplacedByRestore(response))
         this.#remember({ ...master, ...lineageOf(undefined, 0) });
-      return answer;
+      return response;
     }
-    if (this.meet({ ...lineage, ...master }) === undefined) return answer;
+    if (this.meet({ ...lineage, ...master }) === undefined) return response;
     throw new MasterError("internal", `${address} has data from before a revival or restore`);
   };
 
@@ -195,7 +195,7 @@ export function supersededSuspicion(newer: Introduction): Suspicion {
 
 interface OwnData {
   readonly identity: Identity;
-  readonly formation: FormationRecord | undefined;
+  readonly formation: BootstrapRecord | undefined;
   readonly suspicion: Suspicion | undefined;
   readonly nodeId: string;
   readonly address: string;
@@ -220,6 +220,6 @@ export function introductionOf(
 }
 
 /** Returns the term that stands for an empty log. A founder can be elected with such a log. */
-function leastTermOf({ members, joinTerm = 0 }: FormationRecord, memberId: MemberId): number {
+function leastTermOf({ members, joinTerm = 0 }: BootstrapRecord, memberId: MemberId): number {
   return members.some((founder) => founder.memberId === memberId) ? 1 : joinTerm;
 }

@@ -1,6 +1,6 @@
 /** Founds the cluster of a master that has no peers. */
 import { exitCode, FatalError } from "../../../base/errors.js";
-import type { FormationRecord } from "../../../net/peers/types.js";
+import type { BootstrapRecord } from "../../../net/peers/types.js";
 import type { Identity } from "../../../storage/data-directory.js";
 import type { MemberOptions, OpenDeps } from "../member-options.js";
 import { addMembersHint, recordCluster } from "./cluster-record.js";
@@ -14,7 +14,7 @@ export async function foundAlone(
   { memberId }: Identity,
   { nodeId, peerAddress, dataDir, clusterUuid }: MemberOptions,
   { disk, logger, newClusterUuid, featureVersion, whyNotFound }: FounderDeps,
-): Promise<FormationRecord> {
+): Promise<BootstrapRecord> {
   const why = whyNotFound && (await whyNotFound());
   if (why !== undefined) throw new FatalError(exitCode.config, why);
   const members = [{ memberId, nodeId, address: peerAddress }];

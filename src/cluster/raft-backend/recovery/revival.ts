@@ -18,7 +18,7 @@ import { firstNumberOf, revivalGapCount } from "../../../base/unused-numbers.js"
 import { voteResult } from "../../../raft/quorum.js";
 import type { MemberId } from "../../../raft/types.js";
 import { revivedFields, settledAt } from "../../../state/backend-move.js";
-import { homeField, homeOf } from "../../../state/model/model.js";
+import { backendField, backendOf } from "../../../state/model/model.js";
 import type { Disk } from "../../../storage/disk.js";
 import {
   dataPaths,
@@ -31,7 +31,7 @@ import type { OpenKeyValue } from "../../../storage/key-value.js";
 import { requireCompleteRestore } from "../../../storage/interrupted-restore.js";
 import { readSuspicion, restoreReason, revivalReason } from "../../../storage/set-aside.js";
 import type {
-  FormationRecord,
+  BootstrapRecord,
   Incarnation,
   PeerAddress,
   Transport,
@@ -169,7 +169,7 @@ export function reviveCluster(
   self: RevivingIdentity,
   options: MemberOptions,
   deps: RevivalDeps,
-): Promise<FormationRecord | undefined> {
+): Promise<BootstrapRecord | undefined> {
   return announceCluster({ identity: self, options }, deps, () =>
     restartCluster(self, options, deps),
   );
@@ -181,7 +181,7 @@ async function restartCluster(
   self: RevivingIdentity,
   options: MemberOptions,
   deps: RevivalDeps,
-): Promise<FormationRecord | undefined> {
+): Promise<BootstrapRecord | undefined> {
   const { dataDir, nodeId } = options;
   const { disk, logger } = deps;
   const paths = dataPaths(dataDir);
@@ -251,13 +251,13 @@ type Unhashed = Omit<MachineState, "hash">;
  */
 function restoredState(state: Unhashed, own: PeerAddress): Unhashed {
   const directory = restoredDirectory(state.directory, own);
-  const isFromKubernetes = homeOf(state.cluster) === "kubernetes";
+  const isFromKubernetes = backendOf(state.cluster) === "kubernetes";
   const { removed } = directory;
   return {
     ...state,
     directory: isFromKubernetes ? { ...foundingDirectory([own]), removed } : directory,
     cluster: { ...state.cluster, ...settledAt("raft") },
-    leader: { ...state.leader, ...homeField("raft") },
+    leader: { ...state.leader, ...backendField("raft") },
   };
 }
 
@@ -377,7 +377,7 @@ function skipAhead(
 }
 
 async function writeRevived(
-  what: InitialLog & { readonly formation: FormationRecord; readonly incarnation: Incarnation },
+  what: InitialLog & { readonly formation: BootstrapRecord; readonly incarnation: Incarnation },
   options: MemberOptions,
   disk: Disk,
 ): Promise<void> {
@@ -409,7 +409,7 @@ export interface RestartState {
  */
 export async function readRestartState(
   source: DataPaths,
-  { formation, formerId }: { readonly formation: FormationRecord; readonly formerId: MemberId },
+  { formation, formerId }: { readonly formation: BootstrapRecord; readonly formerId: MemberId },
   deps: StoresDeps,
 ): Promise<RestartState> {
   const stores = await openStores(source, formation, deps);

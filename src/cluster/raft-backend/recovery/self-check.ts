@@ -24,7 +24,7 @@ import {
   undecidedChecksCount,
 } from "../../limits.js";
 import type { ComparablePosition } from "../../machine/machine-codec.js";
-import type { SelfCheckFigures, MemberLag } from "../../member.js";
+import type { SelfCheckStats, MemberLag } from "../../member.js";
 import { assert } from "../../../base/assert.js";
 import { voteResult } from "../../../raft/quorum.js";
 
@@ -111,7 +111,7 @@ export class SelfCheck {
     return { diskLow: disk.isLow, diskCritical: disk.isCritical };
   }
 
-  figures(): SelfCheckFigures {
+  figures(): SelfCheckStats {
     const { disk } = this.#deps;
     return {
       diskFreeBytes: disk.freeBytes,

@@ -199,10 +199,10 @@ export class Replica implements DriverEvents {
 
   /** Like {@link leader}, but reports no leader if the cluster has moved to Kubernetes. */
   leaderOfCluster(): LeaderView {
-    const home = movedTo(this.#deps.machine.state, "raft");
-    if (home === undefined) return this.leader();
+    const backend = movedTo(this.#deps.machine.state, "raft");
+    if (backend === undefined) return this.leader();
     const { epoch } = this.leader();
-    return { ...unknownLeader, epoch, movedTo: home };
+    return { ...unknownLeader, epoch, movedTo: backend };
   }
 
   /**
@@ -314,8 +314,8 @@ export class Replica implements DriverEvents {
     this.#settleMembers(this.#unsettled, logIndex);
   }
 
-  onReadState(answer: ReadState): void {
-    this.#deps.reads.onReadState(answer);
+  onReadState(response: ReadState): void {
+    this.#deps.reads.onReadState(response);
   }
 
   onSnapshotOffered(message: SnapshotMessage): void {

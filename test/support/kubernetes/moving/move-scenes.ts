@@ -1,11 +1,11 @@
 /** Situations and checks that several tests of moves need. */
 import { assertDefined } from "../../../../src/base/assert.js";
 import { MasterError } from "../../../../src/base/errors.js";
-import type { Home } from "../../../../src/state/model/model.js";
+import type { Backend } from "../../../../src/state/model/model.js";
 import type { BudgetedPlane } from "../../cluster/budgeted.js";
 import { indexCreate } from "../../state/commands.js";
 import type { ModelServer } from "../model-server.js";
-import type { HarnessMove, TwoHomes } from "./two-homes.js";
+import type { HarnessMove, TwoHomes } from "./two-backends.js";
 
 export const noDeadline = { deadlineMs: undefined } as const;
 
@@ -55,7 +55,7 @@ export async function acknowledges(
 }
 
 /** Ends the network faults, and returns the sides that then acknowledge a write. */
-export async function writingSides(homes: TwoHomes): Promise<Home[]> {
+export async function writingSides(homes: TwoHomes): Promise<Backend[]> {
   homes.interfere = undefined;
   homes.kubernetes.heal();
   await homes.pass(12_000);

@@ -16,7 +16,7 @@ import type {
 } from "@grpc/grpc-js";
 
 import type { Clock } from "../../../../src/base/clock.js";
-import { NativeServer } from "../../../../src/net/grpc/server.js";
+import { GrpcServer } from "../../../../src/net/grpc/server.js";
 import { systemClock } from "../../../../src/host/system-clock.js";
 import { testLimits } from "../http2/echo-server.js";
 
@@ -183,7 +183,7 @@ export class TestService {
   }
 
   #native(clock: Clock): Server {
-    const server = new NativeServer({
+    const server = new GrpcServer({
       clock,
       connection: testLimits,
       requestBytesMax,

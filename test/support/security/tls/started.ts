@@ -5,7 +5,7 @@ import type { DaemonTls } from "../../../../src/daemon/daemon-tls.js";
 import { freePorts } from "../../processes.js";
 import { GrpcHarness, type FakeLog } from "../../api/grpc-harness.js";
 import * as members from "../../net/peers/members.js";
-import type { Protocol } from "./knock.js";
+import type { Protocol } from "./try-connect.js";
 
 export type ListenerKind = "members" | "gRPC" | "HTTP";
 

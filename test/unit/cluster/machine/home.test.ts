@@ -1,5 +1,5 @@
 /** Tests log ownership: which writer may append which command in which state. */
-import { type Home, homeField, initialState } from "../../../../src/state/model/model.js";
+import { type Backend, backendField, initialState } from "../../../../src/state/model/model.js";
 import { describe, expect, it } from "vitest";
 
 import { encodeEnvelope, type Envelope } from "../../../../src/cluster/machine/log-entry.js";
@@ -14,15 +14,15 @@ import {
 const homes = ["raft", "kubernetes"] as const;
 
 function lived(
-  home: Home,
-  leads: Home,
+  home: Backend,
+  leads: Backend,
   epoch = 1,
 ): {
   cluster: ReturnType<typeof initialState>;
   leader: typeof noEpochLeader;
 } {
-  const cluster = { ...initialState(), clusterUuid: "c", ...homeField(home) };
-  return { cluster, leader: { ...noEpochLeader, epoch, ...homeField(leads) } };
+  const cluster = { ...initialState(), clusterUuid: "c", ...backendField(home) };
+  return { cluster, leader: { ...noEpochLeader, epoch, ...backendField(leads) } };
 }
 
 describe("write permission", () => {
@@ -69,7 +69,7 @@ describe("a log that was taken over", () => {
   it("is marked as such only in the first entry of a Raft leader", () => {
     const leader = { ...noEpochLeader, epoch: 4, nodeId: "m1" };
     expect(takeoverLeader(entry({ payload: encodeLeader(leader) }))).toEqual(leader);
-    const other = { ...leader, ...homeField("kubernetes") };
+    const other = { ...leader, ...backendField("kubernetes") };
     expect(takeoverLeader(entry({ payload: encodeLeader(other) }))).toBeUndefined();
     expect(takeoverLeader(entry({ kind: "command" }))).toBeUndefined();
     expect(takeoverLeader(entry({ payload: Buffer.from("{}") }))).toBeUndefined();

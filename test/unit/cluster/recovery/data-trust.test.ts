@@ -17,7 +17,7 @@ import {
   dataPaths,
   prepareDataDirectory,
   readIdentity,
-  writeFormation,
+  writeBootstrapRecord,
   writeIdentity,
 } from "../../../../src/storage/data-directory.js";
 import { writeSmallFile } from "../../../../src/storage/small-file.js";
@@ -104,7 +104,7 @@ function formed(founders = members): MemoryDisk {
   const disk = new MemoryDisk();
   prepareDataDirectory(disk, dataDir);
   writeIdentity(disk, dataDir, { memberId: 1, nodeId: "m1", createdMs: 1 });
-  writeFormation(disk, dataDir, {
+  writeBootstrapRecord(disk, dataDir, {
     clusterUuid: "c",
     members: founders.map(({ memberId: id, nodeId, address }) => ({
       memberId: id,

@@ -9,8 +9,8 @@ import {
 } from "../../../../src/cluster/raft-backend/recovery/formation.js";
 import type { ProbedAddress } from "../../../../src/cluster/raft-backend/recovery/probe-peers.js";
 import { createDisk } from "../../../../src/storage/disk.js";
-import { readFormation } from "../../../../src/storage/data-directory.js";
-import type { FormationRecord, ProbeAnswer } from "../../../../src/net/peers/types.js";
+import { readBootstrapRecord } from "../../../../src/storage/data-directory.js";
+import type { BootstrapRecord, ProbeAnswer } from "../../../../src/net/peers/types.js";
 import { formationProbeIntervalMs, foundingDelayMs } from "../../../../src/cluster/limits.js";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
@@ -46,7 +46,7 @@ function probes(...answers: (ProbeAnswer | undefined)[]): ProbedAddress[] {
   return answers.map((one, at) => ({ address: peers[at] ?? "?", answer: one }));
 }
 
-function formationOf(...members: number[]): FormationRecord {
+function formationOf(...members: number[]): BootstrapRecord {
   return {
     clusterUuid: "theirs",
     members: members.map((memberId) => ({
@@ -422,7 +422,7 @@ describe("a configured cluster uuid", () => {
       await cluster.restart(at, { clusterUuid });
     await cluster.pass(3000);
     for (const at of cluster.members)
-      expect(readFormation(createDisk(), cluster.paths(at).directory)).toBeUndefined();
+      expect(readBootstrapRecord(createDisk(), cluster.paths(at).directory)).toBeUndefined();
     await cluster.stop(2);
     await cluster.restart(2, { clusterUuid: "ours" });
     await cluster.leader();
@@ -434,7 +434,7 @@ describe("forming", () => {
   function form(
     rounds: readonly (readonly ProbedAddress[])[],
     signal = new AbortController().signal,
-  ): { readonly clock: VirtualClock; readonly outcome: Promise<FormationRecord> } {
+  ): { readonly clock: VirtualClock; readonly outcome: Promise<BootstrapRecord> } {
     const clock = new VirtualClock();
     let asked = 0;
     const outcome = awaitFormation(self, {

@@ -3,7 +3,7 @@ import { rmSync } from "node:fs";
 import { afterEach, describe, expect, it } from "vitest";
 
 import { createDisk } from "../../../../src/storage/disk.js";
-import { readFormation } from "../../../../src/storage/data-directory.js";
+import { readBootstrapRecord } from "../../../../src/storage/data-directory.js";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
@@ -29,7 +29,7 @@ describe("a member without its log", () => {
     const paths = members.paths(at);
     await members.stop(at);
     const disk = createDisk();
-    expect(readFormation(disk, paths.directory)?.logCreated).toBe(true);
+    expect(readBootstrapRecord(disk, paths.directory)?.logCreated).toBe(true);
     for (const part of parts) rmSync(paths[part], { recursive: true, force: true });
     await members.restart(at);
     const joined = members.settle(members.joined(at));

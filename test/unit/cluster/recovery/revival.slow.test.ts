@@ -17,9 +17,9 @@ import { createDisk } from "../../../../src/storage/disk.js";
 import {
   dataPaths,
   prepareDataDirectory,
-  readFormation,
+  readBootstrapRecord,
   readIdentity,
-  writeFormation,
+  writeBootstrapRecord,
   writeIdentity,
 } from "../../../../src/storage/data-directory.js";
 import { verifyWal } from "../../../../src/storage/inspect.js";
@@ -504,7 +504,7 @@ describe("a new beginning that is cut off", { timeout }, () => {
     prepareDataDirectory(disk, dataDir);
     writeIdentity(disk, dataDir, { memberId: 1, nodeId: "m1", createdMs: 1 });
     const members = [{ memberId: 1, nodeId: "m1", address: "m1:1" }];
-    writeFormation(disk, dataDir, { clusterUuid: "c", members });
+    writeBootstrapRecord(disk, dataDir, { clusterUuid: "c", members });
     const identity = { memberId: 1, clusterUuid: "c" };
     const { writer } = openHeld({
       disk,
@@ -571,9 +571,9 @@ describe("a new beginning that is cut off", { timeout }, () => {
   function expectBegun(disk: MemoryDisk, label: unknown): void {
     expect([label, readIdentity(disk, dataDir)?.memberId]).toEqual([label, 5]);
     expect(readIdentity(disk, dataDir)?.revives).toBeUndefined();
-    expect(readFormation(disk, dataDir)?.clusterUuid).toBe("c");
+    expect(readBootstrapRecord(disk, dataDir)?.clusterUuid).toBe("c");
     const snapshots = new SnapshotStore({ disk, directory: paths.snapshots, clusterUuid: "c" });
-    const { id, firstTerm = 0 } = readFormation(disk, dataDir)?.incarnation ?? {};
+    const { id, firstTerm = 0 } = readBootstrapRecord(disk, dataDir)?.incarnation ?? {};
     expect([id, firstTerm > revivalGapCount]).toEqual([77, true]);
     const position = { logIndex: firstTerm, term: firstTerm };
     expect([label, snapshots.list()[0]]).toMatchObject([label, position]);

@@ -5,7 +5,7 @@ import type { MoveView } from "../../../../src/cluster/member.js";
 import { takeoverNoticeMs } from "../../../../src/kubernetes/limits.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import { acknowledges, noDeadline } from "../../../support/kubernetes/moving/move-scenes.js";
-import { TwoHomes } from "../../../support/kubernetes/moving/two-homes.js";
+import { TwoHomes } from "../../../support/kubernetes/moving/two-backends.js";
 
 const arriving = 4;
 let homes: TwoHomes;

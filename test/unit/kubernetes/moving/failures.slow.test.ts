@@ -12,7 +12,7 @@ import {
   ArrivalCrash,
   type ArrivalStep,
 } from "../../../support/kubernetes/moving/arrival-crash.js";
-import { TwoHomes } from "../../../support/kubernetes/moving/two-homes.js";
+import { TwoHomes } from "../../../support/kubernetes/moving/two-backends.js";
 import type { Writer } from "../../../support/kubernetes/moving/writer.js";
 import { indexCreate } from "../../../support/state/commands.js";
 

@@ -15,7 +15,7 @@ import {
   noDeadline,
   outcomeOf,
 } from "../../../support/kubernetes/moving/move-scenes.js";
-import { TwoHomes } from "../../../support/kubernetes/moving/two-homes.js";
+import { TwoHomes } from "../../../support/kubernetes/moving/two-backends.js";
 import { indexCreate, nodeRegister } from "../../../support/state/commands.js";
 
 let homes: TwoHomes;

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { masterRenewMs, masterSilentMs } from "../../../../src/kubernetes/limits.js";
 import { KubernetesControlPlane } from "../../../../src/kubernetes/log/kubernetes-control-plane.js";
-import { TwoHomes } from "../../../support/kubernetes/moving/two-homes.js";
+import { TwoHomes } from "../../../support/kubernetes/moving/two-backends.js";
 
 let homes: TwoHomes;
 

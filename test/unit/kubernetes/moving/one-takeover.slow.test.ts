@@ -11,7 +11,7 @@ import {
   noDeadline,
   outcomeOf,
 } from "../../../support/kubernetes/moving/move-scenes.js";
-import { TwoHomes } from "../../../support/kubernetes/moving/two-homes.js";
+import { TwoHomes } from "../../../support/kubernetes/moving/two-backends.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 const [first, second, third] = [4, 5, 6];

@@ -15,7 +15,7 @@ import {
   transferLeadership,
   writingSides,
 } from "../../../support/kubernetes/moving/move-scenes.js";
-import { TwoHomes } from "../../../support/kubernetes/moving/two-homes.js";
+import { TwoHomes } from "../../../support/kubernetes/moving/two-backends.js";
 import { indexCreate, tokenSet } from "../../../support/state/commands.js";
 
 let homes: TwoHomes;

@@ -3,9 +3,9 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 
 import { retiredTo } from "../../../../src/api/retirement.js";
 import { assertDefined } from "../../../../src/base/assert.js";
-import type { Home } from "../../../../src/state/model/model.js";
+import type { Backend } from "../../../../src/state/model/model.js";
 import { closeWithoutLeader, noDeadline } from "../../../support/kubernetes/moving/move-scenes.js";
-import { TwoHomes } from "../../../support/kubernetes/moving/two-homes.js";
+import { TwoHomes } from "../../../support/kubernetes/moving/two-backends.js";
 
 let homes: TwoHomes;
 
@@ -15,7 +15,7 @@ beforeEach(async () => {
 
 afterEach(() => homes.close());
 
-function retirements(): Record<Home, (Home | undefined)[]> {
+function retirements(): Record<Backend, (Backend | undefined)[]> {
   const { raft, kubernetes, moves } = homes;
   return {
     raft: [0, 1, 2].map((at) => {
@@ -31,7 +31,7 @@ function retirements(): Record<Home, (Home | undefined)[]> {
 
 it("retires each side when the other one leads, and no master earlier", async () => {
   const { raft, kubernetes } = homes;
-  const seen = new Set<Home | undefined>();
+  const seen = new Set<Backend | undefined>();
   const subscription = kubernetes.plane(0).onLeaderChange(() => {
     seen.add(retirements().kubernetes[0]);
   });

@@ -9,7 +9,7 @@ import {
   leaderMove,
   noDeadline,
 } from "../../../support/kubernetes/moving/move-scenes.js";
-import { TwoHomes } from "../../../support/kubernetes/moving/two-homes.js";
+import { TwoHomes } from "../../../support/kubernetes/moving/two-backends.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 type Watched = Pick<ControlPlane, "watch" | "leader" | "local">;

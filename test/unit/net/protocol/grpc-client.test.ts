@@ -1,7 +1,7 @@
 /** Tests connections that become silent, using a loopback relay that drops data on request. */
 import { createServer, connect, type AddressInfo, type Server, type Socket } from "node:net";
 
-import { Server as GrpcServer, ServerCredentials, credentials, status } from "@grpc/grpc-js";
+import { Server as GrpcApiServer, ServerCredentials, credentials, status } from "@grpc/grpc-js";
 import type { ServiceError } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
@@ -16,7 +16,7 @@ interface Asker {
   close(): void;
 }
 
-let node: GrpcServer;
+let node: GrpcApiServer;
 let relay: Server;
 let address: string;
 /** Connections through the relay, oldest first. */
@@ -26,7 +26,7 @@ let answersCount: number;
 beforeEach(async () => {
   passing = [];
   answersCount = 0;
-  node = new GrpcServer();
+  node = new GrpcApiServer();
   node.addService(wire.DataService.service, {
     GetNodeStats: (_call: unknown, reply: (error: null, value: object) => void) => {
       answersCount += 1;

@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it } from "vitest";
 import { limits } from "../../../../src/placement/limits.js";
 import type { DesiredMove } from "../../../../src/placement/balancer/planner-port.js";
 import { AllocationLife } from "../../../support/data-nodes/allocation-life.js";
-import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import {
   indexCreate,
   intentSet,

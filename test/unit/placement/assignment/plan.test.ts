@@ -15,7 +15,7 @@ import {
   runPlans,
   spread,
   startedOn,
-} from "../../../support/data-nodes/pictures.js";
+} from "../../../support/data-nodes/report-builders.js";
 
 describe("placing a new index", () => {
   it("gives 5 copies to each of 4 nodes, primaries 2 or 3, without a single move", () => {

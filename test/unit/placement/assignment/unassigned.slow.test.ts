@@ -11,7 +11,7 @@ import { nextDecisions, type Plan } from "../../../../src/placement/assignment/p
 import { apply, type Command } from "../../../../src/state/commands.js";
 import { type ClusterState, initialState } from "../../../../src/state/model/model.js";
 import { AllocationLife } from "../../../support/data-nodes/allocation-life.js";
-import { createIndex, spread } from "../../../support/data-nodes/pictures.js";
+import { createIndex, spread } from "../../../support/data-nodes/report-builders.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 

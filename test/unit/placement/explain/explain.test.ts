@@ -19,7 +19,7 @@ import {
   goCluster,
   runPlans,
   startedOn,
-} from "../../../support/data-nodes/pictures.js";
+} from "../../../support/data-nodes/report-builders.js";
 
 const newId = (): string => "fresh";
 

@@ -10,7 +10,7 @@ import {
   type MoveRecord,
 } from "../../../../src/state/model/model.js";
 import { limits as stateLimits } from "../../../../src/state/limits.js";
-import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const ringSize = stateLimits.moveRecordsCountMax;

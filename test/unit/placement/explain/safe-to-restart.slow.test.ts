@@ -12,7 +12,7 @@ import { safeToRestart } from "../../../support/placement/at-once.js";
 import { isActive, type ClusterState } from "../../../../src/state/model/model.js";
 import { nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
-import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { createIndex } from "../../../support/data-nodes/report-builders.js";
 
 function ask(
   cluster: StateFixture,

@@ -7,7 +7,7 @@ import {
   register,
   said,
 } from "../../../support/placement/questions.js";
-import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { decideCapabilities } from "../../../../src/placement/rules/node-state.js";
 import { askNode, said } from "../../../support/placement/questions.js";
-import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { decideConcurrentRebalance } from "../../../../src/placement/rules/throttle.js";
 import { askCopy, configure, said } from "../../../support/placement/questions.js";
-import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const setting = "cluster.routing.allocation.cluster_concurrent_rebalance";

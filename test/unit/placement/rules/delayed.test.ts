@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { decideDelayed } from "../../../../src/placement/rules/copy.js";
 import { askCopy, intend, said, type Asked } from "../../../support/placement/questions.js";
-import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { failedItem, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { decideDisk, decideDiskRemain } from "../../../../src/placement/rules/capacity.js";
 import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { askNode, configure, register, said } from "../../../support/placement/questions.js";
-import { createIndex, goCluster } from "../../../support/data-nodes/pictures.js";
+import { createIndex, goCluster } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 

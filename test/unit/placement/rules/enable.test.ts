@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { decideEnable } from "../../../../src/placement/rules/copy.js";
 import { askCopy, configure, said } from "../../../support/placement/questions.js";
-import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 

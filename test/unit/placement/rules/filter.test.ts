@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { decideFilter } from "../../../../src/placement/rules/node-selection.js";
 import { askNode, configure, register, said } from "../../../support/placement/questions.js";
-import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
 type Settings = Readonly<Record<string, string>>;

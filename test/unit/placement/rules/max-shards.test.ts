@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { OperatorOrderChecker } from "../../../../src/placement/assignment/operator-orders.js";
 import { decideMaxShards } from "../../../../src/placement/rules/capacity.js";
 import { askCopy, askNode, register, said } from "../../../support/placement/questions.js";
-import { createIndex, startedOn } from "../../../support/data-nodes/pictures.js";
+import { createIndex, startedOn } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { decideNodeHeat } from "../../../../src/placement/rules/capacity.js";
+import { decideNodeCpuLoad } from "../../../../src/placement/rules/capacity.js";
 import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { askNode, register, said } from "../../../support/placement/questions.js";
-import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
 /** Processor use of n1, n2, … in percent; undefined = not known. */
@@ -19,7 +19,7 @@ function heats(...percents: readonly (number | undefined)[]): Partial<LeaderStat
 
 function answer(leaderStats: Partial<LeaderStats>, cluster = StateFixture.withNodes(3)): string {
   createIndex(cluster, "logs", { tiering: { defaultTier: "hot", tierRules: {} } });
-  return said(decideNodeHeat(askNode(cluster, "n1", { leaderStats })));
+  return said(decideNodeCpuLoad(askNode(cluster, "n1", { leaderStats })));
 }
 
 function hot(percent: number, mean: number): string {
@@ -60,9 +60,9 @@ describe("node_heat", () => {
       },
     };
     const question = askNode(cluster, "n1", { leaderStats });
-    decideNodeHeat(question);
+    decideNodeCpuLoad(question);
     expect(asked).toEqual(["n1", "n1", "n2", "n3"]);
-    decideNodeHeat({ ...question });
+    decideNodeCpuLoad({ ...question });
     expect(asked).toEqual(["n1", "n1", "n2", "n3", "n1"]);
   });
 });

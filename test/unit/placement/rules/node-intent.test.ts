@@ -5,7 +5,7 @@ import {
 } from "../../../../src/placement/rules/node-state.js";
 import type { NodeIntentKind } from "../../../../src/state/model/model.js";
 import { askNode, intend, said } from "../../../support/placement/questions.js";
-import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 

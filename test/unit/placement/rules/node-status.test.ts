@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { decideNodeStatus } from "../../../../src/placement/rules/node-state.js";
 import type { NodeStatus, NodeType } from "../../../../src/state/model/model.js";
 import { askNode, said } from "../../../support/placement/questions.js";
-import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { decideNodeVersion, isOlder } from "../../../../src/placement/rules/node-state.js";
 import { askNode, register, said } from "../../../support/placement/questions.js";
-import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
 /** From old to new. */

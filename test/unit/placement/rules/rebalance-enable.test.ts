@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { decideRebalanceEnable } from "../../../../src/placement/rules/copy.js";
 import { askCopy, configure, said } from "../../../support/placement/questions.js";
-import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const ofCluster = "cluster.routing.rebalance.enable";

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { decideRefused } from "../../../../src/placement/rules/node-state.js";
 import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { askNode, said } from "../../../support/placement/questions.js";
-import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const refusal = "n1 rejected logs[1]; " + "allocation is retried later, or after n1 restarts";

@@ -5,7 +5,7 @@ import { counted } from "../../../../src/base/counted.js";
 import { limits } from "../../../../src/placement/limits.js";
 import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { askCopy, said } from "../../../support/placement/questions.js";
-import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { failedItem, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 

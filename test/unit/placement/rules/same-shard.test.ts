@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { decideSameShard } from "../../../../src/placement/rules/spread.js";
 import { askNode, configure, register, said } from "../../../support/placement/questions.js";
-import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const hostSetting = "cluster.routing.allocation.same_shard.host";

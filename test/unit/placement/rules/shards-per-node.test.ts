@@ -4,7 +4,7 @@ import {
   decideShardsPerNodeRemain,
 } from "../../../../src/placement/rules/capacity.js";
 import { askNode, configure, said } from "../../../support/placement/questions.js";
-import { createIndex, startedOn } from "../../../support/data-nodes/pictures.js";
+import { createIndex, startedOn } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const ofCluster = "cluster.routing.allocation.total_shards_per_node";

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { decideStaleFiles } from "../../../../src/placement/rules/node-state.js";
 import { limits } from "../../../../src/state/limits.js";
 import { askNode, said } from "../../../support/placement/questions.js";
-import { createIndex, goCluster, startedOn } from "../../../support/data-nodes/pictures.js";
+import { createIndex, goCluster, startedOn } from "../../../support/data-nodes/report-builders.js";
 import { nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 

@@ -4,7 +4,7 @@ import {
   decideStorageTierRemain,
 } from "../../../../src/placement/rules/node-selection.js";
 import { askNode, register, said } from "../../../support/placement/questions.js";
-import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { decideThrottle, decideThrottleBalance } from "../../../../src/placement/rules/throttle.js";
 import type { Loads, Placement } from "../../../../src/placement/view/loads.js";
 import { askNode, configure, said } from "../../../support/placement/questions.js";
-import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const prefix = "cluster.routing.allocation";

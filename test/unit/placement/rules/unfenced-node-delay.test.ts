@@ -3,7 +3,7 @@ import { OperatorOrderChecker } from "../../../../src/placement/assignment/opera
 import { decideUnfencedNodeDelay } from "../../../../src/placement/rules/throttle.js";
 import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { askCopy, askNode, said } from "../../../support/placement/questions.js";
-import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 

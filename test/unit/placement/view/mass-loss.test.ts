@@ -7,7 +7,7 @@ import { ClusterView } from "../../../../src/placement/view/cluster-view.js";
 import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { lateNodeWaitMs } from "../../../../src/placement/view/lost-nodes.js";
 import { scanMassLoss } from "../../../../src/state/nodes/mass-loss.js";
-import { createIndex } from "../../../support/data-nodes/pictures.js";
+import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { LeaderFixture } from "../../../support/data-nodes/leader-fixture.js";
 import { InlinePlanner } from "../../../support/data-nodes/inline-planner.js";
 import { AllocationLife } from "../../../support/data-nodes/allocation-life.js";

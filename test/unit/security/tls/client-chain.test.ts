@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { expect, it } from "vitest";
 
 import { callerOfChain } from "../../../../src/security/tls/client-chain.js";
-import { judge } from "../../../../src/security/tls/material.js";
+import { parseTlsFiles } from "../../../../src/security/tls/tls-files.js";
 import {
   type CertificateTraits,
   type MadeCertificate,
@@ -11,7 +11,7 @@ import {
 } from "../../../support/security/tls/certificate-maker.js";
 import { intermediateCa, rootCa } from "../../../support/security/tls/master-files.js";
 
-const material = judge({ ca: "ca.crt" }, { ca: rootCa.cert, cert: "", key: "", revoked: "" });
+const material = parseTlsFiles({ ca: "ca.crt" }, { ca: rootCa.cert, cert: "", key: "", revoked: "" });
 
 function client(traits: Partial<CertificateTraits> = {}): MadeCertificate {
   return newCertificate({

@@ -6,7 +6,7 @@ import { expect, it } from "vitest";
 
 import { systemClock } from "../../../../src/host/system-clock.js";
 import { dialerOfClient } from "../../../../src/security/tls/dialer.js";
-import type { Material } from "../../../../src/security/tls/material.js";
+import type { TlsFiles } from "../../../../src/security/tls/tls-files.js";
 import { makeTestCertificate } from "../../../support/test-certificate.js";
 
 /** Has the serial number 1, and is valid for 127.0.0.1. */
@@ -18,7 +18,7 @@ it.each([
   ["127.0.0.1", "1", "127.0.0.1 is not trusted: its certificate was revoked"],
 ])("at the host %s, with the revoked serial number %s, gives %s", (host, revoked, error) => {
   const material = { revokedSerials: new Set([revoked]), context: createSecureContext() };
-  const dialer = dialerOfClient(() => material as unknown as Material, systemClock);
+  const dialer = dialerOfClient(() => material as unknown as TlsFiles, systemClock);
   const { checkServerIdentity } = dialer.handshakeOptions(host);
   expect(checkServerIdentity?.(host, certificate.toLegacyObject())?.message).toBe(error);
 });

@@ -13,7 +13,7 @@ import type { DaemonTls } from "../../../../src/daemon/daemon-tls.js";
 import { eventually, freePorts } from "../../../support/processes.js";
 import { FakeLog } from "../../../support/api/grpc-harness.js";
 import { Certificates, type Holder } from "../../../support/security/tls/certificates.js";
-import { knock, type Shown } from "../../../support/security/tls/knock.js";
+import { knock, type Shown } from "../../../support/security/tls/try-connect.js";
 import { started as startListener } from "../../../support/security/tls/started.js";
 import type { ListenerKind, Running } from "../../../support/security/tls/started.js";
 import * as members from "../../../support/net/peers/members.js";

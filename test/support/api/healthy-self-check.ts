@@ -1,7 +1,7 @@
 /** The self-check results of a healthy master. */
-import type { SelfCheckFigures } from "../../../src/cluster/member.js";
+import type { SelfCheckStats } from "../../../src/cluster/member.js";
 
-export function healthyCare(rest: Partial<SelfCheckFigures> = {}): SelfCheckFigures {
+export function healthyCare(rest: Partial<SelfCheckStats> = {}): SelfCheckStats {
   return {
     ...{ diskFreeBytes: 5000, diskLow: false, diskCritical: false, fallsBehind: false },
     ...{ droppedAppendsCount: 0, differingMembersCount: 0, lags: [], ...rest },

@@ -19,16 +19,16 @@ import {
   peerKeepaliveTimeoutMs,
   plainFailuresMax,
   plainForwardsMax,
-  plainOpeningTimeoutMs,
+  directOpeningTimeoutMs,
   plainPauseMs,
   reconnectBackoffMinMs,
 } from "../limits.js";
 import { malformed, memberId, position } from "../message-codec.js";
 import type { ForwardRequest, ForwardResult } from "../types.js";
-import { PlainConnection, type ForwardRecord } from "./connection.js";
-import { encodeOpening, type Ends, isPlain, type PlainMessage } from "./records.js";
+import { DirectConnection, type ForwardRecord } from "./connection.js";
+import { encodeOpening, type Ends, isPlain, type DirectMessage } from "./records.js";
 
-export interface PlainInvitation {
+export interface DirectInvitation {
   /** Address of the gRPC stream, as `host:port`. */
   readonly address: string;
   readonly token: string;
@@ -36,8 +36,8 @@ export interface PlainInvitation {
 }
 
 type LinkState =
-  | { readonly kind: "opening"; readonly connection: PlainConnection }
-  | { readonly kind: "up"; readonly connection: PlainConnection; readonly sinceMs: number }
+  | { readonly kind: "opening"; readonly connection: DirectConnection }
+  | { readonly kind: "up"; readonly connection: DirectConnection; readonly sinceMs: number }
   /** Another attempt follows, unless the link was closed. */
   | { readonly kind: "down" };
 
@@ -47,14 +47,14 @@ interface WaitingForward {
   readonly timer: TimerHandle;
 }
 
-export interface PlainLinkDeps {
+export interface DirectLinkDeps {
   readonly clock: Clock;
   readonly log: Logger;
   readonly security?: OutgoingSecurity | undefined;
 }
 
-export class PlainLink {
-  readonly #invitation: PlainInvitation;
+export class DirectLink {
+  readonly #invitation: DirectInvitation;
   readonly #clock: Clock;
   readonly #log: Logger;
   readonly #security: OutgoingSecurity | undefined;
@@ -65,7 +65,7 @@ export class PlainLink {
   #lastForwardId = 0;
   readonly #forwards = new Map<number, WaitingForward>();
 
-  constructor(invitation: PlainInvitation, deps: PlainLinkDeps) {
+  constructor(invitation: DirectInvitation, deps: DirectLinkDeps) {
     this.#invitation = invitation;
     this.#clock = deps.clock;
     this.#log = deps.log;
@@ -81,7 +81,7 @@ export class PlainLink {
     const target = splitAddress(address);
     const socket = this.#security?.connect(target) ?? connect({ ...target, noDelay: true });
     socket.write(encodeOpening(token));
-    const connection = new PlainConnection(
+    const connection = new DirectConnection(
       socket,
       { from: ends.to, to: ends.from },
       {
@@ -100,7 +100,7 @@ export class PlainLink {
       },
     );
     this.#state = { kind: "opening", connection };
-    this.#setTimer(plainOpeningTimeoutMs, () => {
+    this.#setTimer(directOpeningTimeoutMs, () => {
       connection.abort("the peer did not accept the connection in time");
     });
   }
@@ -113,7 +113,7 @@ export class PlainLink {
     if (this.#state.kind !== "up") return "notPlain";
     const { connection } = this.#state;
     const self = this.#invitation.ends.from;
-    const isSendable = (message: Message): message is PlainMessage => isPlain(message, self);
+    const isSendable = (message: Message): message is DirectMessage => isPlain(message, self);
     if (!messages.every(isSendable)) return "notPlain";
     if (connection.isFull) return "dropped";
     connection.sendNow(messages);
@@ -144,7 +144,7 @@ export class PlainLink {
     if (state.kind !== "down") state.connection.close();
   }
 
-  #onKeepalive(connection: PlainConnection): void {
+  #onKeepalive(connection: DirectConnection): void {
     if (this.#state.kind === "opening") {
       this.#state = { kind: "up", connection, sinceMs: this.#clock.monotonicMs() };
       this.#log.debug({ event: "peer-plain-connected" }, "opened a plain connection to a peer");

@@ -3,7 +3,7 @@ import { connect, constants } from "node:http2";
 
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
-import { LargeAnswers } from "../../../src/api/grpc/large-answers.js";
+import { LargeResponses } from "../../../src/api/grpc/large-responses.js";
 import { answerUnreadMaxMs, largeAnswerBytes } from "../../../src/api/limits.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { largeState } from "../../support/api/large-state.js";
@@ -13,14 +13,14 @@ const megabyte = 1024 * 1024;
 const large = Buffer.alloc(3 * megabyte);
 
 let clock: VirtualClock;
-let answers: LargeAnswers;
+let answers: LargeResponses;
 let cut: string[];
 /** The callers whose answers were sent, in order. */
 let gone: string[];
 
 beforeEach(() => {
   [clock, cut, gone] = [new VirtualClock(), [], []];
-  answers = new LargeAnswers(clock, (peer) => cut.push(peer));
+  answers = new LargeResponses(clock, (peer) => cut.push(peer));
 });
 
 function fail(): never {

@@ -13,10 +13,10 @@ import { malformed, memberId } from "../message-codec.js";
 import type { ForwardRequest, ForwardResult } from "../types.js";
 
 /** Snapshot messages are rare and use gRPC. */
-export type PlainMessage = Exclude<Message, { kind: "snapshot" }>;
+export type DirectMessage = Exclude<Message, { kind: "snapshot" }>;
 
-export type PlainRecord =
-  | PlainMessage
+export type DirectRecord =
+  | DirectMessage
   /** A proposal for the leader, which responds with a `forwardResult` that has the same ID. */
   | { readonly kind: "forward"; readonly id: number; readonly request: ForwardRequest }
   | { readonly kind: "forwardResult"; readonly id: number; readonly result: ForwardResult }
@@ -29,7 +29,7 @@ export interface Ends {
 
 export const frameHeadBytes = 8;
 
-const kindCodes: Readonly<Record<PlainRecord["kind"], number>> = {
+const kindCodes: Readonly<Record<DirectRecord["kind"], number>> = {
   append: 1,
   appendResponse: 2,
   vote: 3,
@@ -46,9 +46,9 @@ const kindCodes: Readonly<Record<PlainRecord["kind"], number>> = {
   forwardResult: 33,
   alive: 34,
 };
-const kindsByCode: readonly (PlainRecord["kind"] | undefined)[] = (() => {
-  const byCode = new Array<PlainRecord["kind"] | undefined>(256).fill(undefined);
-  for (const [kind, code] of Object.entries(kindCodes)) byCode[code] = kind as PlainRecord["kind"];
+const kindsByCode: readonly (DirectRecord["kind"] | undefined)[] = (() => {
+  const byCode = new Array<DirectRecord["kind"] | undefined>(256).fill(undefined);
+  for (const [kind, code] of Object.entries(kindCodes)) byCode[code] = kind as DirectRecord["kind"];
   return byCode;
 })();
 
@@ -59,13 +59,13 @@ const wordRange = 2 ** 32;
 const safeHighWordEnd = 2 ** 21;
 
 /** True if the member `self` can send the message over a plain connection. */
-export function isPlain(message: Message, self: MemberId): message is PlainMessage {
+export function isPlain(message: Message, self: MemberId): message is DirectMessage {
   if (message.kind === "snapshot") return false;
   if (message.from !== self) return false;
   return message.kind !== "append" || message.entries.length <= appendEntriesMax;
 }
 
-export function bytesOf(record: PlainRecord): number {
+export function bytesOf(record: DirectRecord): number {
   switch (record.kind) {
     case "append": {
       let bytes = recordBytes + 4;
@@ -87,7 +87,7 @@ export function bytesOf(record: PlainRecord): number {
 }
 
 /** `bodyBytes` is the sum of the sizes from {@link bytesOf}. */
-export function encodeFrame(records: readonly PlainRecord[], bodyBytes: number): Buffer {
+export function encodeFrame(records: readonly DirectRecord[], bodyBytes: number): Buffer {
   const frame = Buffer.allocUnsafe(frameHeadBytes + bodyBytes);
   const writer = new Writer(frame, frameHeadBytes);
   for (const record of records) writeRecord(writer, record);
@@ -102,9 +102,9 @@ export function encodeFrame(records: readonly PlainRecord[], bodyBytes: number):
  *
  * @throws MasterError `invalid_argument` with the name of the invalid field.
  */
-export function decodeBody(body: Buffer, ends: Ends): PlainRecord[] {
+export function decodeBody(body: Buffer, ends: Ends): DirectRecord[] {
   const reader = new Reader(body);
-  const records: PlainRecord[] = [];
+  const records: DirectRecord[] = [];
   while (reader.at < body.length) {
     if (records.length >= frameMessagesMax) throw malformed("records", records.length + 1);
     records.push(readRecord(reader, ends));
@@ -123,7 +123,7 @@ class Writer {
     this.at = at;
   }
 
-  head(kind: PlainRecord["kind"], flag = false): this {
+  head(kind: DirectRecord["kind"], flag = false): this {
     this.byte(kindCodes[kind]);
     this.byte(flag ? 1 : 0);
     return this;
@@ -166,7 +166,7 @@ class Writer {
   }
 }
 
-function writeRecord(writer: Writer, record: PlainRecord): void {
+function writeRecord(writer: Writer, record: DirectRecord): void {
   switch (record.kind) {
     case "forward": {
       const { epoch, tag, origin, command } = record.request;
@@ -192,7 +192,7 @@ function writeRecord(writer: Writer, record: PlainRecord): void {
   }
 }
 
-function writeMessage(writer: Writer, message: PlainMessage): void {
+function writeMessage(writer: Writer, message: DirectMessage): void {
   const { kind, term } = message;
   switch (kind) {
     case "append":
@@ -230,7 +230,7 @@ function writeMessage(writer: Writer, message: PlainMessage): void {
 }
 
 type ShortMessage = Extract<
-  PlainMessage,
+  DirectMessage,
   {
     kind: "heartbeatResponse" | "readIndex" | "readIndexResponse" | "timeoutNow" | "transferLeader";
   }
@@ -265,7 +265,7 @@ class Reader {
   readonly #bytes: Buffer;
   readonly #view: DataView;
   at = 0;
-  kind: PlainRecord["kind"] = "alive";
+  kind: DirectRecord["kind"] = "alive";
   flag = false;
   a = 0;
   b = 0;
@@ -330,7 +330,7 @@ class Reader {
   }
 }
 
-function readRecord(reader: Reader, ends: Ends): PlainRecord {
+function readRecord(reader: Reader, ends: Ends): DirectRecord {
   reader.head();
   const { kind, flag, a, b, c, d } = reader;
   switch (kind) {
@@ -355,7 +355,7 @@ function readRecord(reader: Reader, ends: Ends): PlainRecord {
   }
 }
 
-function readAppend(reader: Reader, { from, to }: Ends): PlainMessage {
+function readAppend(reader: Reader, { from, to }: Ends): DirectMessage {
   const { a: term, b: prevLogIndex, c: prevLogTerm, d: commit } = reader;
   const count = reader.length("entries");
   if (count > appendEntriesMax) throw malformed("entries", count);
@@ -370,9 +370,9 @@ function readAppend(reader: Reader, { from, to }: Ends): PlainMessage {
   return { kind: "append", from, to, term, prevLogIndex, prevLogTerm, entries, commit };
 }
 
-type FixedKind = Exclude<PlainMessage["kind"], "append">;
+type FixedKind = Exclude<DirectMessage["kind"], "append">;
 
-function readMessage(reader: Reader, kind: FixedKind, { from, to }: Ends): PlainMessage {
+function readMessage(reader: Reader, kind: FixedKind, { from, to }: Ends): DirectMessage {
   const { flag, a: term, b, c, d } = reader;
   switch (kind) {
     case "appendResponse":
@@ -416,17 +416,17 @@ export const plainVersionKey = "quidditch-plain-version";
  * First byte of a plain connection, which distinguishes it from HTTP/2, which starts with "P", and
  * from HTTP/1, which starts with a byte below 128.
  */
-export const plainFirstByte = 0xd1;
+export const directFirstByte = 0xd1;
 export const tokenBytes = 16;
 /**
- * Size of the opening, the first bytes of a connection: `plainFirstByte`, "QD", the version, and
+ * Size of the opening, the first bytes of a connection: `directFirstByte`, "QD", the version, and
  * the token.
  */
 export const openingBytes: number = 4 + tokenBytes;
 
 /** The receiver responds to the opening with an `alive` record, or closes the connection. */
 export function encodeOpening(token: string): Buffer {
-  const opening = Buffer.from([plainFirstByte, 0x51, 0x44, plainVersion]);
+  const opening = Buffer.from([directFirstByte, 0x51, 0x44, plainVersion]);
   const bytes = Buffer.concat([opening, Buffer.from(token, "hex")]);
   assert(bytes.length === openingBytes, "invalid connection token length");
   return bytes;

@@ -32,17 +32,17 @@ import { type CleanedItems, NewShardStartGate, type ShardEvents } from "./shard-
 import type { HeldShards } from "../health/held-shards.js";
 import { limits } from "../limits.js";
 import { NodeContexts } from "./node-contexts.js";
-import { OrderSender } from "./order-sender.js";
+import { ShardRequestSender } from "./shard-request-sender.js";
 import type { NodeTracker } from "../health/node-tracker.js";
 import type { ShardCheckResult } from "./shard-marks.js";
-import { danglingOf, isTombstoneDone, type NodeContext } from "./shard-fate.js";
+import { danglingOf, isTombstoneDone, type NodeContext } from "./keep-or-delete.js";
 import { isOpen, reconcileShard, type Reconciled } from "./shard-reconciler.js";
 
-export class OrderDriver {
+export class ShardRequestDriver {
   readonly #session: Session;
   readonly #events: ShardEvents;
   readonly #contexts: NodeContexts;
-  readonly #sender: OrderSender;
+  readonly #sender: ShardRequestSender;
   readonly #startGate: NewShardStartGate;
 
   constructor(
@@ -54,7 +54,7 @@ export class OrderDriver {
     this.#session = session;
     this.#events = events;
     this.#contexts = new NodeContexts(session, maybeOrdered);
-    this.#sender = new OrderSender(session, { events, contexts: this.#contexts }, options);
+    this.#sender = new ShardRequestSender(session, { events, contexts: this.#contexts }, options);
     const { view, clock, wake, onLateReplicas: onLate } = session;
     const onReady = (items: readonly ShardStartedItem[]): void => {
       for (const item of items) events.started(item);

@@ -15,12 +15,12 @@ import {
   unsentPerConnectionBytesMax,
 } from "../limits.js";
 
-interface LargeAnswerCall {
+interface LargeResponseCall {
   readonly origin: string;
   readonly signal: CancelSignal;
 }
 
-interface LargeAnswer {
+interface LargeResponse {
   readonly bytes: number;
   readonly go: () => void;
   /**
@@ -30,20 +30,20 @@ interface LargeAnswer {
 }
 
 interface Connection {
-  readonly waiting: Set<LargeAnswer>;
+  readonly waiting: Set<LargeResponse>;
   /** Size of the responses that the client has not read yet. */
   unsentBytes: number;
 }
 
-export function isLarge(answer: unknown): answer is Buffer {
-  return Buffer.isBuffer(answer) && answer.length >= largeAnswerBytes;
+export function isLarge(response: unknown): response is Buffer {
+  return Buffer.isBuffer(response) && response.length >= largeAnswerBytes;
 }
 
 /**
  * Each connection has a separate limit, so that a client that does not read delays no others. Such
  * a client is disconnected after `answerUnreadMaxMs`.
  */
-export class LargeAnswers {
+export class LargeResponses {
   readonly #clock: Clock;
   readonly #disconnect: (peer: string) => void;
   /** By host:port of the client, least recently served first. */
@@ -63,16 +63,16 @@ export class LargeAnswers {
    * `signal`.
    */
   waitToSend(
-    answer: unknown,
-    { origin: peer, signal }: LargeAnswerCall,
+    response: unknown,
+    { origin: peer, signal }: LargeResponseCall,
   ): Promise<void> | undefined {
-    if (!isLarge(answer)) return undefined;
+    if (!isLarge(response)) return undefined;
     if (signal.aborted) return undefined;
-    const bytes = answer.length;
+    const bytes = response.length;
     const connection = this.#connections.get(peer) ?? { waiting: new Set(), unsentBytes: 0 };
     this.#connections.set(peer, connection);
     return new Promise((go) => {
-      const large: LargeAnswer = { bytes, go };
+      const large: LargeResponse = { bytes, go };
       connection.waiting.add(large);
       const end = (): void => {
         this.#end(peer, connection, large);
@@ -102,7 +102,7 @@ export class LargeAnswers {
     );
   }
 
-  #start(peer: string, connection: Connection, large: LargeAnswer): void {
+  #start(peer: string, connection: Connection, large: LargeResponse): void {
     if (this.#iterationBytes === 0) {
       setImmediate(() => {
         this.#iterationBytes = 0;
@@ -119,7 +119,7 @@ export class LargeAnswers {
     large.go();
   }
 
-  #end(peer: string, connection: Connection, large: LargeAnswer): void {
+  #end(peer: string, connection: Connection, large: LargeResponse): void {
     if (large.unread === undefined) {
       connection.waiting.delete(large);
       large.go();

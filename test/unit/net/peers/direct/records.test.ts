@@ -9,17 +9,17 @@ import type { Message } from "../../../../../src/raft/types.js";
 import {
   appendEntriesMax,
   frameMessagesMax,
-  plainFrameBytesMax,
+  directFrameBytesMax,
 } from "../../../../../src/net/peers/limits.js";
-import { PlainFrameSplitter } from "../../../../../src/net/peers/plain/connection.js";
+import { DirectFrameSplitter } from "../../../../../src/net/peers/direct/connection.js";
 import {
   bytesOf,
   decodeBody,
   encodeFrame,
   frameHeadBytes,
   isPlain,
-  type PlainRecord,
-} from "../../../../../src/net/peers/plain/records.js";
+  type DirectRecord,
+} from "../../../../../src/net/peers/direct/records.js";
 import { throughWire } from "../../../../support/cluster/through-wire.js";
 import { anyMessage } from "../../../../support/net/peers/messages.js";
 
@@ -31,8 +31,8 @@ const message = anyMessage
   .map((one): Message => ({ ...one, ...ends }))
   .filter((one) => isPlain(one, ends.from));
 
-const record: fc.Arbitrary<PlainRecord> = fc.oneof(
-  message as fc.Arbitrary<PlainRecord>,
+const record: fc.Arbitrary<DirectRecord> = fc.oneof(
+  message as fc.Arbitrary<DirectRecord>,
   fc.record({
     kind: fc.constant("forward" as const),
     id: number,
@@ -56,15 +56,15 @@ const record: fc.Arbitrary<PlainRecord> = fc.oneof(
 );
 const records = fc.array(record, { minLength: 1, maxLength: 10 });
 
-function frameOf(sent: readonly PlainRecord[]): Buffer {
+function frameOf(sent: readonly DirectRecord[]): Buffer {
   return encodeFrame(
     sent,
     sent.reduce((sum, one) => sum + bytesOf(one), 0),
   );
 }
 
-function receive(pieces: readonly Buffer[]): PlainRecord[] {
-  const cutter = new PlainFrameSplitter();
+function receive(pieces: readonly Buffer[]): DirectRecord[] {
+  const cutter = new DirectFrameSplitter();
   return pieces.flatMap((piece) => cutter.push(piece)).flatMap((body) => decodeBody(body, ends));
 }
 
@@ -144,7 +144,7 @@ describe("records", () => {
       expect(receive([frame.subarray(0, at)])).toEqual([]);
       const changed = Buffer.from(frame);
       changed[at] = (changed[at] ?? 0) ^ (1 << (at % 8));
-      const got = { records: [] as PlainRecord[] };
+      const got = { records: [] as DirectRecord[] };
       const field = refusedField(() => {
         got.records = receive([changed]);
       });
@@ -156,7 +156,7 @@ describe("records", () => {
 });
 
 describe("bounds", () => {
-  const heartbeat: PlainRecord = {
+  const heartbeat: DirectRecord = {
     kind: "heartbeat",
     ...ends,
     term: 1,
@@ -164,7 +164,7 @@ describe("bounds", () => {
     readRound: 0,
   };
   const empty = { term: 1, kind: "normal", data: new Uint8Array(0) } as const;
-  const append = (count: number): PlainRecord => ({
+  const append = (count: number): DirectRecord => ({
     kind: "append",
     ...ends,
     term: 1,
@@ -176,7 +176,7 @@ describe("bounds", () => {
 
   it("on the length of a frame", () => {
     const head = Buffer.alloc(frameHeadBytes);
-    head.writeUInt32LE(plainFrameBytesMax + 1);
+    head.writeUInt32LE(directFrameBytesMax + 1);
     expect(refusedField(() => receive([head, Buffer.from([1])]))).toBe("frame length");
     head.writeUInt32LE(0);
     expect(refusedField(() => receive([head, Buffer.from([1])]))).toBe("frame length");
@@ -197,7 +197,7 @@ describe("bounds", () => {
     const body = Buffer.from(frame.subarray(frameHeadBytes));
     body.fill(0xff, 2, 10);
     expect(refusedField(() => receive([sealed(body)]))).toBe("first");
-    const last = { ...append(1), prevLogIndex: Number.MAX_SAFE_INTEGER } as PlainRecord;
+    const last = { ...append(1), prevLogIndex: Number.MAX_SAFE_INTEGER } as DirectRecord;
     expect(refusedField(() => receive([frameOf([last])]))).toBe("log_index");
   });
 

@@ -8,7 +8,7 @@ import { crc32 } from "node:zlib";
 
 import { MasterError } from "../../../base/errors.js";
 import type { Message } from "../../../raft/types.js";
-import { frameFullBytes, frameMessagesMax, outboxBytesMax, plainFrameBytesMax } from "../limits.js";
+import { frameFullBytes, frameMessagesMax, outboxBytesMax, directFrameBytesMax } from "../limits.js";
 import { malformed } from "../message-codec.js";
 import {
   bytesOf,
@@ -16,10 +16,10 @@ import {
   encodeFrame,
   type Ends,
   frameHeadBytes,
-  type PlainRecord,
+  type DirectRecord,
 } from "./records.js";
 
-export type ForwardRecord = Extract<PlainRecord, { kind: "forward" | "forwardResult" }>;
+export type ForwardRecord = Extract<DirectRecord, { kind: "forward" | "forwardResult" }>;
 
 /** Methods throw a MasterError `invalid_argument` to reject an unexpected record. */
 export interface ConnectionEvents {
@@ -33,12 +33,12 @@ export interface ConnectionEvents {
   onEnd(reason: string, isFault: boolean): void;
 }
 
-export class PlainConnection {
+export class DirectConnection {
   readonly #socket: Duplex;
   readonly #ends: Ends;
   readonly #events: ConnectionEvents;
-  readonly #splitter = new PlainFrameSplitter();
-  #records: PlainRecord[] = [];
+  readonly #splitter = new DirectFrameSplitter();
+  #records: DirectRecord[] = [];
   #recordsBytes = 0;
   #isCallbackFlushDue = false;
   #isIterationFlushDue = false;
@@ -71,7 +71,7 @@ export class PlainConnection {
   /**
    * Sends a record when the running callback has ended, in one frame with other waiting records.
    */
-  send(record: PlainRecord): void {
+  send(record: DirectRecord): void {
     this.#add(record);
     if (this.#isCallbackFlushDue) return;
     this.#isCallbackFlushDue = true;
@@ -79,7 +79,7 @@ export class PlainConnection {
   }
 
   /** Sends records immediately, so that they do not wait for the rest of the current callback. */
-  sendNow(records: readonly PlainRecord[]): void {
+  sendNow(records: readonly DirectRecord[]): void {
     for (const record of records) this.#add(record);
     this.#flush();
   }
@@ -88,7 +88,7 @@ export class PlainConnection {
    * Sends a record at the end of the current iteration of the event loop. Proposals come from many
    * clients in separate callbacks, and this delay lets them share one write.
    */
-  sendWithOthers(record: PlainRecord): void {
+  sendWithOthers(record: DirectRecord): void {
     this.#add(record);
     if (this.#isIterationFlushDue) return;
     this.#isIterationFlushDue = true;
@@ -116,7 +116,7 @@ export class PlainConnection {
     this.#flush();
   };
 
-  #add(record: PlainRecord): void {
+  #add(record: DirectRecord): void {
     if (this.#isClosed) return;
     this.#records.push(record);
     this.#recordsBytes += bytesOf(record);
@@ -148,7 +148,7 @@ export class PlainConnection {
     }
   }
 
-  #dispatch(record: PlainRecord, messages: Message[]): void {
+  #dispatch(record: DirectRecord, messages: Message[]): void {
     switch (record.kind) {
       case "alive":
         this.#events.onAlive();
@@ -172,7 +172,7 @@ export class PlainConnection {
 }
 
 /** Splits received bytes into frames, and copies only the frames that span several reads. */
-export class PlainFrameSplitter {
+export class DirectFrameSplitter {
   readonly #head = Buffer.alloc(frameHeadBytes);
   #headFilled = 0;
   #body: Buffer | undefined;
@@ -209,7 +209,7 @@ export class PlainFrameSplitter {
 
   #length(): number {
     const length = this.#head.readUInt32LE(0);
-    if (length === 0 || length > plainFrameBytesMax) throw malformed("frame length", length);
+    if (length === 0 || length > directFrameBytesMax) throw malformed("frame length", length);
     return length;
   }
 

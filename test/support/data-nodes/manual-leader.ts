@@ -14,7 +14,7 @@ import type { DataNodeClient } from "../../../src/data-nodes/requests/data-node-
 import { InitialScan } from "../../../src/data-nodes/allocation/initial-scan.js";
 import { LeadershipFence, Proposer } from "../../../src/data-nodes/leadership.js";
 import { NodeRoster } from "../../../src/data-nodes/health/node-roster.js";
-import { OrderDriver } from "../../../src/data-nodes/requests/order-driver.js";
+import { ShardRequestDriver } from "../../../src/data-nodes/requests/shard-request-driver.js";
 import type { Session } from "../../../src/data-nodes/session.js";
 import { ShardEvents } from "../../../src/data-nodes/requests/shard-events.js";
 import { hasCapability } from "../../../src/state/model/model.js";
@@ -34,7 +34,7 @@ export class LookingLeader {
   readonly #deps: LookingLeaderDeps;
   readonly #abort = new AbortController();
   readonly #session: Session;
-  readonly #driver: OrderDriver;
+  readonly #driver: ShardRequestDriver;
   readonly #events: ShardEvents;
   /** Warnings so far. */
   readonly warned: LogFields[] = [];
@@ -87,7 +87,7 @@ export class LookingLeader {
       wake: () => undefined,
     };
     this.#events = new ShardEvents({ proposer: this.#session.proposer, epoch, onLost: markOpen });
-    this.#driver = new OrderDriver(this.#session, this.#events, begun, {
+    this.#driver = new ShardRequestDriver(this.#session, this.#events, begun, {
       electionTimeoutMs: 1_000,
     });
     const roster = new NodeRoster({ ...this.#session, dialDataNode });

@@ -15,18 +15,18 @@ import {
   peerKeepaliveIntervalMs,
   peerKeepaliveTimeoutMs,
   plainFailuresMax,
-  plainOpeningTimeoutMs,
+  directOpeningTimeoutMs,
   plainPauseMs,
   reconnectBackoffMaxMs,
 } from "../../../../../src/net/peers/limits.js";
-import { PlainConnection } from "../../../../../src/net/peers/plain/connection.js";
-import { PlainLink } from "../../../../../src/net/peers/plain/link.js";
+import { DirectConnection } from "../../../../../src/net/peers/direct/connection.js";
+import { DirectLink } from "../../../../../src/net/peers/direct/link.js";
 import {
   encodeFrame,
   encodeOpening,
   frameHeadBytes,
   plainTokenKey,
-} from "../../../../../src/net/peers/plain/records.js";
+} from "../../../../../src/net/peers/direct/records.js";
 import { wire } from "../../../../../src/net/protocol/load.js";
 import { silentLogger } from "../../../../support/cluster/silent-logger.js";
 import { eventually } from "../../../../support/processes.js";
@@ -229,7 +229,7 @@ describe("a plain connection that breaks the rules", () => {
 /** A peer that accepts plain connections and lets the test handle them. */
 async function fakePeer(
   onConnection: (socket: Socket) => void,
-): Promise<{ link: PlainLink; clock: VirtualClock; taken: Socket[] }> {
+): Promise<{ link: DirectLink; clock: VirtualClock; taken: Socket[] }> {
   const taken: Socket[] = [];
   const server = createServer((socket) => {
     taken.push(socket);
@@ -244,7 +244,7 @@ async function fakePeer(
   const { port } = server.address() as AddressInfo;
   const clock = new VirtualClock();
   const address = `127.0.0.1:${String(port)}`;
-  const link = new PlainLink(
+  const link = new DirectLink(
     { address, token: "00".repeat(16), ends },
     { clock, log: silentLogger },
   );
@@ -252,11 +252,11 @@ async function fakePeer(
   return { link, clock, taken };
 }
 
-function isUp(link: PlainLink): Promise<true> {
+function isUp(link: DirectLink): Promise<true> {
   return eventually("it is up", () => (link.isUp ? true : undefined));
 }
 
-function isDown(link: PlainLink): Promise<true> {
+function isDown(link: DirectLink): Promise<true> {
   return eventually("it is down", () => (link.isUp ? undefined : true));
 }
 
@@ -291,7 +291,7 @@ describe("the link to a peer", () => {
     await eventually("it is tried", () => (taken.length === 1 ? true : undefined));
     expect(link.send([heartbeat(1)])).toBe("notPlain");
     isAccepting = true;
-    clock.advanceSync(plainOpeningTimeoutMs + reconnectBackoffMaxMs);
+    clock.advanceSync(directOpeningTimeoutMs + reconnectBackoffMaxMs);
     await isUp(link);
     const answer = link.forward(request, 60_000);
     clock.advanceSync(peerKeepaliveIntervalMs + peerKeepaliveTimeoutMs);
@@ -345,7 +345,7 @@ describe("the link to a peer", () => {
 
 describe("writes", () => {
   /** A socket that only counts. */
-  function counted(): { connection: PlainConnection; writes: Buffer[] } {
+  function counted(): { connection: DirectConnection; writes: Buffer[] } {
     const writes: Buffer[] = [];
     const socket = new Duplex({
       read: () => undefined,
@@ -356,7 +356,7 @@ describe("writes", () => {
     });
     const nothing = (): void => undefined;
     const events = { onAlive: nothing, onMessages: nothing, onForwardRecord: nothing };
-    return { connection: new PlainConnection(socket, ends, { ...events, onEnd: nothing }), writes };
+    return { connection: new DirectConnection(socket, ends, { ...events, onEnd: nothing }), writes };
   }
 
   const nextTick = (): Promise<void> =>

@@ -11,7 +11,7 @@ import type { LeaderView, Subscription } from "../../cluster/control-plane.js";
 import type { ListRecoveriesResponse__Output } from "../../generated/quidditch/master/ListRecoveriesResponse.js";
 import type { NodeIntentStatus__Output } from "../../generated/quidditch/master/NodeIntentStatus.js";
 import type { CallContext } from "../call-context.js";
-import { listNodes, type NodeFiguresById } from "../rest/figures.js";
+import { listNodes, type NodeStatsById } from "../rest/stats.js";
 import type { HttpDeps } from "../rest/route.js";
 import { figuresKeptMs, leaderBudgetMs, movesListedMax, leaderLoadPercentMax } from "./limits.js";
 
@@ -55,7 +55,7 @@ class LeaderValue<T> {
 
 export class LeaderFigures {
   readonly members: LeaderValue<MembersView | undefined>;
-  readonly nodes: LeaderValue<NodeFiguresById>;
+  readonly nodes: LeaderValue<NodeStatsById>;
   readonly intents: LeaderValue<readonly NodeIntentStatus__Output[]>;
   readonly recoveries: LeaderValue<ListRecoveriesResponse__Output>;
   readonly #deps: HttpDeps;

@@ -1,14 +1,14 @@
 /** Tests concurrency per node and in total, fairness between nodes, and closing. */
 import { describe, expect, it } from "vitest";
-import { OrderQueue } from "../../../src/data-nodes/requests/order-queue.js";
+import { ShardRequestQueue } from "../../../src/data-nodes/requests/shard-request-queue.js";
 
 function workshop(limits: { perNodeCountMax: number; countMax: number; queuedCountMax?: number }): {
-  readonly queue: OrderQueue;
+  readonly queue: ShardRequestQueue;
   readonly started: string[];
   readonly add: (nodeId: string, name: string) => boolean;
   readonly finish: (name: string) => Promise<void>;
 } {
-  const queue = new OrderQueue({ queuedCountMax: 100, ...limits });
+  const queue = new ShardRequestQueue({ queuedCountMax: 100, ...limits });
   const started: string[] = [];
   const ends = new Map<string, () => void>();
   const add = (nodeId: string, name: string): boolean =>

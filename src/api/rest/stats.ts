@@ -27,8 +27,8 @@ interface FiguresDeps {
 
 export class ClusterFigures {
   readonly #deps: FiguresDeps;
-  readonly #shards: Cache<ShardFiguresByIndex>;
-  readonly #nodes: Cache<NodeFiguresById>;
+  readonly #shards: Cache<ShardStatsByIndex>;
+  readonly #nodes: Cache<NodeStatsById>;
   readonly #recoveries: Cache<RecoveredBytes>;
 
   constructor(deps: FiguresDeps) {
@@ -39,13 +39,13 @@ export class ClusterFigures {
   }
 
   /** Omits shards that no data node has reported. */
-  shards(callerContext: CallContext): Promise<ShardFiguresByIndex> {
+  shards(callerContext: CallContext): Promise<ShardStatsByIndex> {
     return this.#shards.get("", (last = new Map()) =>
       orLastIfUnavailable(listShards(this.#deps, this.#contextOf(callerContext)), last),
     );
   }
 
-  nodes(callerContext: CallContext): Promise<NodeFiguresById> {
+  nodes(callerContext: CallContext): Promise<NodeStatsById> {
     return this.#nodes.get("", (last = new Map()) =>
       orLastIfUnavailable(listNodes(this.#deps, this.#contextOf(callerContext)), last),
     );
@@ -72,9 +72,9 @@ export class ClusterFigures {
 /** Returns undefined if no data node has reported a shard of the index. */
 export function indexTotals(
   index: IndexRecord,
-  figures: ShardFiguresByIndex,
+  stats: ShardStatsByIndex,
 ): IndexTotals | undefined {
-  return figures.get(index.name)?.totalsOf(index);
+  return stats.get(index.name)?.totalsOf(index);
 }
 
 /**
@@ -95,14 +95,14 @@ async function orLastIfUnavailable<T>(listing: Promise<T>, last: T): Promise<T> 
   }
 }
 
-export type ShardFiguresByIndex = ReadonlyMap<string, ShardFigures>;
+export type ShardStatsByIndex = ReadonlyMap<string, ShardFigures>;
 
-export type NodeFiguresById = ReadonlyMap<string, DataNode__Output>;
+export type NodeStatsById = ReadonlyMap<string, DataNode__Output>;
 
 async function listShards(
   { api, clock }: FiguresDeps,
   context: CallContext,
-): Promise<ShardFiguresByIndex> {
+): Promise<ShardStatsByIndex> {
   const found = new Map<string, ShardFigures>();
   await eachPage(clock, async (page_token) => {
     const page = await api.call("ListShardFigures", { page_token }, context);
@@ -117,7 +117,7 @@ export async function listNodes(
   { api, clock }: FiguresDeps,
   context: CallContext,
   { withStopped = false }: { readonly withStopped?: boolean } = {},
-): Promise<NodeFiguresById> {
+): Promise<NodeStatsById> {
   const found = new Map<string, DataNode__Output>();
   await eachPage(clock, async (page_token) => {
     const request = { page_size: nodesPerStatsPageCount, page_token };
@@ -154,7 +154,7 @@ async function eachPage(clock: Clock, load: (token: string) => Promise<string>):
   for (let token = await load(""); token !== ""; token = await load(token)) await slicer.pause();
 }
 
-export interface CopyFigures {
+export interface CopyStats {
   readonly docsCount: number;
   readonly bytes: number;
 }
@@ -162,11 +162,11 @@ export interface CopyFigures {
 /** Sums the documents and bytes of the active copies on each node. */
 export function* sumsByNode(
   indices: Iterable<IndexRecord>,
-  figures: ShardFiguresByIndex,
-): Generator<undefined, ReadonlyMap<string, CopyFigures>> {
+  stats: ShardStatsByIndex,
+): Generator<undefined, ReadonlyMap<string, CopyStats>> {
   const sums = new Map<string, { docsCount: number; bytes: number }>();
   for (const { name, shards } of indices) {
-    const ofIndex = figures.get(name);
+    const ofIndex = stats.get(name);
     for (const { number, copies } of ofIndex === undefined ? [] : shards) {
       const { docsCount = 0, bytes = 0 } = ofIndex?.get(number) ?? {};
       for (const copy of copies) {
@@ -183,9 +183,9 @@ export function* sumsByNode(
 }
 
 export interface IndexTotals {
-  readonly primaries: CopyFigures;
+  readonly primaries: CopyStats;
   /** The sum of all active copies. Replicas are assumed to be as large as their primary. */
-  readonly total: CopyFigures;
+  readonly total: CopyStats;
 }
 
 /** Document counts and sizes of the shards of one index, in a typed array to save memory. */
@@ -202,7 +202,7 @@ class ShardFigures {
     }
   }
 
-  get(shard: number): CopyFigures | undefined {
+  get(shard: number): CopyStats | undefined {
     const { [2 * shard]: docsCount = NaN, [2 * shard + 1]: bytes = NaN } = this.#pairs;
     return Number.isNaN(docsCount) ? undefined : { docsCount, bytes };
   }
@@ -239,22 +239,22 @@ class ShardFigures {
   }
 }
 
-export interface KnownFigures {
-  readonly figures: ShardFiguresByIndex;
+export interface KnownStats {
+  readonly figures: ShardStatsByIndex;
   /** Current cluster time: the wall clock that the timestamps in the state use. */
   readonly nowMs: number;
 }
 
 /** A new index without a report is shown as empty for this long after its creation. */
 const firstReportMs: number = 2 * figuresKeptMs;
-const emptyFigures: CopyFigures = { docsCount: 0, bytes: 0 };
+const emptyFigures: CopyStats = { docsCount: 0, bytes: 0 };
 
 /**
  * Returns undefined if the index is closed or has no active copy, as OpenSearch shows no statistics
  * then. If no data node has reported the index, returns zeros for `firstReportMs` after its
  * creation, and undefined later.
  */
-export function shownTotals(index: IndexRecord, known: KnownFigures): IndexTotals | undefined {
+export function shownTotals(index: IndexRecord, known: KnownStats): IndexTotals | undefined {
   if (index.state === "closed" || indexHealth(index).activeShards === 0) return undefined;
   const totals = indexTotals(index, known.figures);
   return (
@@ -268,13 +268,13 @@ export function shownTotals(index: IndexRecord, known: KnownFigures): IndexTotal
  */
 export function shownFigures(
   index: IndexRecord,
-  known: KnownFigures,
-): (shard: number) => CopyFigures | undefined {
-  const figures = known.figures.get(index.name);
+  known: KnownStats,
+): (shard: number) => CopyStats | undefined {
+  const stats = known.figures.get(index.name);
   const fallback = isNew(index, known) ? emptyFigures : undefined;
-  return (shard) => figures?.get(shard) ?? fallback;
+  return (shard) => stats?.get(shard) ?? fallback;
 }
 
-function isNew({ createdAtMs }: IndexRecord, { nowMs }: KnownFigures): boolean {
+function isNew({ createdAtMs }: IndexRecord, { nowMs }: KnownStats): boolean {
   return nowMs - createdAtMs < firstReportMs;
 }

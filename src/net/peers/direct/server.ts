@@ -13,8 +13,8 @@ import type { Logger } from "../../../base/log.js";
 import { confirmationDelayMs, openingBytesTimeoutMs, peerKeepaliveIntervalMs } from "../limits.js";
 import { malformed } from "../message-codec.js";
 import type { PeerHandlers } from "../types.js";
-import { type ForwardRecord, PlainConnection } from "./connection.js";
-import { decodeOpening, type Ends, openingBytes, plainFirstByte, tokenBytes } from "./records.js";
+import { type ForwardRecord, DirectConnection } from "./connection.js";
+import { decodeOpening, type Ends, openingBytes, directFirstByte, tokenBytes } from "./records.js";
 
 type Injector = ReturnType<Server["createConnectionInjector"]>;
 
@@ -65,9 +65,9 @@ export class SharedPortServer extends Server {
       const chunk = socket.read() as Buffer | null;
       if (chunk === null) return;
       opening = Buffer.concat([opening, chunk]);
-      if (opening[0] === plainFirstByte && opening.length < openingBytes) return;
+      if (opening[0] === directFirstByte && opening.length < openingBytes) return;
       stopRouting();
-      if (opening[0] !== plainFirstByte) {
+      if (opening[0] !== directFirstByte) {
         socket.unshift(opening);
         injector.injectConnection(socket);
         return;
@@ -98,7 +98,7 @@ interface Invitation {
  * gRPC stream. The token is valid until that stream ends. So plain connections have the same access
  * control as gRPC.
  */
-export class PlainAcceptor {
+export class DirectAcceptor {
   readonly #deps: ServedDeps;
   readonly #invitations = new Map<string, Invitation>();
 
@@ -149,14 +149,14 @@ interface ServedDeps {
  */
 class ServedConnection {
   readonly #deps: ServedDeps;
-  readonly #connection: PlainConnection;
+  readonly #connection: DirectConnection;
   #unsentConfirmations: ForwardRecord[] = [];
   #confirmationTimer: TimerHandle | undefined;
   #keepaliveTimer: TimerHandle | undefined;
 
   constructor(socket: Duplex, ends: Ends, deps: ServedDeps) {
     this.#deps = deps;
-    this.#connection = new PlainConnection(socket, ends, {
+    this.#connection = new DirectConnection(socket, ends, {
       onAlive: () => {
         throw malformed("kind", "alive");
       },
@@ -193,9 +193,9 @@ class ServedConnection {
     const { id, request } = record;
     this.#deps.handlers.onForward(request).then(
       (result) => {
-        const answer = { kind: "forwardResult", id, result } as const;
-        if (result.accepted) this.#confirmLater(answer);
-        else this.#connection.send(answer);
+        const response = { kind: "forwardResult", id, result } as const;
+        if (result.accepted) this.#confirmLater(response);
+        else this.#connection.send(response);
       },
       (thrown: unknown) => {
         // When the connection ends, the sender treats the results of its waiting proposals as
@@ -205,8 +205,8 @@ class ServedConnection {
     );
   }
 
-  #confirmLater(answer: ForwardRecord): void {
-    this.#unsentConfirmations.push(answer);
+  #confirmLater(response: ForwardRecord): void {
+    this.#unsentConfirmations.push(response);
     this.#confirmationTimer ??= this.#deps.clock.after(confirmationDelayMs, () => {
       this.#confirmationTimer = undefined;
       const accepted = this.#unsentConfirmations;

@@ -12,10 +12,10 @@ import { raftSideOf } from "../../../../src/kubernetes/moving/raft-side.js";
 import { pause } from "../../../../src/host/pause.js";
 import type { KubeApi, KubeMethod } from "../../../../src/kubernetes/client/types.js";
 import type { Command } from "../../../../src/state/commands.js";
-import type { Home } from "../../../../src/state/model/model.js";
+import type { Backend } from "../../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import type { BudgetedPlane } from "../../cluster/budgeted.js";
-import type { Lane } from "../../cluster/lane.js";
+import type { Lane } from "../../cluster/process-loop.js";
 import { SimCluster } from "../../cluster/sim-cluster.js";
 import { silentLogger } from "../../cluster/silent-logger.js";
 import { KubernetesCluster } from "../kubernetes-cluster.js";
@@ -34,7 +34,7 @@ export type Interference = (
 
 /** The move commands of one Raft master. `move` lets time pass until its request is committed. */
 export interface HarnessMove extends Pick<MoveToKubernetes, "cancel" | "close" | "isMoving"> {
-  move(to: Home, moveId?: number): Promise<MoveView>;
+  move(to: Backend, moveId?: number): Promise<MoveView>;
 }
 
 export class TwoHomes implements KubernetesWorld {

@@ -1,7 +1,7 @@
 /** Limits the number of orders that run at the same time. */
 import { assert } from "../../base/assert.js";
 
-interface OrderQueueLimits {
+interface ShardRequestQueueLimits {
   readonly perNodeCountMax: number;
   readonly countMax: number;
   readonly queuedCountMax: number;
@@ -19,14 +19,14 @@ interface NodeQueue {
  * Runs tasks with a maximum number per node and in total. Nodes take turns, so that a slow one does
  * not delay the others.
  */
-export class OrderQueue {
-  readonly #limits: OrderQueueLimits;
+export class ShardRequestQueue {
+  readonly #limits: ShardRequestQueueLimits;
   readonly #nodeQueues = new Map<string, NodeQueue>();
   #running = 0;
   #queued = 0;
   #closed = false;
 
-  constructor(limits: OrderQueueLimits) {
+  constructor(limits: ShardRequestQueueLimits) {
     assert(limits.perNodeCountMax > 0 && limits.countMax > 0, "the queue can run tasks");
     this.#limits = limits;
   }

@@ -1,26 +1,26 @@
 /**
- * Sends orders (create, update or delete a copy) to data nodes for order-driver.ts, and retries
+ * Sends orders (create, update or delete a copy) to data nodes for shard-request-driver.ts, and retries
  * failed ones. Only one order per shard and node runs at a time. A `tracker` contains the leader's
  * data about one node, such as its reported shards (`held`), with shards identified by a `key`
  * (index name and number).
  */
 import { hasCapability } from "../../state/model/model.js";
-import type { Order, OrderAuthority } from "./data-node.js";
+import type { ShardRequest, ShardRequestAuthority } from "./data-node.js";
 import type { ControllerOptions, Session } from "../session.js";
 import { limits } from "../limits.js";
 import type { NodeTracker } from "../health/node-tracker.js";
-import { executeOrder, type OrderOutcome } from "./data-node-calls.js";
+import { executeShardRequest, type ShardRequestOutcome } from "./data-node-calls.js";
 import type { ShardEvents } from "./shard-events.js";
 import { reconcileShard } from "./shard-reconciler.js";
 import type { NodeContexts } from "./node-contexts.js";
-import { OrderQueue } from "./order-queue.js";
+import { ShardRequestQueue } from "./shard-request-queue.js";
 
-interface SentOrder {
+interface SentShardRequest {
   readonly key: string;
-  readonly order: Order;
+  readonly order: ShardRequest;
 }
 
-export interface OrderSenderDeps {
+export interface ShardRequestSenderDeps {
   readonly events: ShardEvents;
   readonly contexts: NodeContexts;
 }
@@ -30,23 +30,23 @@ export interface OrderSenderDeps {
  * quorum must confirm this leader before each deletion, and before any order after a sign that
  * another leader may exist (see `fence.doubt`).
  */
-export class OrderSender {
+export class ShardRequestSender {
   readonly #session: Session;
   readonly #events: ShardEvents;
   readonly #contexts: NodeContexts;
-  readonly #queue: OrderQueue;
+  readonly #queue: ShardRequestQueue;
   /** Orders that did not fit into the queue, oldest first. */
   readonly #overflow = new Map<string, { readonly tracker: NodeTracker; readonly key: string }>();
 
   constructor(
     session: Session,
-    { events, contexts }: OrderSenderDeps,
+    { events, contexts }: ShardRequestSenderDeps,
     { ordersQueuedCountMax = limits.ordersQueuedCountMax }: ControllerOptions,
   ) {
     this.#session = session;
     this.#events = events;
     this.#contexts = contexts;
-    this.#queue = new OrderQueue({
+    this.#queue = new ShardRequestQueue({
       perNodeCountMax: limits.ordersPerNodeCountMax,
       countMax: limits.ordersCountMax,
       queuedCountMax: ordersQueuedCountMax,
@@ -79,16 +79,16 @@ export class OrderSender {
     }
   }
 
-  submit(tracker: NodeTracker, key: string, order: Order): void {
+  submit(tracker: NodeTracker, key: string, shardRequest: ShardRequest): void {
     if (!tracker.mayOrder || !this.#session.fence.maySend()) return;
     const retry = tracker.retries.get(key);
     const isEarly = retry !== undefined && retry.notBeforeMs > this.#session.clock.monotonicMs();
     // A failed order waits for its retry time, but a different order for the shard does not.
-    if (isEarly && retry.marker === orderIdOf(order)) return;
-    tracker.inFlight.set(key, order);
+    if (isEarly && retry.marker === orderIdOf(shardRequest)) return;
+    tracker.inFlight.set(key, shardRequest);
     // A task that the queue starts at once sends this order. A task that starts later finds
     // `current` undefined, and recomputes the order.
-    let current: Order | undefined = order;
+    let current: ShardRequest | undefined = shardRequest;
     const task = (): Promise<void> => this.#carryOut(tracker, key, current);
     const isQueued = this.#queue.push(tracker.nodeId, task);
     current = undefined;
@@ -97,7 +97,7 @@ export class OrderSender {
     this.#overflow.set(`${tracker.nodeId} ${key}`, { tracker, key });
   }
 
-  async #carryOut(tracker: NodeTracker, key: string, current: Order | undefined): Promise<void> {
+  async #carryOut(tracker: NodeTracker, key: string, current: ShardRequest | undefined): Promise<void> {
     try {
       const order = current ?? this.#currentOrder(tracker, key);
       if (order === undefined) return;
@@ -125,18 +125,18 @@ export class OrderSender {
     successor.requestReport(nowMs);
   }
 
-  #currentOrder(tracker: NodeTracker, key: string): Order | undefined {
+  #currentOrder(tracker: NodeTracker, key: string): ShardRequest | undefined {
     const { signal, trackers, fence } = this.#session;
     if (signal.aborted || trackers.get(tracker.nodeId) !== tracker) return undefined;
     if (!tracker.mayOrder || !fence.maySend() || tracker.held === undefined) return undefined;
     return reconcileShard(this.#contexts.of(tracker, tracker.held), key).order;
   }
 
-  async #send(tracker: NodeTracker, key: string, order: Order): Promise<OrderOutcome> {
+  async #send(tracker: NodeTracker, key: string, order: ShardRequest): Promise<ShardRequestOutcome> {
     const { fence, epoch, view, signal } = this.#session;
     if (order.kind === "delete") {
       if (!(await fence.confirmNow())) {
-        fence.doubt();
+        fence.suspend();
         return { kind: "dropped" };
       }
       // The deletion may have become wrong during the wait for the quorum.
@@ -149,9 +149,9 @@ export class OrderSender {
     if (order.kind === "delete" && !peerRecovery) tracker.deleted.add(key);
     const { processUuid } = tracker.record;
     const { clusterUuid } = view.state;
-    const authority: OrderAuthority = { clusterUuid, epoch, processUuid };
+    const authority: ShardRequestAuthority = { clusterUuid, epoch, processUuid };
     const deadlineMs = order.kind === "update" ? limits.updateDeadlineMs : limits.orderDeadlineMs;
-    return await executeOrder({
+    return await executeShardRequest({
       client: tracker.client,
       order,
       authority,
@@ -160,7 +160,7 @@ export class OrderSender {
     });
   }
 
-  #handleOutcome(tracker: NodeTracker, sent: SentOrder, outcome: OrderOutcome): void {
+  #handleOutcome(tracker: NodeTracker, sent: SentShardRequest, outcome: ShardRequestOutcome): void {
     const { key, order } = sent;
     const { clock, fence, log } = this.#session;
     const nowMs = clock.monotonicMs();
@@ -198,7 +198,7 @@ export class OrderSender {
           { event: "order-fenced", order: order.kind, detail: outcome.detail, ...shard },
           "data node rejected the order: stale leader epoch",
         );
-        fence.doubt();
+        fence.suspend();
         this.#retryLater(tracker, sent, outcome.detail);
         return;
       case "retry":
@@ -209,7 +209,7 @@ export class OrderSender {
     }
   }
 
-  #retryLater(tracker: NodeTracker, { key, order }: SentOrder, detail: string): void {
+  #retryLater(tracker: NodeTracker, { key, order }: SentShardRequest, detail: string): void {
     const { clock, random, log } = this.#session;
     const marker = orderIdOf(order);
     const known = tracker.retries.get(key);
@@ -235,8 +235,8 @@ export class OrderSender {
     tracker.retries.set(key, { marker, tries, notBeforeMs: clock.monotonicMs() + delayMs });
   }
 
-  #fail(order: Order, detail: string): void {
-    const { indexName, indexUuid, shard, allocationId } = order;
+  #fail(shardRequest: ShardRequest, detail: string): void {
+    const { indexName, indexUuid, shard, allocationId } = shardRequest;
     const ref = { indexName, indexUuid, shard, allocationId };
     this.#events.failed({ ...ref, reason: "allocation_failed", detail });
   }
@@ -244,13 +244,13 @@ export class OrderSender {
 
 function isAcceptedButUnreported(
   { acceptedRecoveries, held }: NodeTracker,
-  { key, order }: SentOrder,
+  { key, order }: SentShardRequest,
 ): boolean {
   const { allocationId } = order;
   if (acceptedRecoveries.get(key) !== allocationId) return false;
   return held?.of(key).every((entry) => entry.allocationId !== allocationId) === true;
 }
 
-function orderIdOf(order: Order): string {
-  return `${order.kind} ${order.indexUuid} ${order.allocationId}`;
+function orderIdOf(shardRequest: ShardRequest): string {
+  return `${shardRequest.kind} ${shardRequest.indexUuid} ${shardRequest.allocationId}`;
 }

@@ -4,7 +4,7 @@ import { noLeaderStats, type LeaderStats } from "../../../src/placement/view/lea
 import { nextDecisions, type Plan } from "../../../src/placement/assignment/plan.js";
 import { emptyReport, type ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
 import { HeldShards } from "../../../src/data-nodes/health/held-shards.js";
-import type { NodeContext } from "../../../src/data-nodes/requests/shard-fate.js";
+import type { NodeContext } from "../../../src/data-nodes/requests/keep-or-delete.js";
 import type { IndexSettings } from "../../../src/state/model/model.js";
 import { indexCreate, nodeRegister } from "../state/commands.js";
 import { StateFixture } from "../state/state-fixture.js";

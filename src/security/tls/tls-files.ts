@@ -27,7 +27,7 @@ export interface TlsPaths {
 
 export type TlsTexts = Readonly<Record<TlsFile, string>>;
 
-export interface Material extends TlsTexts {
+export interface TlsFiles extends TlsTexts {
   readonly cas: readonly X509Certificate[];
   /** The certificate, then intermediate certificates. Undefined if a client has no certificate. */
   readonly chain: readonly [X509Certificate, ...X509Certificate[]] | undefined;
@@ -87,7 +87,7 @@ export async function readText(path: string, { isSecret, namedBy }: TextFile): P
  * @throws RejectedFile if a file has the wrong content, or if the key does not match the
  * certificate.
  */
-export function judge(paths: TlsPaths, texts: TlsTexts): Material {
+export function parseTlsFiles(paths: TlsPaths, texts: TlsTexts): TlsFiles {
   const cas = certificatesIn(paths.ca, texts.ca);
   const revokedSerials = serialsIn(paths.revoked ?? "", texts.revoked);
   const common = { ...texts, cas, revokedSerials };
@@ -130,10 +130,10 @@ export function unsupported(path: string, thrown: unknown): RejectedFile {
 }
 
 /** @throws RejectedFile if the revocation file is unreadable or not a list of serial numbers. */
-export async function withNewRevocations(paths: TlsPaths, material: Material): Promise<Material> {
+export async function withNewRevocations(paths: TlsPaths, tlsFiles: TlsFiles): Promise<TlsFiles> {
   const revoked = await readFile(paths, "revoked");
-  if (revoked === material.revoked) return material;
-  return { ...material, revoked, revokedSerials: serialsIn(paths.revoked ?? "", revoked) };
+  if (revoked === tlsFiles.revoked) return tlsFiles;
+  return { ...tlsFiles, revoked, revokedSerials: serialsIn(paths.revoked ?? "", revoked) };
 }
 
 function serialsIn(path: string, text: string): Set<string> {
