@@ -409,7 +409,7 @@ function startController(
       clock: systemClock,
       random,
       log: log.child({ component: "controller" }),
-      onOrderFinished: (kind, outcome) => {
+      onShardRequestFinished: (kind, outcome) => {
         metrics.shardOperation(kind, outcome);
       },
       onLateReplicas: (count) => {

@@ -268,7 +268,7 @@ export class LeaderSession {
     { view, unfencedDelays }: ScannedState,
     options: ControllerOptions,
   ): Session {
-    const { controlPlane, clock, random, onOrderFinished, newId, mayWait } = this.#deps;
+    const { controlPlane, clock, random, onShardRequestFinished, newId, mayWait } = this.#deps;
     const { onLateReplicas = () => undefined } = this.#deps;
     const log = this.#deps.log.child({ epoch });
     const { signal } = this.#abort;
@@ -293,7 +293,7 @@ export class LeaderSession {
       clock,
       random,
       log,
-      onOrderFinished,
+      onShardRequestFinished,
       onLateReplicas,
       newId,
       mayWait,

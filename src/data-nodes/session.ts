@@ -28,7 +28,7 @@ export interface Session {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
-  readonly onOrderFinished: ControllerDeps["onOrderFinished"];
+  readonly onShardRequestFinished: ControllerDeps["onShardRequestFinished"];
   readonly onLateReplicas: (count: number) => void;
   readonly newId: () => string;
   readonly mayWait: ControllerDeps["mayWait"];
@@ -71,7 +71,7 @@ export interface ControllerDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
-  readonly onOrderFinished: (kind: ShardRequest["kind"], outcome: ShardRequestOutcome["kind"]) => void;
+  readonly onShardRequestFinished: (kind: ShardRequest["kind"], outcome: ShardRequestOutcome["kind"]) => void;
   /**
    * Called with the number of empty replicas that were cancelled because their primary started
    * before they existed, so that they could have missed its first writes.

@@ -66,7 +66,7 @@ export interface FoundingMember {
   readonly address: string;
 }
 
-export interface Formation {
+export interface StoredBootstrapRecord {
   readonly clusterUuid: string;
   /** Members at the start of the cluster. Later changes are in the log. */
   readonly members: readonly FoundingMember[];
@@ -222,7 +222,7 @@ export function isFormed(disk: Disk, directory: string): boolean {
  * @throws FatalError (data refused) if the formation is damaged, or missing next to the data of a
  * member.
  */
-export function readBootstrapRecord(disk: Disk, directory: string): Formation | undefined {
+export function readBootstrapRecord(disk: Disk, directory: string): StoredBootstrapRecord | undefined {
   const paths = dataPaths(directory);
   const value = readSmallFile(disk, paths.formation, bootstrapRecordKind);
   if (value === undefined) {
@@ -237,7 +237,7 @@ export function readBootstrapRecord(disk: Disk, directory: string): Formation | 
 }
 
 /** The formation must be durable before the member takes part in the cluster. */
-export function writeBootstrapRecord(disk: Disk, directory: string, formation: Formation): void {
+export function writeBootstrapRecord(disk: Disk, directory: string, formation: StoredBootstrapRecord): void {
   assert(isFormation(formation), "a formation names its cluster and at least one member");
   const paths = dataPaths(directory);
   assert(disk.stat(paths.formation) === undefined, "a formation is recorded once");
@@ -397,7 +397,7 @@ function isStringList(value: unknown): value is readonly string[] {
   return Array.isArray(value) && value.every((text) => typeof text === "string" && text !== "");
 }
 
-function isFormation(value: unknown): value is Formation {
+function isFormation(value: unknown): value is StoredBootstrapRecord {
   if (!isRecord(value)) return false;
   const { clusterUuid, members, hints, logCreated, featureVersion } = value;
   if (typeof clusterUuid !== "string" || clusterUuid === "") return false;

@@ -18,7 +18,7 @@ import { type Disk, systemCode } from "./disk.js";
 import {
   type DataPaths,
   dataPaths,
-  type Formation,
+  type StoredBootstrapRecord,
   type Identity,
   isIdentity,
   isSetAsideName,
@@ -257,7 +257,7 @@ function isSuspicion(value: unknown): value is Suspicion {
 
 export interface OfflineMemberData {
   readonly identity: Identity;
-  readonly formation: Formation;
+  readonly formation: StoredBootstrapRecord;
 }
 
 /**

@@ -5,7 +5,7 @@
 import { once } from "node:events";
 import { createServer, type AddressInfo } from "node:net";
 
-import { GrpcServer, type NativeServerOptions } from "../../src/net/grpc/server.js";
+import { GrpcServer, type GrpcServerOptions } from "../../src/net/grpc/server.js";
 import { systemClock } from "../../src/host/system-clock.js";
 import type { DataServiceHandlers } from "../../src/generated/quidditch/data/DataService.js";
 import { wire } from "../../src/net/protocol/load.js";
@@ -15,7 +15,7 @@ const messageBytesMax = 64 * 2 ** 20;
 /** The returned function listens on an address (port 0 = any) and returns the port. */
 export function serveDataNodes(
   handlers: Pick<DataServiceHandlers, "GetNodeStats">,
-  admit: NativeServerOptions["admit"] = () => undefined,
+  admit: GrpcServerOptions["admit"] = () => undefined,
 ): (host: string, port: number) => Promise<number> {
   const server = new GrpcServer({
     clock: systemClock,

@@ -11,8 +11,8 @@ import { creationOf } from "../../src/kubernetes/objects/index-spec.js";
 import { KubeClient } from "../../src/kubernetes/client/client.js";
 import type { KubeBody } from "../../src/kubernetes/client/types.js";
 import { systemClock } from "../../src/host/system-clock.js";
-import { parseTlsFiles as judgeFiles, readTexts } from "../../src/security/tls/tls-files.js";
-import { disordered, disorderedJson, jsonText, parseTlsFiles } from "../support/fuzz.js";
+import { parseTlsFiles, readTexts } from "../../src/security/tls/tls-files.js";
+import { disordered, disorderedJson, jsonText, judge } from "../support/fuzz.js";
 import { StateFixture } from "../support/state/state-fixture.js";
 import { Certificates } from "../support/security/tls/certificates.js";
 
@@ -36,7 +36,7 @@ describe("configuration", () => {
       "tls:\n  ca_file: /a\n  grpc: &all\n    mode: optional\n  http: *all\n  raft: {<<: *all}\n",
       "data_dir: ${HOME:-/data}\n# a comment\nhttp_port: 9400\n",
     ].map((text) => Buffer.from(text));
-    await parseTlsFiles({
+    await judge({
       inputs: disordered(fc.constantFrom(...files)),
       read: (bytes) => load(bytes.toString("utf8")),
       isRefusal: isFatal,
@@ -60,7 +60,7 @@ describe("configuration", () => {
       "node_id: m1",
       ...texts.flatMap((text) => [`${text}\ntls: *a29`, `${text}\npeers: *a29`]),
     );
-    await parseTlsFiles({ inputs, read: load, isRefusal: isFatal, runsCount: 30 });
+    await judge({ inputs, read: load, isRefusal: isFatal, runsCount: 30 });
   });
 });
 
@@ -78,13 +78,13 @@ describe("certificates", () => {
       revoked: certificates.path("m1", "revoked"),
     };
     const texts = await readTexts(paths);
-    await parseTlsFiles({
+    await judge({
       inputs: fc
         .constantFrom(...(Object.keys(texts) as (keyof typeof texts)[]))
         .chain((file) =>
           fc.tuple(fc.constant(file), disordered(fc.constant(Buffer.from(texts[file])))),
         ),
-      read: ([file, bytes]) => judgeFiles(paths, { ...texts, [file]: bytes.toString("utf8") }),
+      read: ([file, bytes]) => parseTlsFiles(paths, { ...texts, [file]: bytes.toString("utf8") }),
       isRefusal: isFatal,
       runsCount: 600,
     });
@@ -94,12 +94,12 @@ describe("certificates", () => {
     const paths = { ca: certificates.path("m1", "authority") };
     const { ca } = await readTexts(paths);
     const der = Buffer.from(ca.replace(/-----.*-----|\s/g, ""), "base64");
-    await parseTlsFiles({
+    await judge({
       inputs: disordered(fc.constant(der)),
       read: (bytes) => {
         const body = bytes.toString("base64");
         const text = `-----BEGIN CERTIFICATE-----\n${body}\n-----END CERTIFICATE-----\n`;
-        return judgeFiles(paths, { ca: text, cert: "", key: "", revoked: "" });
+        return parseTlsFiles(paths, { ca: text, cert: "", key: "", revoked: "" });
       },
       isRefusal: isFatal,
       runsCount: 600,
@@ -135,7 +135,7 @@ describe("the Kubernetes API", () => {
   it("responses", async () => {
     const bodies = disorderedJson(fc.constant({ ...object, items: [object] }));
     const texts = bodies.map((body) => Buffer.from(jsonText(body)));
-    await parseTlsFiles({
+    await judge({
       inputs: fc.tuple(fc.constantFrom(200, 404, 500), fc.oneof(texts, disordered(texts))),
       read: async ([status, bytes]) => {
         answer = (response) => response.writeHead(status).end(bytes);
@@ -154,7 +154,7 @@ describe("the Kubernetes API", () => {
     const lines = fc
       .array(disorderedJson(event), { maxLength: 4 })
       .map((all) => Buffer.from(all.map((one) => `${jsonText(one)}\n`).join("")));
-    await parseTlsFiles({
+    await judge({
       inputs: fc.oneof(lines, disordered(lines)),
       read: async (bytes) => {
         answer = (response) => response.writeHead(200).end(bytes);
@@ -178,7 +178,7 @@ describe("the Kubernetes API", () => {
       mappings: { properties: { title: { type: "text", properties: { raw: { type: "text" } } } } },
     };
     const base = { name: "logs", version: "1", metadata: { name: "logs" }, status: undefined };
-    await parseTlsFiles({
+    await judge({
       // The schema in the API server has seen to the types of all but settings and mappings.
       inputs: fc.record({
         settings: disorderedJson(fc.constant(spec.settings)),

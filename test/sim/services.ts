@@ -50,7 +50,7 @@ export function openServices(deps: ServicesDeps): Services {
       clock: loop.clock,
       random,
       log,
-      onOrderFinished: () => undefined,
+      onShardRequestFinished: () => undefined,
       newId: newUuid,
       defer: loop.soon,
       startPlanner: () => new InlinePlanner(loop.soon),

@@ -51,7 +51,7 @@ import type { Caller } from "../../security/access/callers.js";
 import { givenRequestId } from "../request-origin.js";
 import { clusterMovedError, whileRetired } from "../retirement.js";
 
-export interface GrpcServerOptions {
+export interface GrpcApiServerOptions {
   /** Clock for client deadlines and idle connections. */
   readonly networkClock: Clock;
   /** Address to listen on, without brackets if it is an IPv6 address. */
@@ -86,8 +86,8 @@ interface GrpcServerDeps extends AllocationDeps {
 }
 
 /** The server can start before there is a leader: calls that need one wait for it. */
-export function createGrpcServer(options: GrpcServerOptions, deps: GrpcServerDeps): GrpcApiServer {
-  const native = nativeServer(options, deps);
+export function createGrpcServer(options: GrpcApiServerOptions, deps: GrpcServerDeps): GrpcApiServer {
+  const native = newGrpcServer(options, deps);
   // `GrpcServer` implements the part of the `Server` class of grpc-js that this file uses.
   const server = native as unknown as Server;
   const { security } = options;
@@ -165,7 +165,7 @@ function dismissClients(server: GrpcServer, watches: Watches, deps: ServerDeps):
   });
 }
 
-function nativeServer({ networkClock }: GrpcServerOptions, deps: GrpcServerDeps): GrpcServer {
+function newGrpcServer({ networkClock }: GrpcApiServerOptions, deps: GrpcServerDeps): GrpcServer {
   const disconnects = new DisconnectLog(deps);
   return new GrpcServer({
     clock: networkClock,
@@ -199,7 +199,7 @@ function nativeServer({ networkClock }: GrpcServerOptions, deps: GrpcServerDeps)
   });
 }
 
-async function bind(listener: BoundedListener, options: GrpcServerOptions): Promise<number> {
+async function bind(listener: BoundedListener, options: GrpcApiServerOptions): Promise<number> {
   const { host, port } = options;
   try {
     return await listener.listen(host, port);
@@ -219,7 +219,7 @@ async function bind(listener: BoundedListener, options: GrpcServerOptions): Prom
  */
 async function openLocalSocket(
   local: LocalListener,
-  { localSocket: path }: GrpcServerOptions,
+  { localSocket: path }: GrpcApiServerOptions,
   { log }: Pick<ServerDeps, "log">,
 ): Promise<void> {
   try {

@@ -4,7 +4,7 @@ import type {
   BootstrapRecord,
   Introduction,
   PeerHandlers,
-  ProbeAnswer,
+  PeerProbeResponse,
   Transport,
 } from "../../net/peers/types.js";
 import type { ClusterState } from "../../state/model/model.js";
@@ -129,7 +129,7 @@ function raftHandlers(
   };
 }
 
-function describeMember(host: PeerHost): ProbeAnswer {
+function describeMember(host: PeerHost): PeerProbeResponse {
   const { options, nonce, existing } = host;
   const { identity } = host.opened;
   const formation = host.formation();

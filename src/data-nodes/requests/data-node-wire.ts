@@ -26,7 +26,7 @@ import type { ShardOrder } from "../../generated/quidditch/data/ShardOrder.js";
 import type { UpdateShardRequest } from "../../generated/quidditch/data/UpdateShardRequest.js";
 import type { UpdateShardResponse__Output } from "../../generated/quidditch/data/UpdateShardResponse.js";
 import {
-  type CreateOrder,
+  type CreateCopyRequest,
   isSameCondition,
   type NodeResponse,
   type ShardRequest,
@@ -162,7 +162,7 @@ const wireSources = {
 } as const;
 
 function createFields(
-  shardRequest: CreateOrder,
+  shardRequest: CreateCopyRequest,
 ): Omit<CreateShardRequest, "index_name" | "shard_id" | "order"> {
   return {
     is_primary: shardRequest.primary,

@@ -105,7 +105,7 @@ interface ShardRequestBase {
   readonly primaryTerm: number;
 }
 
-export interface CreateOrder extends ShardRequestBase {
+export interface CreateCopyRequest extends ShardRequestBase {
   readonly kind: "create";
   readonly primary: boolean;
   readonly source: RecoverySource;
@@ -119,7 +119,7 @@ export interface CreateOrder extends ShardRequestBase {
 }
 
 /** Changes the role, primary term and peers (the other copies of the shard) of a copy. */
-export interface UpdateOrder extends ShardRequestBase {
+export interface UpdateCopyRequest extends ShardRequestBase {
   readonly kind: "update";
   readonly primary: boolean;
   readonly peers: readonly Peer[];
@@ -129,11 +129,11 @@ export interface UpdateOrder extends ShardRequestBase {
   readonly keepsRole?: true;
 }
 
-export interface DeleteOrder extends ShardRequestBase {
+export interface DeleteCopyRequest extends ShardRequestBase {
   readonly kind: "delete";
 }
 
-export type ShardRequest = CreateOrder | UpdateOrder | DeleteOrder;
+export type ShardRequest = CreateCopyRequest | UpdateCopyRequest | DeleteCopyRequest;
 
 /**
  * Identifies a leader by its epoch, which increases with each new leader. Nodes with the capability

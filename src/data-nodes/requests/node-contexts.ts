@@ -4,7 +4,7 @@ import { shardKey } from "../../placement/view/cluster-view.js";
 import type { Change } from "../../state/changes.js";
 import type { ShardRecord } from "../../state/model/model.js";
 import { AbandonedCopies } from "./abandoned-copies.js";
-import type { CreateOrder } from "./data-node.js";
+import type { CreateCopyRequest } from "./data-node.js";
 import { deletedCopiesOn } from "../restore/deleted-copies.js";
 import type { HeldShards } from "../health/held-shards.js";
 import type { NodeTracker } from "../health/node-tracker.js";
@@ -37,7 +37,7 @@ export class NodeContexts {
   }
 
   /** Records that the copy may exist, and must be called before an order to create it is sent. */
-  noteOrdered({ allocationId, source }: CreateOrder): void {
+  noteOrdered({ allocationId, source }: CreateCopyRequest): void {
     const isFirst = source !== "stale" && !this.#maybeOrdered.has(allocationId);
     if (isFirst) this.#abandoned.noteFirstOrder(allocationId);
     this.#maybeOrdered.add(allocationId);

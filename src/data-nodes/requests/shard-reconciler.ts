@@ -23,12 +23,12 @@ import { isReadOnly } from "../../state/settings/protections.js";
 import { addressOf } from "../../state/nodes/node-attributes.js";
 import type { ShardFailedItem, ShardStartedItem } from "../../state/commands/shard-reports.js";
 import type {
-  CreateOrder,
-  DeleteOrder,
+  CreateCopyRequest,
+  DeleteCopyRequest,
   ShardRequest,
   Peer,
   ReportedShard,
-  UpdateOrder,
+  UpdateCopyRequest,
 } from "./data-node.js";
 import { limits } from "../limits.js";
 import {
@@ -296,7 +296,7 @@ function createIfPossible(
   // Copies of deleted indices keep the node at its shard limit, so the order waits until a newer
   // report shows that they are gone.
   if (context.isFullOfDeleted()) return { stale: true };
-  const order: CreateOrder = {
+  const order: CreateCopyRequest = {
     kind: "create",
     nodeId: copy.nodeId,
     indexName: index.name,
@@ -319,7 +319,7 @@ function updateIfNeeded(
   context: NodeContext,
   { index, shard }: IndexAndShard,
   onNode: { readonly copy: ShardCopy; readonly entry: ReportedShard },
-): UpdateOrder | undefined {
+): UpdateCopyRequest | undefined {
   const { copy, entry } = onNode;
   if (!hasCapability(context.node, "peer_recovery")) return undefined;
   const primary = copy.role === "primary";
@@ -372,7 +372,7 @@ function writeBlockOrder(
   context: NodeContext,
   entry: ReportedShard,
   index: IndexRecord,
-): UpdateOrder | undefined {
+): UpdateCopyRequest | undefined {
   const shard = index.shards[entry.shard];
   const copy = shard?.copies.find((one) => one.allocationId === entry.allocationId);
   // A node that was away at the deletion has not learned that its primary was lost.
@@ -390,7 +390,7 @@ function writeBlockOrder(
 function formerPrimaryBlockOrder(
   { node, state }: NodeContext,
   entry: ReportedShard,
-): UpdateOrder | undefined {
+): UpdateCopyRequest | undefined {
   const isActing = entry.isPrimary && entry.failure === "" && entry.writeBlocked !== true;
   if (!isActing || entry.allocationId === "" || !hasCapability(node, "peer_recovery"))
     return undefined;
@@ -411,7 +411,7 @@ function deleteOrder(
   context: NodeContext,
   entry: ReportedShard,
   fate: Extract<ShardDisposition, { kind: "delete" }>,
-): DeleteOrder {
+): DeleteCopyRequest {
   return {
     kind: "delete",
     nodeId: context.node.nodeId,

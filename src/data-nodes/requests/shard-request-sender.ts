@@ -102,7 +102,7 @@ export class ShardRequestSender {
       const order = current ?? this.#currentOrder(tracker, key);
       if (order === undefined) return;
       const outcome = await this.#send(tracker, key, order);
-      this.#session.onOrderFinished(order.kind, outcome.kind);
+      this.#session.onShardRequestFinished(order.kind, outcome.kind);
       if (this.#session.signal.aborted) return;
       tracker.noteOrderEnd(key, this.#session.clock.monotonicMs());
       this.#handleOutcome(tracker, { key, order }, outcome);

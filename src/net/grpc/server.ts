@@ -25,7 +25,7 @@ import { fieldOf } from "./request-fields.js";
 import { Call, type CallServer, type CallListener, type Method } from "./server-call.js";
 import { type CallStatus, statusOf, tailOf } from "./status.js";
 
-export interface NativeServerOptions {
+export interface GrpcServerOptions {
   readonly clock: Clock;
   readonly connection: Omit<ConnectionLimits, "streamWindowBytes">;
   /** Maximum size of a request message, also after decompression. */
@@ -71,9 +71,9 @@ export class GrpcServer {
   readonly #methods = new Map<string, Method>();
   readonly #http2: Http2Server;
   readonly #callServer: CallServer;
-  readonly #admit: NativeServerOptions["admit"];
+  readonly #admit: GrpcServerOptions["admit"];
 
-  constructor(options: NativeServerOptions) {
+  constructor(options: GrpcServerOptions) {
     this.#admit = options.admit;
     const { clock, requestBytesMax, answerBytesMax, onThrown, onMisbehaviour } = options;
     // Almost all calls end before their deadline, so they share a timer.

@@ -13,7 +13,7 @@ import type {
   PeerAddress,
   PeerHandlers,
   PeerHello,
-  ProbeAnswer,
+  PeerProbeResponse,
   ProbeNotice,
   Refusal,
   SnapshotId,
@@ -93,7 +93,7 @@ function rejectGuest(
   return peerAddress === "" || memberId === selfId ? "malformed" : undefined;
 }
 
-export function answerProbe(notice: ProbeNotice, { handlers }: Receiver): ProbeAnswer {
+export function answerProbe(notice: ProbeNotice, { handlers }: Receiver): PeerProbeResponse {
   const { founders = [], cluster, sender, newer } = notice;
   if (sender !== undefined) handlers.meet(sender);
   if (newer !== undefined) handlers.onNewerIncarnation(newer);

@@ -57,12 +57,12 @@ import type {
   MemberRequest,
   MembersDescription,
   PeerAddress,
-  ProbeAnswer,
+  PeerProbeResponse,
   ProbeNotice,
   StateReport,
 } from "./types.js";
 
-export function encodeProbe(response: ProbeAnswer): ProbeResponse {
+export function encodeProbe(response: PeerProbeResponse): ProbeResponse {
   return {
     nonce: response.nonce,
     member_id: response.memberId,
@@ -88,7 +88,7 @@ export function encodeProbe(response: ProbeAnswer): ProbeResponse {
   };
 }
 
-export function decodeProbe(wire: ProbeResponse__Output): ProbeAnswer {
+export function decodeProbe(wire: ProbeResponse__Output): PeerProbeResponse {
   if (wire.peers.length > membersCountMax) throw malformed("peers", wire.peers.length);
   if (wire.members.length > membersCountMax) throw malformed("members", wire.members.length);
   return {

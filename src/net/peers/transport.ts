@@ -43,7 +43,7 @@ import type {
   PeerHandlers,
   PeerHello,
   PeerSet,
-  ProbeAnswer,
+  PeerProbeResponse,
   ProbeNotice,
   Refusal,
   SnapshotId,
@@ -185,7 +185,7 @@ export class GrpcTransport implements Transport {
     return decodeAdministered(response);
   }
 
-  async probe(address: string, timeoutMs: number, notice: ProbeNotice = {}): Promise<ProbeAnswer> {
+  async probe(address: string, timeoutMs: number, notice: ProbeNotice = {}): Promise<PeerProbeResponse> {
     const deadline = this.#clock.wallMs() + timeoutMs;
     const request = { nonce: this.#options.nonce, ...encodeNotice(notice) };
     const quiet = notice.isFormerAddress === true ? this.#security?.quiet : undefined;

@@ -86,7 +86,7 @@ export interface CurrentMember extends PeerAddress {
 }
 
 /** Response to a probe, which masters use to find each other and to form or join a cluster. */
-export interface ProbeAnswer {
+export interface PeerProbeResponse {
   /** Random for each process, so that a master notices when it has probed its own address. */
   readonly nonce: number;
   readonly memberId: MemberId;
@@ -370,7 +370,7 @@ export interface PeerHandlers {
   /** Must not throw or block. */
   onMessages(messages: readonly Message[]): void;
   onForward(request: ForwardRequest): Promise<ForwardResult>;
-  describe(): ProbeAnswer;
+  describe(): PeerProbeResponse;
   /**
    * Called when masters that are founding a cluster list this member as a peer, and invite it to
    * leave its one-member cluster and join theirs.
@@ -426,7 +426,7 @@ export interface Transport {
   forward(to: MemberId, request: ForwardRequest, timeoutMs: number): Promise<ForwardResult>;
   /** @throws MasterError `leader_lost` if the result is unknown. */
   administer(address: string, call: AdministerCall): Promise<AdministerResult>;
-  probe(address: string, timeoutMs: number, notice?: ProbeNotice): Promise<ProbeAnswer>;
+  probe(address: string, timeoutMs: number, notice?: ProbeNotice): Promise<PeerProbeResponse>;
   fetchSnapshot(from: MemberId, snapshot: SnapshotId): AsyncIterable<Uint8Array>;
   /** Returns undefined for a peer from which this process has not accepted a hello. */
   factsOf(member: MemberId): PeerFacts | undefined;

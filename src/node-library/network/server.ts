@@ -8,7 +8,7 @@ import { exitCode, FatalError } from "../../base/errors.js";
 import { hostPortText } from "../../base/host-port.js";
 import type { Logger } from "../../base/log.js";
 import { statusText } from "../../base/status-text.js";
-import { GrpcServer, type NativeServerOptions } from "../../net/grpc/server.js";
+import { GrpcServer, type GrpcServerOptions } from "../../net/grpc/server.js";
 import { BoundedListener } from "../../net/protocol/bounded-listener.js";
 import type { DataServiceHandlers } from "../../generated/quidditch/data/DataService.js";
 import { wire } from "../../net/protocol/load.js";
@@ -29,7 +29,7 @@ import {
 import type { NodeOptions } from "../node-options.js";
 import type { DataCalls, UnaryCall } from "./calls.js";
 
-export type Admit = NativeServerOptions["admit"];
+export type Admit = GrpcServerOptions["admit"];
 
 /** Despite its type, the result has only those methods of a grpc-js server that a node uses. */
 export function createNodeServer(logger: Logger, admit: Admit = () => undefined): Server {

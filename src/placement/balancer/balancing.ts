@@ -201,9 +201,9 @@ class Balancer {
   }
 
   #targets(index: IndexColumns, stage: Stage): number[] {
-    const { mayCome } = this.#draft.rules.of(index);
+    const { canPlace } = this.#draft.rules.of(index);
     this.#draft.spent += this.#nodes.length;
-    return this.#nodes.filter((node) => bits(mayCome, node) === 1 && this.#isTarget(node, stage));
+    return this.#nodes.filter((node) => bits(canPlace, node) === 1 && this.#isTarget(node, stage));
   }
 
   #isTarget(node: number, stage: Stage): boolean {

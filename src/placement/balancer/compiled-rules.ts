@@ -53,7 +53,7 @@ export interface IndexRules {
   readonly targets: Int32Array;
   readonly newPrimaryTargets: Int32Array;
   /** By node number: 1 if the node is in `targets`. */
-  readonly mayCome: Uint8Array;
+  readonly canPlace: Uint8Array;
   /** By node number: 1 if the copies must leave the node. */
   readonly mustLeave: Uint8Array;
   /** True if `mustLeave` is 1 for any node. */
@@ -145,12 +145,12 @@ export class CompiledRules {
     const targets = this.#numbersOf(
       accepting.filter((node) => hasCapability(node, "peer_recovery")),
     );
-    const mayCome = new Uint8Array(this.nodesCount);
-    for (const node of targets) mayCome[node] = 1;
+    const canPlace = new Uint8Array(this.nodesCount);
+    for (const node of targets) canPlace[node] = 1;
     return {
       targets,
       newPrimaryTargets: this.#numbersOf(accepting),
-      mayCome,
+      canPlace,
       ...this.#mustLeave(record),
       eligible: this.#numbersOf(eligible.nodes),
       labels: this.#labels(eligible),

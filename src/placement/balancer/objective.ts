@@ -23,7 +23,7 @@ const crowdingWeight = 2.5;
 /** Weight of the squared CPU usage ("heat") above {@link warmCpuPercent}. */
 const heatWeight = 0.05;
 const warmCpuPercent = 60;
-const heatCostPerCopyMax = 8;
+const cpuLoadCostPerCopyMax = 8;
 
 /**
  * Minimum gain (decrease of the imbalance) of a move. A move between two nodes that differ by two
@@ -107,7 +107,7 @@ export function crowding(indexCopies: number, share: number): number {
  * copies.
  */
 export function cpuLoadArrivalCost(cpuPercent: number, perCopy: number): number {
-  return Math.min(heatCostPerCopyMax, cpuLoadCost(cpuPercent + perCopy) - cpuLoadCost(cpuPercent));
+  return Math.min(cpuLoadCostPerCopyMax, cpuLoadCost(cpuPercent + perCopy) - cpuLoadCost(cpuPercent));
 }
 
 function cpuLoadCost(cpuPercent: number): number {

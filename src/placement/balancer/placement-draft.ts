@@ -111,7 +111,7 @@ export class PlacementDraft {
   readonly #arrivingBytes: Float64Array;
   /** CPU part of the cost of one more copy on each node, and of the gain of one less. */
   readonly #cpuLoadCost: Float64Array;
-  readonly #heatGain: Float64Array;
+  readonly #cpuLoadGain: Float64Array;
   readonly #sizeUnit: number;
   /** Planned copies and primaries of the current index ("here"), by node number. */
   here: Int32Array;
@@ -152,12 +152,12 @@ export class PlacementDraft {
     this.#sizeUnit = unitOf(model.copiesCount === 0 ? 0 : model.bytes / model.copiesCount);
     this.load = nodes.bytes.slice(0, nodes.count).map((bytes) => bytes * this.#sizeUnit);
     this.#cpuLoadCost = new Float64Array(nodes.count);
-    this.#heatGain = new Float64Array(nodes.count);
+    this.#cpuLoadGain = new Float64Array(nodes.count);
     for (const [node, { heat }] of nodes.entries.entries()) {
       if (heat === undefined) continue;
       const perCopy = heat.cpuPercent / Math.max(1, int(this.copies, node));
       this.#cpuLoadCost[node] = cpuLoadArrivalCost(heat.cpuPercent, perCopy);
-      this.#heatGain[node] = cpuLoadArrivalCost(heat.cpuPercent - perCopy, perCopy);
+      this.#cpuLoadGain[node] = cpuLoadArrivalCost(heat.cpuPercent - perCopy, perCopy);
     }
     this.#indexHeld = new Int32Array(nodes.count);
     this.#sharedSpread = new Spread(nodes.count);
@@ -231,7 +231,7 @@ export class PlacementDraft {
       // The difference for the counts and the one for the sizes each contain the constant -2, which
       // must count only once.
       2 +
-      largest(nodes.map((node) => num(this.#heatGain, node))) -
+      largest(nodes.map((node) => num(this.#cpuLoadGain, node))) -
       least(nodes.map((node) => num(this.#cpuLoadCost, node)))
     );
   }
@@ -245,7 +245,7 @@ export class PlacementDraft {
 
   nodeGain(node: number, size: number): number {
     return (
-      departureGain(int(this.copies, node), num(this.load, node), size) + num(this.#heatGain, node)
+      departureGain(int(this.copies, node), num(this.load, node), size) + num(this.#cpuLoadGain, node)
     );
   }
 
@@ -294,7 +294,7 @@ export class PlacementDraft {
       if (cost >= best) continue;
       cost += this.workloads?.arrivalCost(index, at, target) ?? 0;
       if (this.#isNotPreferred(shard, target)) cost += notPreferredCost;
-      if (cost >= best || !this.mayCome(at, target)) continue;
+      if (cost >= best || !this.canPlace(at, target)) continue;
       best = cost;
       found = target;
       if (cost <= costBound) return found;
@@ -303,17 +303,17 @@ export class PlacementDraft {
     return found;
   }
 
-  /** Like {@link mayCome}, but also rejects nodes that the rules allow only as a last resort. */
+  /** Like {@link canPlace}, but also rejects nodes that the rules allow only as a last resort. */
   isGoodTarget(at: number, node: number): boolean {
     if (int(this.#countHeld(), node) >= this.#share) return false;
-    return !this.#isNotPreferred(this.index.shardOf(at), node) && this.mayCome(at, node);
+    return !this.#isNotPreferred(this.index.shardOf(at), node) && this.canPlace(at, node);
   }
 
   /**
    * True if the rules that depend on other copies allow the copy on `node`. `node` must be one of
    * the index's `targets`.
    */
-  mayCome(at: number, node: number): boolean {
+  canPlace(at: number, node: number): boolean {
     this.spent += 4;
     return (
       this.#isBelowShardLimits(node) &&
@@ -327,7 +327,7 @@ export class PlacementDraft {
     );
   }
 
-  /** Like {@link mayCome}, for an unassigned copy and the node that it was last on. */
+  /** Like {@link canPlace}, for an unassigned copy and the node that it was last on. */
   mayReturn(at: number, node: number): boolean {
     return (
       this.#isBelowShardLimits(node) &&

@@ -140,7 +140,7 @@ function canWaitLonger(index: IndexColumns, at: number): boolean {
 function canReturnNow(draft: PlacementDraft, index: IndexColumns, at: number): boolean {
   const formerNode = int(index.cells, at + currentNodeAt);
   if (formerNode < 0 || int(index.cells, at + plannedNodeAt) !== formerNode) return false;
-  if (bits(draft.indexRules.mayCome, formerNode) === 0) return false;
+  if (bits(draft.indexRules.canPlace, formerNode) === 0) return false;
   return draft.mayReturn(at, formerNode);
 }
 

@@ -88,8 +88,8 @@ function* shedSmallerCopies(
  * next phase can correct.
  */
 function mayReceive(draft: PlacementDraft, at: number, node: number): boolean {
-  if (bits(draft.indexRules.mayCome, node) === 0) return false;
-  return !draft.lacksCpu(node) && draft.mayCome(at, node);
+  if (bits(draft.indexRules.canPlace, node) === 0) return false;
+  return !draft.lacksCpu(node) && draft.canPlace(at, node);
 }
 
 interface BusyCell {
@@ -156,7 +156,7 @@ interface Copy {
   readonly workload: number;
   readonly moveCost: number;
   /** 1 for each node that may have the copy, including `home`. */
-  readonly mayCome: Uint8Array;
+  readonly canPlace: Uint8Array;
   /** Shared by the copies of a shard, because only one of them can move. */
   readonly move: Move;
 }
@@ -268,7 +268,7 @@ class ReliefSearch {
       const node = this.#nodes[step.to] ?? -1;
       draft.enter(index);
       // Earlier moves may have used the free space of the node.
-      if (draft.mayCome(at, node)) {
+      if (draft.canPlace(at, node)) {
         this.#set(step.copy.move, step.copy, step.to);
         draft.relocate(at, node, { cause: "load", rank });
       } else isNoMoveSkipped = false;
@@ -283,7 +283,7 @@ class ReliefSearch {
     const move = this.#moves.get(key) ?? { copy: undefined, to: 0 };
     this.#moves.set(key, move);
     draft.enter(index);
-    const mayCome = Uint8Array.from(this.#nodes, (node, i) =>
+    const canPlace = Uint8Array.from(this.#nodes, (node, i) =>
       Number(i === home || mayReceive(draft, at, node)),
     );
     const workload = cell.workload / this.#mean;
@@ -291,7 +291,7 @@ class ReliefSearch {
       doubt: this.#doubt,
       isSecond: draft.workloads?.rests(index, shard) === true,
     });
-    return { cell, home, workload, moveCost, mayCome, move };
+    return { cell, home, workload, moveCost, canPlace, move };
   }
 
   /** Tries to move a copy. If that costs too much, also tries to move a copy off the target. */
@@ -299,7 +299,7 @@ class ReliefSearch {
     const random = this.#random;
     const copy = pick(random, this.#copies);
     const to = random.uint32() % 8 === 0 ? copy.home : random.uint32() % this.#nodes.length;
-    if (copy.mayCome[to] === 0) return;
+    if (copy.canPlace[to] === 0) return;
     // Annealing accepts a random increase of the cost, whose mean is `temperature`.
     const costMax = this.#cost - temperature * Math.log((1 + random.uint32()) / 2 ** 32);
     const { copy: movedBefore, to: toBefore } = copy.move;
@@ -315,7 +315,7 @@ class ReliefSearch {
     if (copies.length === 0) return false;
     const copy = pick(random, copies);
     const to = random.uint32() % 2 === 0 ? relieved : random.uint32() % this.#nodes.length;
-    if (copy.mayCome[to] === 0) return false;
+    if (copy.canPlace[to] === 0) return false;
     const { copy: movedBefore, to: toBefore } = copy.move;
     this.#set(copy.move, copy, to);
     if (this.#cost <= costMax) return true;

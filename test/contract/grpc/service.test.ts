@@ -14,7 +14,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { errorCode, frameType, pingFrame, resetFrame } from "../../../src/net/http2/frames.js";
 import { systemClock } from "../../../src/host/system-clock.js";
-import { createGrpcServer, type GrpcServerOptions } from "../../../src/api/grpc/server.js";
+import { createGrpcServer, type GrpcApiServerOptions } from "../../../src/api/grpc/server.js";
 import { RawClient, frame, request } from "../../support/net/http2/raw-client.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 
@@ -71,7 +71,7 @@ async function reflect(version: "v1" | "v1alpha", request: object): Promise<unkn
   return answer;
 }
 
-function common(): Omit<GrpcServerOptions, "port" | "descriptorSetFile"> {
+function common(): Omit<GrpcApiServerOptions, "port" | "descriptorSetFile"> {
   return { networkClock: systemClock, host: "127.0.0.1", advertiseHost: "127.0.0.1" };
 }
 

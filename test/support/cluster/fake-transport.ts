@@ -23,7 +23,7 @@ import type {
   PeerFacts,
   PeerHandlers,
   PeerSet,
-  ProbeAnswer,
+  PeerProbeResponse,
   ProbeNotice,
   Refusal,
   SnapshotId,
@@ -153,7 +153,7 @@ export class FakeTransport implements Transport {
     return this.#encoded(result, resultThroughWire);
   }
 
-  async probe(address: string, timeoutMs: number, notice: ProbeNotice = {}): Promise<ProbeAnswer> {
+  async probe(address: string, timeoutMs: number, notice: ProbeNotice = {}): Promise<PeerProbeResponse> {
     const { other, answer } = await this.#network.call(this, {
       kind: "probe",
       address,

@@ -27,7 +27,7 @@ import {
 } from "../../../src/cluster/raft-backend/recovery/formation.js";
 import type { ProbedAddress } from "../../../src/cluster/raft-backend/recovery/probe-peers.js";
 import { steadyChecksMin } from "../../../src/cluster/limits.js";
-import type { BootstrapRecord, PeerAddress, ProbeAnswer } from "../../../src/net/peers/types.js";
+import type { BootstrapRecord, PeerAddress, PeerProbeResponse } from "../../../src/net/peers/types.js";
 import { encodeMembershipChange } from "../../../src/raft/membership.js";
 import { majorityCount } from "../../../src/raft/quorum.js";
 import type { MembershipChange } from "../../../src/raft/types.js";
@@ -185,7 +185,7 @@ export class ReplacementModel {
     this.#waiting.delete(process);
   }
 
-  #probe(address: string): ProbeAnswer | undefined {
+  #probe(address: string): PeerProbeResponse | undefined {
     const { members, membership, removed } = this.directory;
     const waiting = [...this.#waiting].find((one) => one.address === address);
     const running =

@@ -19,7 +19,7 @@ import { RaftMember } from "../../../src/cluster/raft-backend/raft-member.js";
 import { createDisk, type Disk } from "../../../src/storage/disk.js";
 import { dataPaths, type DataPaths } from "../../../src/storage/data-directory.js";
 import { openInlineWal } from "../../../src/storage/wal/wal.js";
-import type { ProbeAnswer } from "../../../src/net/peers/types.js";
+import type { PeerProbeResponse } from "../../../src/net/peers/types.js";
 import {
   budgetedAdmin,
   budgetedPlane,
@@ -159,7 +159,7 @@ export class SimCluster {
   }
 
   /** Returns the member's response to a probe, or undefined if it is not running. */
-  knows(at: number): ProbeAnswer | undefined {
+  knows(at: number): PeerProbeResponse | undefined {
     return this.#running[at]?.transport.handlers.describe();
   }
 

@@ -15,7 +15,7 @@ import {
 import type {
   AdministerCall,
   AdministerResult,
-  ProbeAnswer,
+  PeerProbeResponse,
   StateReport,
 } from "../../../src/net/peers/types.js";
 import { wire } from "../../../src/net/protocol/load.js";
@@ -35,7 +35,7 @@ export function reportThroughWire(report: StateReport): StateReport {
   );
 }
 
-export function probeThroughWire(answer: ProbeAnswer): ProbeAnswer {
+export function probeThroughWire(answer: PeerProbeResponse): PeerProbeResponse {
   const { Probe } = wire.PeerService.service;
   return decodeProbe(Probe.responseDeserialize(Probe.responseSerialize(encodeProbe(answer))));
 }

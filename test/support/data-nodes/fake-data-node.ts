@@ -6,7 +6,7 @@ import type { DiskStats, NodeCpuLoad } from "../../../src/placement/view/leader-
 import { grpcStatus } from "../../../src/base/errors.js";
 import {
   emptyReport,
-  type CreateOrder,
+  type CreateCopyRequest,
   type NodeResponse,
   type ShardRequest,
   type ShardRequestAuthority,
@@ -238,7 +238,7 @@ export class FakeDataNode {
     }
   }
 
-  #create(order: CreateOrder, known: ReportedShard | undefined): CallResult<void> {
+  #create(order: CreateCopyRequest, known: ReportedShard | undefined): CallResult<void> {
     if (known?.allocationId === order.allocationId && known.phase === "started") return done;
     const phase = order.source === "empty" ? "started" : "initializing";
     if (phase === "initializing" && this.forgetsRecoveries) return done;

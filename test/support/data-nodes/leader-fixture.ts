@@ -57,7 +57,7 @@ export class LeaderFixture {
         clock: this.clock,
         random: createRandom(1),
         log,
-        onOrderFinished: () => undefined,
+        onShardRequestFinished: () => undefined,
         onLateReplicas: (count) => {
           this.lateReplicasCount += count;
         },

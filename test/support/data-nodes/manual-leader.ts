@@ -66,7 +66,7 @@ export class LookingLeader {
     this.#session = {
       ...shared,
       random,
-      onOrderFinished: () => undefined,
+      onShardRequestFinished: () => undefined,
       onLateReplicas: () => undefined,
       newId: () => plane.cluster.freshId(),
       mayWait: undefined,

@@ -107,7 +107,7 @@ export class DevNodeCluster {
         clock: leaderClock,
         random: createRandom(seed + 1),
         log: logger,
-        onOrderFinished: () => undefined,
+        onShardRequestFinished: () => undefined,
         newId,
         dialDataNode: (address) =>
           createNetworkDataNodeClient(address, { network, clock: leaderClock }),

@@ -7,7 +7,7 @@ import {
   type ServiceError,
 } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import type { CreateOrder } from "../../../src/data-nodes/requests/data-node.js";
+import type { CreateCopyRequest } from "../../../src/data-nodes/requests/data-node.js";
 import type { DataNodeClient } from "../../../src/data-nodes/requests/data-node-calls.js";
 import { createDataNodeClient } from "../../../src/data-nodes/requests/data-node-client.js";
 import { systemClock } from "../../../src/host/system-clock.js";
@@ -17,7 +17,7 @@ import { Certificates } from "../../support/security/tls/certificates.js";
 
 const limits = { deadlineMs: 5_000, signal: new AbortController().signal };
 const authority = { clusterUuid: "cluster", epoch: 7, processUuid: "p1" };
-const order: CreateOrder = {
+const order: CreateCopyRequest = {
   kind: "create",
   nodeId: "n1",
   indexName: "logs",

@@ -10,7 +10,7 @@ import { createDisk } from "../../../src/storage/disk.js";
 import { acquireProcessLock } from "../../../src/storage/process-lock.js";
 import {
   dataPaths,
-  type Formation,
+  type StoredBootstrapRecord,
   type Identity,
   prepareDataDirectory,
   readBootstrapRecord,
@@ -26,7 +26,7 @@ const directory = "/data";
 const paths = dataPaths(directory);
 const segment = `${paths.wal}/0000000000000001-0000000000000001.wal`;
 const identity: Identity = { memberId: 2 ** 53 - 1, nodeId: "master-1", createdMs: 1_700_000 };
-const formation: Formation = {
+const formation: StoredBootstrapRecord = {
   clusterUuid: "6f1c2b7e-1f0e-4b6a-9f4f-0d9a4f4f7a11",
   members: [{ memberId: 5, nodeId: "master-1", address: "10.0.0.1:9300" }],
 };

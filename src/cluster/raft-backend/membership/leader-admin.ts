@@ -13,7 +13,7 @@ import type {
   MemberDescription,
   MemberRequest,
   MembersDescription,
-  ProbeAnswer,
+  PeerProbeResponse,
   Transport,
 } from "../../../net/peers/types.js";
 import { replaceLostMastersAfterMs } from "../../../state/settings/allocation-settings.js";
@@ -470,7 +470,7 @@ export class LeaderAdmin {
     }
   }
 
-  async #probe(address: string): Promise<ProbeAnswer> {
+  async #probe(address: string): Promise<PeerProbeResponse> {
     try {
       return await this.#deps.transport.probe(address, newcomerProbeTimeoutMs);
     } catch (thrown) {

@@ -17,7 +17,7 @@ import type {
   AdministerResult,
   MemberRequest,
   PeerSet,
-  ProbeAnswer,
+  PeerProbeResponse,
   ProbeNotice,
   Transport,
 } from "../../../net/peers/types.js";
@@ -240,7 +240,7 @@ interface AddressProbeDeps {
 
 interface Found {
   readonly address: string;
-  readonly answer: ProbeAnswer;
+  readonly answer: PeerProbeResponse;
 }
 
 /**

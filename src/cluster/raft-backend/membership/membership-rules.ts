@@ -18,7 +18,7 @@ import {
   type MembershipChange,
   type MembershipStep,
 } from "../../../raft/types.js";
-import type { MemberRequest, MembersDescription, ProbeAnswer } from "../../../net/peers/types.js";
+import type { MemberRequest, MembersDescription, PeerProbeResponse } from "../../../net/peers/types.js";
 import {
   copyText,
   type Directory,
@@ -76,7 +76,7 @@ export function labelOf({ members }: Directory, memberId: MemberId): string {
 
 export function planAdd(
   view: PlanView,
-  newcomer: ProbeAnswer,
+  newcomer: PeerProbeResponse,
   request: Extract<MemberRequest, { kind: "add" }>,
 ): Plan {
   const refusal = refuseNewcomer(view, newcomer, { address: request.peerAddress });
@@ -97,7 +97,7 @@ export function planAdd(
 /** Records the zone only if the feature `spares` is active, because older releases lack zones. */
 function recordFor(
   { featureVersion = 1 }: PlanView,
-  { memberId, nodeId, zone }: ProbeAnswer,
+  { memberId, nodeId, zone }: PeerProbeResponse,
   address: string,
 ): Pick<MemberRecord, "memberId" | "nodeId" | "address" | "zone"> {
   const hasZone = zone !== undefined && isEnabled({ featureVersion }, "spares");
@@ -106,7 +106,7 @@ function recordFor(
 
 export function planReplace(
   view: PlanView,
-  newcomer: ProbeAnswer,
+  newcomer: PeerProbeResponse,
   request: Extract<MemberRequest, { kind: "replace" }>,
 ): Plan {
   const old = recordOf(view.directory, request.memberId);
@@ -131,7 +131,7 @@ export function planReplace(
  */
 export function planRejoin(
   view: PlanView,
-  newcomer: ProbeAnswer,
+  newcomer: PeerProbeResponse,
   request: Extract<MemberRequest, { kind: "rejoin" }>,
   isOldRunning: boolean,
 ): Plan {
@@ -230,7 +230,7 @@ export function planPromote(
 
 export function planUpdate(
   view: PlanView,
-  atNewAddress: Pick<ProbeAnswer, "memberId" | "nodeId">,
+  atNewAddress: Pick<PeerProbeResponse, "memberId" | "nodeId">,
   request: Extract<MemberRequest, { kind: "update" }>,
 ): Plan {
   const { directory } = view;
@@ -435,7 +435,7 @@ export function subjectOf(
 /** A member that lacks the cluster's feature version would exit at the first entry that uses it. */
 function refuseOutdated(
   { featureVersion = 1, requiredVersion = featureVersion }: PlanView,
-  { nodeId, featureVersion: supported = 1 }: ProbeAnswer,
+  { nodeId, featureVersion: supported = 1 }: PeerProbeResponse,
   address: string,
 ): Extract<Plan, { kind: "refuse" }> | undefined {
   if (supported >= requiredVersion) return undefined;
@@ -447,7 +447,7 @@ function refuseOutdated(
 
 function refuseNewcomer(
   view: PlanView,
-  newcomer: ProbeAnswer,
+  newcomer: PeerProbeResponse,
   at: { readonly address: string; readonly old?: MemberRecord },
 ): Extract<Plan, { kind: "refuse" }> | undefined {
   const { directory, clusterUuid } = view;

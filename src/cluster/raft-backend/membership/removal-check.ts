@@ -5,7 +5,7 @@
  * A member that was removed while it was down has an outdated list of voters, and never receives a
  * newer one. These voters may be gone too, so it also checks the list of each peer that rejects it.
  */
-import type { ProbeAnswer, Transport } from "../../../net/peers/types.js";
+import type { PeerProbeResponse, Transport } from "../../../net/peers/types.js";
 import type { MemberId } from "../../../raft/types.js";
 import { memberProbeTimeoutMs } from "../../limits.js";
 import { type Directory, recordOf } from "../../machine/member-directory.js";
@@ -67,7 +67,7 @@ export class RemovalCheck {
     }
   }
 
-  async #probe(memberId: MemberId, address: string): Promise<ProbeAnswer | undefined> {
+  async #probe(memberId: MemberId, address: string): Promise<PeerProbeResponse | undefined> {
     if (this.#deps.signal.aborted || this.#probing.has(memberId)) return undefined;
     this.#probing.add(memberId);
     const probing = this.#deps.transport().probe(address, memberProbeTimeoutMs);

@@ -8,7 +8,7 @@ import { MasterError } from "../../../base/errors.js";
 import type { Logger } from "../../../base/log.js";
 import { sortedStrings } from "../../../base/sorted.js";
 import type { MemberId } from "../../../raft/types.js";
-import type { MemberRequest, ProbeAnswer, Transport } from "../../../net/peers/types.js";
+import type { MemberRequest, PeerProbeResponse, Transport } from "../../../net/peers/types.js";
 import { healingProbeIntervalMs, rejoinBudgetMs } from "../../limits.js";
 import { probeAll, type ProbedAddress } from "./probe-peers.js";
 
@@ -33,7 +33,7 @@ export interface AdmissionDeps {
 export async function requestAdmission(
   { memberId: selfId, clusterUuid, addresses }: Applicant,
   deps: AdmissionDeps,
-  buildRequest: (leader: ProbeAnswer, probed: readonly ProbedAddress[]) => MemberRequest,
+  buildRequest: (leader: PeerProbeResponse, probed: readonly ProbedAddress[]) => MemberRequest,
 ): Promise<void> {
   const knownAddresses = new Set(addresses);
   let lastRejection = "";

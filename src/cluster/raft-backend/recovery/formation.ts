@@ -32,7 +32,7 @@ import type {
   BootstrapRecord,
   KnownCluster,
   PeerAddress,
-  ProbeAnswer,
+  PeerProbeResponse,
   Transport,
 } from "../../../net/peers/types.js";
 import { formationProbeIntervalMs, formationReminderMs } from "../../limits.js";
@@ -212,7 +212,7 @@ function severalClusters(verdicts: readonly PeerVerdict[]): FormationStep {
  */
 function decideForCluster(
   address: string,
-  response: ProbeAnswer & { readonly formation: BootstrapRecord },
+  response: PeerProbeResponse & { readonly formation: BootstrapRecord },
   self: MemberWithAddresses,
 ): FormationStep {
   const { formation, members, removed } = response;
@@ -254,14 +254,14 @@ function decideForCluster(
 function withJoinTerm({
   formation,
   lineage,
-}: ProbeAnswer & { readonly formation: BootstrapRecord }): BootstrapRecord {
+}: PeerProbeResponse & { readonly formation: BootstrapRecord }): BootstrapRecord {
   return lineage === undefined ? formation : { ...formation, joinTerm: lineage.logTerm };
 }
 
 /** Decides for a member that the cluster does not list and that was started without --join. */
 function decideForForeignCluster(
   address: string,
-  response: ProbeAnswer & { readonly formation: BootstrapRecord },
+  response: PeerProbeResponse & { readonly formation: BootstrapRecord },
   self: FormingMember,
 ): FormationStep {
   const { clusterUuid } = response.formation;
@@ -285,7 +285,7 @@ function decideForForeignCluster(
  * the same node ID replaces.
  */
 function findPlaceholder(
-  { formation, members }: ProbeAnswer & { readonly formation: BootstrapRecord },
+  { formation, members }: PeerProbeResponse & { readonly formation: BootstrapRecord },
   { nodeId }: MemberWithAddresses,
 ): FormationStep | undefined {
   const placeholder = members.find((one) => isPlaceholderId(one.memberId) && one.nodeId === nodeId);
@@ -300,7 +300,7 @@ function findPlaceholder(
 
 /** Finds a member with the same node ID and address, whose disk was probably erased. */
 function findPreviousIdentity(
-  response: ProbeAnswer & { readonly formation: BootstrapRecord },
+  response: PeerProbeResponse & { readonly formation: BootstrapRecord },
   { nodeId, address, addresses: own }: MemberWithAddresses,
 ): FormationStep | undefined {
   const { formation, members, takesEmptyDisks } = response;
@@ -324,7 +324,7 @@ function findPreviousIdentity(
  * Before that, it lists no members or only the founders, and may not know of a placeholder for this
  * member.
  */
-function knowsMembers({ memberId, members }: ProbeAnswer): boolean {
+function knowsMembers({ memberId, members }: PeerProbeResponse): boolean {
   return members.some((one) => one.memberId === memberId);
 }
 
@@ -334,7 +334,7 @@ function knowsMembers({ memberId, members }: ProbeAnswer): boolean {
  */
 function decideForClusterOfOne(
   address: string,
-  response: ProbeAnswer,
+  response: PeerProbeResponse,
   self: FormingMember,
 ): FormationStep {
   const why =
@@ -344,7 +344,7 @@ function decideForClusterOfOne(
 }
 
 /** True if a cluster never had a second member, as far as the responding member knows. */
-function isClusterOfOne({ formation, members, removed }: ProbeAnswer): boolean {
+function isClusterOfOne({ formation, members, removed }: PeerProbeResponse): boolean {
   return formation?.members.length === 1 && members.length <= 1 && removed.length === 0;
 }
 
@@ -405,7 +405,7 @@ function commonFeatureVersion(probed: readonly ProbedAddress[]): number {
 
 function reasonNotToFoundWith(
   address: string,
-  response: ProbeAnswer,
+  response: PeerProbeResponse,
   self: FormingMember,
 ): string | undefined {
   if (response.replaces !== undefined) {

@@ -12,7 +12,7 @@ import { sortedStrings } from "../../../base/sorted.js";
 import type { MemberId } from "../../../raft/types.js";
 import type { PreviousIdentity } from "../../../storage/data-directory.js";
 import type { Suspicion } from "../../../storage/set-aside.js";
-import type { ProbeAnswer, Transport } from "../../../net/peers/types.js";
+import type { PeerProbeResponse, Transport } from "../../../net/peers/types.js";
 import { healingProbeIntervalMs, healingReminderMs } from "../../limits.js";
 import { followsRestart, isPlaceholderId } from "../../member.js";
 import { requestAdmission } from "./admission.js";
@@ -90,7 +90,7 @@ function unknownMemberText(leader: string): string {
  */
 function placeOf(
   { memberId, supersededName }: DamagedMember,
-  { members }: ProbeAnswer,
+  { members }: PeerProbeResponse,
   probed: readonly ProbedAddress[],
 ): MemberId | undefined {
   if (members.some((member) => member.memberId === memberId)) return memberId;

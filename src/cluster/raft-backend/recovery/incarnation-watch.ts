@@ -13,7 +13,7 @@ import type {
   BootstrapRecord,
   Introduction,
   Lineage,
-  ProbeAnswer,
+  PeerProbeResponse,
   ProbeNotice,
   Transport,
 } from "../../../net/peers/types.js";
@@ -117,7 +117,7 @@ export class IncarnationWatch {
     address: string,
     timeoutMs: number,
     notice: ProbeNotice = {},
-  ): Promise<ProbeAnswer> => {
+  ): Promise<PeerProbeResponse> => {
     const introductions = { sender: this.#deps.self(), newer: this.newer };
     const response = await this.#deps.probe(address, timeoutMs, { ...notice, ...introductions });
     const { formation, lineage, memberId, nodeId } = response;
@@ -175,7 +175,7 @@ export class IncarnationWatch {
   }
 
   /** True for a master of an older release that a restore has removed, and that does not know it. */
-  #isReplacedByRestore({ memberId, members }: ProbeAnswer): boolean {
+  #isReplacedByRestore({ memberId, members }: PeerProbeResponse): boolean {
     const self = this.#deps.self();
     if (self === undefined || self.incarnationId === 0 || members.length === 0) return false;
     const isRemoved = this.#deps.directory()?.removed.includes(memberId) === true;

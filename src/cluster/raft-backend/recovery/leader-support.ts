@@ -15,7 +15,7 @@ import { counted } from "../../../base/counted.js";
 import { compareNumbers } from "../../../base/sorted.js";
 import { majorityCount } from "../../../raft/quorum.js";
 import type { MemberId } from "../../../raft/types.js";
-import type { ProbeAnswer } from "../../../net/peers/types.js";
+import type { PeerProbeResponse } from "../../../net/peers/types.js";
 import type { ProbedAddress } from "./probe-peers.js";
 
 export interface DependentMember {
@@ -34,7 +34,7 @@ export interface LeaderSupport {
  * the old and the new ones, and a majority of that combined list is required.
  */
 export function supportOf(
-  leader: Pick<ProbeAnswer, "members">,
+  leader: Pick<PeerProbeResponse, "members">,
   probed: readonly ProbedAddress[],
   self: DependentMember,
 ): LeaderSupport {
@@ -70,7 +70,7 @@ export function knownAddresses(
 function otherMembersOf(
   probed: readonly ProbedAddress[],
   { memberId, clusterUuid }: DependentMember,
-): readonly { readonly answer: ProbeAnswer }[] {
+): readonly { readonly answer: PeerProbeResponse }[] {
   return probed.flatMap(({ answer }) => {
     const isOther = answer?.memberId !== memberId;
     return answer?.formation?.clusterUuid === clusterUuid && isOther ? [{ answer }] : [];

@@ -3,12 +3,12 @@
  * port that returns the identity and the cluster of the process there.
  */
 import { MasterError } from "../../../base/errors.js";
-import type { ProbeAnswer, ProbeNotice, Transport } from "../../../net/peers/types.js";
+import type { PeerProbeResponse, ProbeNotice, Transport } from "../../../net/peers/types.js";
 import { formationProbeTimeoutMs } from "../../limits.js";
 
 export interface ProbedAddress {
   readonly address: string;
-  readonly answer: ProbeAnswer | undefined;
+  readonly answer: PeerProbeResponse | undefined;
   /** Name of the service that responded instead of a Raft port, if known. */
   readonly service?: string | undefined;
 }

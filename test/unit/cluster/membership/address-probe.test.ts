@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 
 import { AddressProbe } from "../../../../src/cluster/raft-backend/membership/member-addresses.js";
 import { nameLookupPatienceMs } from "../../../../src/cluster/limits.js";
-import type { ProbeAnswer } from "../../../../src/net/peers/types.js";
+import type { PeerProbeResponse } from "../../../../src/net/peers/types.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 
 /** The next answer of the name server; "silent" = it never answers. */
@@ -24,7 +24,7 @@ function scene(reply: Reply): Scene {
     transport: {
       probe: (address) =>
         address.startsWith("10.0.0.")
-          ? Promise.resolve({ memberId: 1 } as ProbeAnswer)
+          ? Promise.resolve({ memberId: 1 } as PeerProbeResponse)
           : Promise.reject(new Error("nobody")),
     },
     resolveHost: () => {

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 
 import { memberSearchIntervalMs } from "../../../../src/cluster/limits.js";
 import { MemberFinder } from "../../../../src/cluster/raft-backend/membership/member-addresses.js";
-import type { ProbeAnswer } from "../../../../src/net/peers/types.js";
+import type { PeerProbeResponse } from "../../../../src/net/peers/types.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 
 it("continues at the address of a removed member, although this one has responded there", async () => {
@@ -30,7 +30,7 @@ it("continues at the address of a removed member, although this one has responde
         probed.push(address);
         const memberId = Number(address.charAt("master-".length));
         const formation = { clusterUuid: "c", members: [] };
-        const answer = { memberId, formation } as unknown as ProbeAnswer;
+        const answer = { memberId, formation } as unknown as PeerProbeResponse;
         return Promise.resolve([{ address, answer }]);
       },
     },

@@ -29,7 +29,7 @@ import type {
   MemberDescription,
   MemberRequest,
   MembersDescription,
-  ProbeAnswer,
+  PeerProbeResponse,
 } from "../../../../src/net/peers/types.js";
 
 function founders(count: number): Directory {
@@ -44,7 +44,7 @@ function founders(count: number): Directory {
 
 const three: PlanView = { directory: founders(3), selfId: 1, clusterUuid: "c" };
 
-function newcomer(memberId: number, more: Partial<ProbeAnswer> = {}): ProbeAnswer {
+function newcomer(memberId: number, more: Partial<PeerProbeResponse> = {}): PeerProbeResponse {
   return {
     nonce: 1,
     memberId,
@@ -102,7 +102,7 @@ describe("a newcomer", () => {
 
   const removedFourth = { ...three, directory: { ...three.directory, removed: [4] } };
   const elsewhere = { clusterUuid: "d", members: [] };
-  it.each<[string, PlanView, ProbeAnswer, string, string]>([
+  it.each<[string, PlanView, PeerProbeResponse, string, string]>([
     ["a member", three, newcomer(2), "h2:1", "invalid_argument: m2 at h2:1 is already a member"],
     [
       "a removed id",
@@ -259,7 +259,7 @@ describe("a member that returns under a new id", () => {
     expect(text).not.toContain("replace");
   });
 
-  it.each<[string, PlanView, ProbeAnswer, Partial<typeof request>, string]>([
+  it.each<[string, PlanView, PeerProbeResponse, Partial<typeof request>, string]>([
     ["from elsewhere", three, back, { peerAddress: "h9:1" }, "m3 is at h3:1, not at h9:1"],
     ["of nobody", three, back, { memberId: 9 }, "node_not_found"],
     ["that is not there", three, newcomer(6), {}, "the member at h3:1 has ID 6, not 7"],

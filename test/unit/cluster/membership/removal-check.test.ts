@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 
 import { foundingDirectory } from "../../../../src/cluster/machine/member-directory.js";
 import { RemovalCheck } from "../../../../src/cluster/raft-backend/membership/removal-check.js";
-import type { PeerAddress, ProbeAnswer } from "../../../../src/net/peers/types.js";
+import type { PeerAddress, PeerProbeResponse } from "../../../../src/net/peers/types.js";
 
 function peer(memberId: number): PeerAddress {
   return { memberId, nodeId: `m${String(memberId)}`, address: `h${String(memberId)}:1` };
@@ -16,7 +16,7 @@ const directory = {
   membership: { ...all.membership, voters: [1, 2, 3], learners: [4, 5] },
 };
 
-function answerOf(memberId: number, voters: readonly number[]): ProbeAnswer {
+function answerOf(memberId: number, voters: readonly number[]): PeerProbeResponse {
   const learners = [4, 5].filter((id) => !voters.includes(id));
   return {
     ...{ nonce: 1, memberId, nodeId: `m${String(memberId)}`, peers: [], formation: undefined },
@@ -37,11 +37,11 @@ interface Observed {
 
 /** `respond` returns the response of a member to a probe, or undefined for a timeout. */
 function removedMember(
-  respond: (memberId: number, address: string) => ProbeAnswer | undefined,
+  respond: (memberId: number, address: string) => PeerProbeResponse | undefined,
   signal: AbortSignal = new AbortController().signal,
 ): [RemovalCheck, Observed] {
   const observed: Observed = { isStopped: false, probesCount: 0, found: [] };
-  const probe = (address: string): Promise<ProbeAnswer> => {
+  const probe = (address: string): Promise<PeerProbeResponse> => {
     observed.probesCount += 1;
     const answer = respond(Number(address[1]), address);
     return answer === undefined ? Promise.reject(new Error("timeout")) : Promise.resolve(answer);
@@ -114,7 +114,7 @@ describe("a removed member", () => {
     expect(observed).toMatchObject({ isStopped: false, found: [moved(5)] });
   });
 
-  it.each<readonly [string, ProbeAnswer]>([
+  it.each<readonly [string, PeerProbeResponse]>([
     ["another member", answerOf(9, [4])],
     ["a member that does not list the removal", { ...answerOf(4, [4]), removed: [] }],
     ["a member that lists no voters", answerOf(4, [])],

@@ -22,7 +22,7 @@ import {
 } from "../../../../src/storage/data-directory.js";
 import { writeSmallFile } from "../../../../src/storage/small-file.js";
 import { readSuspicion, writeSuspicion } from "../../../../src/storage/set-aside.js";
-import type { ProbeAnswer } from "../../../../src/net/peers/types.js";
+import type { PeerProbeResponse } from "../../../../src/net/peers/types.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 import { crashStyles, DiskCrash, MemoryDisk } from "../../../support/storage/memory-disk.js";
@@ -59,7 +59,7 @@ async function heal(disk: MemoryDisk, { identity, suspicion }: OpenedDirectory):
   if (suspicion === undefined) throw new Error("only who is not trusted heals");
   let id = 100 + identity.memberId;
   const clock = new VirtualClock();
-  const answer: Omit<ProbeAnswer, "memberId" | "nodeId"> = {
+  const answer: Omit<PeerProbeResponse, "memberId" | "nodeId"> = {
     nonce: 2,
     peers: [],
     joining: false,

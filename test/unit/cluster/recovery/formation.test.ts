@@ -10,7 +10,7 @@ import {
 import type { ProbedAddress } from "../../../../src/cluster/raft-backend/recovery/probe-peers.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import { readBootstrapRecord } from "../../../../src/storage/data-directory.js";
-import type { BootstrapRecord, ProbeAnswer } from "../../../../src/net/peers/types.js";
+import type { BootstrapRecord, PeerProbeResponse } from "../../../../src/net/peers/types.js";
 import { formationProbeIntervalMs, foundingDelayMs } from "../../../../src/cluster/limits.js";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
@@ -27,7 +27,7 @@ const self = {
   clusterUuid: undefined,
 };
 
-function answer(memberId: number, more: Partial<ProbeAnswer> = {}): ProbeAnswer {
+function answer(memberId: number, more: Partial<PeerProbeResponse> = {}): PeerProbeResponse {
   const nodeId = `m${String(memberId)}`;
   const nothing = {
     formation: undefined,
@@ -42,7 +42,7 @@ function answer(memberId: number, more: Partial<ProbeAnswer> = {}): ProbeAnswer 
   return { nonce: 100 + memberId, memberId, nodeId, peers, ...nothing, ...more };
 }
 
-function probes(...answers: (ProbeAnswer | undefined)[]): ProbedAddress[] {
+function probes(...answers: (PeerProbeResponse | undefined)[]): ProbedAddress[] {
   return answers.map((one, at) => ({ address: peers[at] ?? "?", answer: one }));
 }
 
@@ -57,7 +57,7 @@ function formationOf(...members: number[]): BootstrapRecord {
   };
 }
 
-function current(suffrage: "voter" | "learner", memberId = 1): ProbeAnswer["members"][number] {
+function current(suffrage: "voter" | "learner", memberId = 1): PeerProbeResponse["members"][number] {
   return { memberId, nodeId: "m1", address: "a:1", suffrage };
 }
 

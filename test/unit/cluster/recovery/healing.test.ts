@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { healingProbeIntervalMs } from "../../../../src/cluster/limits.js";
 import { awaitLeader, decideHealing } from "../../../../src/cluster/raft-backend/recovery/healing.js";
 import type { ProbedAddress } from "../../../../src/cluster/raft-backend/recovery/probe-peers.js";
-import type { ProbeAnswer } from "../../../../src/net/peers/types.js";
+import type { PeerProbeResponse } from "../../../../src/net/peers/types.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
 
@@ -17,7 +17,7 @@ const members = [1, 2, 3].map((memberId) => ({
 }));
 
 /** Response of the member at `m2:1` or another address of that form. */
-function at(address: string, answer: Partial<ProbeAnswer> = {}): ProbedAddress {
+function at(address: string, answer: Partial<PeerProbeResponse> = {}): ProbedAddress {
   const memberId = Number(address.charAt(1));
   return {
     address,
@@ -75,7 +75,7 @@ describe("a member that is not trusted", () => {
   it("needs the same majority in two rounds, also at addresses that it did not know", async () => {
     const clock = new VirtualClock();
     let roundsCount = 0;
-    const probe = (address: string): Promise<ProbeAnswer> => {
+    const probe = (address: string): Promise<PeerProbeResponse> => {
       if (address === "m2:1") roundsCount += 1;
       // The other member restarts after the second round.
       const more = address === "m2:1" ? { leaderEpoch: 4 } : { nonce: roundsCount > 2 ? 203 : 103 };

@@ -33,7 +33,7 @@ import {
 import { SnapshotStore } from "../../../../src/storage/snapshot/snapshot-store.js";
 import { encodeAppend } from "../../../../src/storage/wal/record.js";
 import { openLog } from "../../../../src/storage/wal/recovery.js";
-import type { ProbeAnswer } from "../../../../src/net/peers/types.js";
+import type { PeerProbeResponse } from "../../../../src/net/peers/types.js";
 import { RecordedTerminal } from "../../../support/cli/recorded-terminal.js";
 import { damageTail, endedInAnotherBoot, flip, logEnd } from "../../../support/cluster/damage.js";
 import { nameWithoutSpares, votersAt, write } from "../../../support/cluster/at-a-member.js";
@@ -429,7 +429,7 @@ describe("based on the answers of the others", () => {
     address: `m${String(memberId)}:1`,
   }));
   const former = { clusterUuid: "c", directory: foundingDirectory(founders) };
-  const at = (memberId: number, answer: Partial<ProbeAnswer> = {}): ProbedAddress => ({
+  const at = (memberId: number, answer: Partial<PeerProbeResponse> = {}): ProbedAddress => ({
     address: `m${String(memberId)}:1`,
     answer: {
       nonce: 1,

@@ -18,7 +18,7 @@ import type {
   AdministerCall,
   AdministerResult,
   MemberRequest,
-  ProbeAnswer,
+  PeerProbeResponse,
   StateReport,
 } from "../../../../src/net/peers/types.js";
 import { wire } from "../../../../src/net/protocol/load.js";
@@ -32,7 +32,7 @@ const suffrage = fc.constantFrom("voter" as const, "learner" as const);
 const address = fc.record({ memberId: id, nodeId: text, address: text });
 const removed = fc.array(id, { maxLength: 4 });
 const featureVersion = fc.integer({ min: 1, max: 9 });
-const probe: fc.Arbitrary<ProbeAnswer> = fc.record({
+const probe: fc.Arbitrary<PeerProbeResponse> = fc.record({
   nonce: at,
   memberId: id,
   nodeId: text,
@@ -121,7 +121,7 @@ const result: fc.Arbitrary<AdministerResult> = fc.oneof(
   }),
 );
 
-function probeBack(answer: ProbeAnswer): ProbeAnswer {
+function probeBack(answer: PeerProbeResponse): PeerProbeResponse {
   return decodeProbe(Probe.responseDeserialize(Probe.responseSerialize(encodeProbe(answer))));
 }
 
@@ -158,7 +158,7 @@ describe("a membership message", () => {
     );
   });
 
-  const answer: ProbeAnswer = {
+  const answer: PeerProbeResponse = {
     nonce: 1,
     memberId: 1,
     nodeId: "m",
