@@ -56,8 +56,13 @@ export function fromTimedMessage(message: Finding__Output): TimedFinding {
 function contentMessage(finding: Content): Message {
   const { kind, subjects, severity, text, consequences, advice, commands } = finding;
   return {
-    ...{ kind, text, advice, severity: messageSeverities[severity] },
-    ...{ subjects: [...subjects], consequences: [...consequences], commands: [...commands] },
+    kind,
+    text,
+    advice,
+    severity: messageSeverities[severity],
+    subjects: [...subjects],
+    consequences: [...consequences],
+    commands: [...commands],
   };
 }
 
@@ -65,7 +70,12 @@ function contentOf(message: Finding__Output): Content {
   const { kind, subjects, severity, text, consequences, advice, commands } = message;
   return {
     // An unknown kind, sent by a newer release, is passed on unchanged.
-    ...{ kind: kind as FindingKind, subjects, text, consequences, advice, commands },
+    kind: kind as FindingKind,
+    subjects,
+    text,
+    consequences,
+    advice,
+    commands,
     severity: severityOf(severity),
   };
 }

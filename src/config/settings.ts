@@ -457,7 +457,8 @@ export const topics: readonly Topic[] = [
     title: "Member",
     settings: [
       ...[settings.nodeId, settings.dataDir, settings.diskLowBytes],
-      ...[settings.logLevel, settings.logFormat],
+      settings.logLevel,
+      settings.logFormat,
     ],
   },
   {

@@ -107,14 +107,21 @@ export async function assembleNode(
     handle: withEnd(handle, endRouting),
     router: new Router(routerDeps, processUuid, tuning.batchBytesTarget),
     barrier: new StateBarrier({ nodeId, watch, masters, peers, stopping }),
-    ...{ view, masters, security, server, stopping, copies: behaviour.copies },
+    view,
+    masters,
+    security,
+    server,
+    stopping,
+    copies: behaviour.copies,
   };
 }
 
 function withEnd(handle: NodeHandle, end: () => Promise<void>): NodeHandle {
   const { nodeId, address, port } = handle;
   return {
-    ...{ nodeId, address, port },
+    nodeId,
+    address,
+    port,
     registered: () => handle.registered(),
     // Running calls of clients still need the router.
     stop: () => handle.stop().finally(end),

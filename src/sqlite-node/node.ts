@@ -123,7 +123,15 @@ function clientDepsOf(
   const isReady = (): boolean => notReady() === undefined;
   const metrics = createMetrics({ ...node, version, isReady, heldBytes: () => budget.heldBytes });
   return {
-    ...{ router, view, barrier, access, budget, metrics, notReady, clock, log },
+    router,
+    view,
+    barrier,
+    access,
+    budget,
+    metrics,
+    notReady,
+    clock,
+    log,
     names: new IndexNames(node),
     forwarder: new Forwarder(node),
     returnedCopies: new ReturnedCopies(node),

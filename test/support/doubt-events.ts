@@ -3,5 +3,8 @@
  * that reason. They must not occur in a test that does not damage a disk.
  */
 export const doubtEvents: ReadonlySet<string> = new Set([
-  ...["suspect", "reborn", "peer-state-differs", "states-differ"],
+  "suspect",
+  "reborn",
+  "peer-state-differs",
+  "states-differ",
 ]);

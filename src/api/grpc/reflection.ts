@@ -48,7 +48,9 @@ export function addReflection(
       return assertDefined(byPath.get(path), "the reflection library must provide v1 and v1alpha");
     };
     const method: MethodDefinition<object, object> = {
-      ...{ path, requestStream: true, responseStream: true },
+      path,
+      requestStream: true,
+      responseStream: true,
       requestSerialize: (value) => reflection().method.requestSerialize(value),
       requestDeserialize: (bytes) => reflection().method.requestDeserialize(bytes),
       responseSerialize: (value) => reflection().method.responseSerialize(value),

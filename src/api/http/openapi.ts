@@ -141,10 +141,15 @@ function errorStatuses({ permission, body }: ApiRoute, path: string): readonly n
   if (permission === "open") return [500];
   const isRead = permission === "read" || permission === "metrics";
   return [
-    ...[400, 401, 403],
+    400,
+    401,
+    403,
     ...(path.includes(":") || !isRead ? [404] : []),
     ...(body ? [406, 413, 415] : []),
     ...(isRead ? [] : [409]),
-    ...[429, 500, 501, 503],
+    429,
+    500,
+    501,
+    503,
   ];
 }

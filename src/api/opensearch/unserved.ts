@@ -65,11 +65,17 @@ export function respondToUnserved(app: FastifyInstance, coordinationUrl: string 
 
 /** Values of path parameters that select indices or nodes, and are valid despite their `_`. */
 const specialNames: ReadonlySet<string> = new Set([
-  ...["_all", "_local", "_master", "_cluster_manager"],
+  "_all",
+  "_local",
+  "_master",
+  "_cluster_manager",
 ]);
 /** Fixed segments of OpenSearch's paths that a route of the masters would match as a parameter. */
 const fixedSegments: ReadonlySet<string> = new Set([
-  ...["hot_threads", "hotthreads", "usage", "reload_secure_settings"],
+  "hot_threads",
+  "hotthreads",
+  "usage",
+  "reload_secure_settings",
 ]);
 
 /**

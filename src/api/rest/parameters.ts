@@ -144,7 +144,9 @@ function requireValidEscapes(url: string): void {
 }
 
 const flagsReportedWithCause: readonly string[] = [
-  ...["ignore_unavailable", "allow_no_indices", "ignore_throttled"],
+  "ignore_unavailable",
+  "allow_no_indices",
+  "ignore_throttled",
 ];
 
 /**

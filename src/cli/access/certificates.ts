@@ -71,7 +71,11 @@ async function withFileErrors(run: () => void): Promise<ExitCode> {
 
 function tableOf(certificates: CertificateAuthority["certificates"]): string[] {
   const rows = certificates.map((one) => [
-    ...[one.name, one.role, one.hosts.join(","), one.serial, timeText(Date.parse(one.expires))],
+    one.name,
+    one.role,
+    one.hosts.join(","),
+    one.serial,
+    timeText(Date.parse(one.expires)),
     one.revoked === undefined ? "-" : timeText(Date.parse(one.revoked)),
   ]);
   const titles = ["NAME", "ROLE", "HOSTS", "SERIAL", "EXPIRES", "REVOKED"];

@@ -67,7 +67,9 @@ export interface RestoreOptions {
 export async function restoreHere(options: RestoreOptions, context: CommandContext): Promise<void> {
   const { clock, terminal, json, connection } = context;
   const deps: RestoreDeps = {
-    ...{ clock, terminal, json },
+    clock,
+    terminal,
+    json,
     disk: createDisk(),
     openKeyValue: openLevel,
     socketName: basename(localSockets()[0] ?? ""),

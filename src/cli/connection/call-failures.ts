@@ -121,7 +121,10 @@ function hintFor(error: ServiceError): string {
 
 /** Errors for which the logs of the masters have more information. */
 const unexpectedCodes: readonly (string | undefined)[] = [
-  ...["internal", "corrupt", "leader_lost", "deadline"],
+  "internal",
+  "corrupt",
+  "leader_lost",
+  "deadline",
 ];
 
 function requestIdSuffix(error: ServiceError): string {

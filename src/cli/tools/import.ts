@@ -342,7 +342,9 @@ function importLines(report: ImportReport): string[] {
     return [nodeId, orDash(address), shown === undefined ? "no" : "yes", what];
   });
   const indexRows = indices.map((index) => [
-    ...[index.indexName, String(index.shardsCount), orDash([...new Set(index.nodeIds)].join(","))],
+    index.indexName,
+    String(index.shardsCount),
+    orDash([...new Set(index.nodeIds)].join(",")),
     outcomes[index.outcome],
   ]);
   const withoutReplicas = indices.filter(

@@ -337,12 +337,21 @@ export function directoryText(directory: Directory): string {
   assertMembership(directory.membership);
   const { voters, votersOutgoing, learners, learnersNext, autoLeave } = directory.membership;
   const members = directory.members.map(({ spare = false, zone = "", ...member }) => [
-    ...[member.memberId, member.nodeId, member.address, member.promotes, member.replaces],
+    member.memberId,
+    member.nodeId,
+    member.address,
+    member.promotes,
+    member.replaces,
     ...(spare || zone !== "" ? [spare, zone] : []),
   ]);
   const text = JSON.stringify([
-    ...[voters, votersOutgoing, learners, learnersNext, autoLeave],
-    ...[members, directory.removed],
+    voters,
+    votersOutgoing,
+    learners,
+    learnersNext,
+    autoLeave,
+    members,
+    directory.removed,
   ]);
   assert(text.length > 0, "the text of a member directory is not empty");
   return text;

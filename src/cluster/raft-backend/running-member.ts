@@ -301,7 +301,9 @@ function createPersistence(
       snapshots: stores.snapshots,
       wal,
       policy: options.snapshot,
-      ...{ clock, machine, log: logger },
+      clock,
+      machine,
+      log: logger,
       onCompacted: (snapshot, compactTo) => {
         node.compact(snapshot, compactTo);
       },
@@ -320,8 +322,13 @@ function createAddressTracking(
   const { clock, resolveHost, onFatal } = deps;
   const probe = new AddressProbe({ transport: { probe: parts.probe }, clock, resolveHost });
   const shared = {
-    ...{ selfId: identity.memberId, clusterUuid, peers: options.peers },
-    ...{ transport, probe, clock, onFatal },
+    selfId: identity.memberId,
+    clusterUuid,
+    peers: options.peers,
+    transport,
+    probe,
+    clock,
+    onFatal,
   };
   return {
     memberFinder: new MemberFinder({
@@ -345,7 +352,12 @@ function createDiskWatch(
   const view = (): RaftView => node.inspect();
   const { dataDir: directory } = options;
   return new DiskWatch({
-    ...{ directory, disk, clock, logger, view, ...effects },
+    directory,
+    disk,
+    clock,
+    logger,
+    view,
+    ...effects,
     // Read at each check, because it may change while the member runs.
     get lowBytes() {
       return options.diskLowBytes;
@@ -362,7 +374,14 @@ function createSelfCheck(
   const { clock, logger } = deps;
   const view = (): RaftView => node.inspect();
   return new SelfCheck(comparablePosition(machine), {
-    ...{ disk, clock, logger, transport, bootCount, view, durablePosition, onSuspicion },
+    disk,
+    clock,
+    logger,
+    transport,
+    bootCount,
+    view,
+    durablePosition,
+    onSuspicion,
   });
 }
 

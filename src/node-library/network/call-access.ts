@@ -38,7 +38,11 @@ const dataPermissions: ReadonlyMap<string, NodePermission> = new Map([
 
 /** The methods that Go coordination nodes call. */
 export const coordinationMethods: readonly string[] = [
-  ...["IndexDocument", "GetDocument", "DeleteDocument", "Search", "Count"],
+  "IndexDocument",
+  "GetDocument",
+  "DeleteDocument",
+  "Search",
+  "Count",
 ];
 
 /**

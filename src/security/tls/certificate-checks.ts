@@ -368,7 +368,8 @@ function caProblems(ca: X509Certificate, path: string, nowMs: number): ValidityP
     "create a new CA, add it to the CA file of every master, and then renew all certificates";
   return [
     {
-      ...{ path, commands: [] },
+      path,
+      commands: [],
       kind: isValid ? "certificate_expires_soon" : "certificate_distrusted",
       reason: `the certificate of the CA ${nameOf(ca)} is only valid from ${iso(startMs)} to ${iso(endMs)}`,
       advice: isValid ? renewal : `${ifClockIsRight}${renewal}`,

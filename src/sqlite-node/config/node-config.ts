@@ -117,7 +117,12 @@ function pickConfig(picker: Picker, hostname: string, version: string): NodeConf
   const zone = picker.pick(settings.zone, undefined);
   const labels = Object.fromEntries(picker.pick(settings.labels, undefined) ?? []);
   const node = {
-    ...{ nodeId, masters, dataDir, bindAddr, grpcPort, version },
+    nodeId,
+    masters,
+    dataDir,
+    bindAddr,
+    grpcPort,
+    version,
     ...(advertiseAddr !== undefined && { advertiseAddr }),
     ...(tls && { tls }),
     labels: zone === undefined ? labels : { ...labels, zone },

@@ -14,8 +14,13 @@ import { credentialsOf, type HttpDeps } from "./http-deps.js";
 
 /** No other header of a client reaches a master, because some of them name a caller. */
 const requestHeaders = [
-  ...["accept", "accept-encoding", "content-type", "content-encoding", "if-none-match"],
-  ...["x-opaque-id", "x-request-id"],
+  "accept",
+  "accept-encoding",
+  "content-type",
+  "content-encoding",
+  "if-none-match",
+  "x-opaque-id",
+  "x-request-id",
 ];
 /** These describe the connection to the master. */
 const connectionHeaders = ["connection", "keep-alive", "transfer-encoding", "date"];

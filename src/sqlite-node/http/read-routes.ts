@@ -65,8 +65,11 @@ export const readRoutes: readonly Route[] = [
 ];
 
 const itemDefaults = {
-  ...{ routing: null, stored_fields: null, _source: null },
-  ...{ version: -3, version_type: "internal" },
+  routing: null,
+  stored_fields: null,
+  _source: null,
+  version: -3,
+  version_type: "internal",
 };
 
 interface Wanted {

@@ -37,13 +37,23 @@ const sharedKeys = [
 
 /** These tune parts of OpenSearch that do not exist here, and change no result. */
 const tuningParameters = [
-  ...["preference", "request_cache", "typed_keys", "max_concurrent_shard_requests"],
-  ...["batched_reduce_size", "ccs_minimize_roundtrips", "pre_filter_shard_size"],
+  "preference",
+  "request_cache",
+  "typed_keys",
+  "max_concurrent_shard_requests",
+  "batched_reduce_size",
+  "ccs_minimize_roundtrips",
+  "pre_filter_shard_size",
 ];
 
 export const searchParameters: readonly string[] = [
-  ...[...sharedKeys, ...sourceParameters, "sort", "rest_total_hits_as_int", "search_type"],
-  ...["allow_partial_search_results", ...tuningParameters],
+  ...sharedKeys,
+  ...sourceParameters,
+  "sort",
+  "rest_total_hits_as_int",
+  "search_type",
+  "allow_partial_search_results",
+  ...tuningParameters,
 ];
 
 export interface SearchOptions {
@@ -87,11 +97,18 @@ export function searchOptionsOf({ body: bytes, query }: RouteRequest): SearchOpt
   const isSortedByScore = sort.length === 0 || (sort.length === 1 && isBestFirst(sort[0]));
   return {
     shardRequest: {
-      ...{ query: body["query"], sort, searchAfter, size: from + size },
+      query: body["query"],
+      sort,
+      searchAfter,
+      size: from + size,
       includesSources: filter !== false,
       timeoutMs: timeoutMsOf(given["timeout"]),
     },
-    ...{ from, filter, isTotalNumber, isSortedByScore, hasSortValues: !isSortedByScore },
+    from,
+    filter,
+    isTotalNumber,
+    isSortedByScore,
+    hasSortValues: !isSortedByScore,
     trackedCount,
     hasVersions: switchOf("version", given["version"]) === true,
     hasSequences: switchOf("seq_no_primary_term", given["seq_no_primary_term"]) === true,

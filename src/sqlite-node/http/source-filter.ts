@@ -9,7 +9,9 @@ import { sourcePatternsMax } from "../limits.js";
 import { parsingError, requireKeys } from "../requests/options.js";
 
 export const sourceParameters: readonly string[] = [
-  ...["_source", "_source_includes", "_source_excludes"],
+  "_source",
+  "_source_includes",
+  "_source_excludes",
 ];
 
 /** Takes and returns JSON. False means that the response has no `_source`. */

@@ -30,8 +30,12 @@ export function asContent<Result>(parse: () => Result): Result {
 }
 
 const matchDefaults = {
-  ...{ prefix_length: 0, max_expansions: 50, fuzzy_transpositions: true, lenient: false },
-  ...{ zero_terms_query: "none", auto_generate_synonyms_phrase_query: true },
+  prefix_length: 0,
+  max_expansions: 50,
+  fuzzy_transpositions: true,
+  lenient: false,
+  zero_terms_query: "none",
+  auto_generate_synonyms_phrase_query: true,
 };
 
 const defaultsOfQueries: Readonly<Record<string, JsonObject>> = {
@@ -41,8 +45,12 @@ const defaultsOfQueries: Readonly<Record<string, JsonObject>> = {
   term: { case_insensitive: false },
   prefix: { case_insensitive: false },
   bool: {
-    ...{ adjust_pure_negative: true, minimum_should_match: null },
-    ...{ must: null, filter: null, should: null, must_not: null },
+    adjust_pure_negative: true,
+    minimum_should_match: null,
+    must: null,
+    filter: null,
+    should: null,
+    must_not: null,
   },
 };
 

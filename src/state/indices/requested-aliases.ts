@@ -14,7 +14,12 @@ export interface GivenAlias {
 }
 
 const aliasParameters: readonly string[] = [
-  ...["filter", "routing", "index_routing", "search_routing", "is_write_index", "is_hidden"],
+  "filter",
+  "routing",
+  "index_routing",
+  "search_routing",
+  "is_write_index",
+  "is_hidden",
 ];
 
 /** @throws MasterError `invalid_argument` with the invalid field. */

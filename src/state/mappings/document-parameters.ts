@@ -117,7 +117,11 @@ function sourceOf(given: unknown, name: string): JsonObject {
 
 const patternParameters = ["match", "path_match", "match_mapping_type"];
 const templateParameters = [
-  ...[...patternParameters, "unmatch", "path_unmatch", "match_pattern", "mapping"],
+  ...patternParameters,
+  "unmatch",
+  "path_unmatch",
+  "match_pattern",
+  "mapping",
 ];
 const valueTypes = ["object", "string", "long", "double", "boolean", "date", "binary"];
 

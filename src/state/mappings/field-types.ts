@@ -244,8 +244,13 @@ function checkedValue(kind: string, value: unknown, ref: ParameterRef): unknown 
 }
 
 const termVectors = [
-  ...["no", "yes", "with_positions", "with_offsets", "with_positions_offsets"],
-  ...["with_positions_payloads", "with_positions_offsets_payloads"],
+  "no",
+  "yes",
+  "with_positions",
+  "with_offsets",
+  "with_positions_offsets",
+  "with_positions_payloads",
+  "with_positions_offsets_payloads",
 ];
 
 const nullableKinds = new Set(["similarity", "prefixes"]);

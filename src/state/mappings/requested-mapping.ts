@@ -127,8 +127,17 @@ interface Group {
 }
 
 const metadataFields = new Set([
-  ...["_data_stream_timestamp", "_doc_count", "_field_names", "_id", "_ignored", "_index"],
-  ...["_nested_path", "_routing", "_seq_no", "_source", "_version"],
+  "_data_stream_timestamp",
+  "_doc_count",
+  "_field_names",
+  "_id",
+  "_ignored",
+  "_index",
+  "_nested_path",
+  "_routing",
+  "_seq_no",
+  "_source",
+  "_version",
 ]);
 
 function partsOf(name: string): string[] {

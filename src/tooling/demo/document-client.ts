@@ -62,7 +62,11 @@ export class DocumentClient {
 
   async #send(method: string, path: string, body: string): Promise<string> {
     const request = (this.#tls === undefined ? plainRequest : tlsRequest)({
-      ...{ ...this.#target, ...this.#tls, method, path, agent: false },
+      ...this.#target,
+      ...this.#tls,
+      method,
+      path,
+      agent: false,
       headers: { "content-type": "application/json" },
       signal: AbortSignal.timeout(httpDeadlineMs),
     });

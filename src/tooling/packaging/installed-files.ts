@@ -130,8 +130,12 @@ function manualFiles(version: string): readonly StagedFile[] {
 
 function documentFiles(root: string): readonly string[] {
   return [
-    ...["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "SECURITY.md"],
-    ...["config/master.yml", "config/node.yml"],
+    "README.md",
+    "ARCHITECTURE.md",
+    "CHANGELOG.md",
+    "SECURITY.md",
+    "config/master.yml",
+    "config/node.yml",
     ...["docs", "config/monitoring"].flatMap((folder) => filesBelow(root, folder)),
   ];
 }
@@ -151,14 +155,23 @@ export function projectText(root: string, path: string): string {
 
 function masterPage(version: string): string {
   return page(version, "quidditch-master", "control plane of a Quidditch search cluster", [
-    ...[".SH SYNOPSIS", ".B quidditch\\-master", "[flags]", ".br"],
-    ...[".B quidditch\\-master health", "[flags]", ".br"],
-    ...[".B quidditch\\-master config check", "[flags]"],
+    ".SH SYNOPSIS",
+    ".B quidditch\\-master",
+    "[flags]",
+    ".br",
+    ".B quidditch\\-master health",
+    "[flags]",
+    ".br",
+    ".B quidditch\\-master config check",
+    "[flags]",
     ".SH DESCRIPTION",
     "Runs a master until it receives a signal. Each setting can also come from an environment",
     "variable or the configuration file.",
-    ...[".TP", ".B health", "Exits with status 0 if a running master is ready."],
-    ...[".TP", ".B config check"],
+    ".TP",
+    ".B health",
+    "Exits with status 0 if a running master is ready.",
+    ".TP",
+    ".B config check",
     "Shows the configuration and its errors, then exits.",
     ".SH FLAGS",
     ...daemonFlags.ofDaemon.flatMap(flagLines),
@@ -180,14 +193,23 @@ function masterPage(version: string): string {
 
 function nodePage(version: string): string {
   return page(version, "quidditch-node", "data node of a Quidditch search cluster", [
-    ...[".SH SYNOPSIS", ".B quidditch\\-node", "[flags]", ".br"],
-    ...[".B quidditch\\-node health", "[flags]", ".br"],
-    ...[".B quidditch\\-node config check", "[flags]"],
+    ".SH SYNOPSIS",
+    ".B quidditch\\-node",
+    "[flags]",
+    ".br",
+    ".B quidditch\\-node health",
+    "[flags]",
+    ".br",
+    ".B quidditch\\-node config check",
+    "[flags]",
     ".SH DESCRIPTION",
     "Stores, replicates and searches documents until it receives a signal. Each setting can also",
     "come from an environment variable or the configuration file.",
-    ...[".TP", ".B health", "Exits with status 0 if a running node is ready."],
-    ...[".TP", ".B config check"],
+    ".TP",
+    ".B health",
+    "Exits with status 0 if a running node is ready.",
+    ".TP",
+    ".B config check",
     "Shows the configuration and its errors, then exits.",
     ".SH FLAGS",
     ...nodeFlags.flatMap(flagLines),
@@ -207,7 +229,9 @@ function nodePage(version: string): string {
 
 function devnodePage(version: string): string {
   return page(version, "quidditch-devnode", "reference data node of a Quidditch search cluster", [
-    ...[".SH SYNOPSIS", ".B quidditch\\-devnode", "[flags]"],
+    ".SH SYNOPSIS",
+    ".B quidditch\\-devnode",
+    "[flags]",
     ".SH FLAGS",
     ...devnodeFlags.flatMap(([flags, text]) => entry(flags, `${capitalized(text)}.`)),
   ]);

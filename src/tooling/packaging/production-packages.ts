@@ -66,12 +66,28 @@ export function runtimeFiles(folder: string, arch: string, below = ""): readonly
 }
 
 const codeSuffixes: ReadonlySet<string> = new Set([
-  ...[".js", ".cjs", ".mjs", ".json", ".node", ".proto"],
+  ".js",
+  ".cjs",
+  ".mjs",
+  ".json",
+  ".node",
+  ".proto",
 ]);
 /** Includes `node_modules`, because nested dependencies are listed as separate packages. */
 const unneededFolders: ReadonlySet<string> = new Set([
-  ...["node_modules", "deps", "docs", ".github", ".husky"],
-  ...["test", "tests", "bench", "benchmark", "benchmarks", "integration", "example", "examples"],
+  "node_modules",
+  "deps",
+  "docs",
+  ".github",
+  ".husky",
+  "test",
+  "tests",
+  "bench",
+  "benchmark",
+  "benchmarks",
+  "integration",
+  "example",
+  "examples",
 ]);
 
 function lockEntries(root: string): LockEntries {

@@ -3,7 +3,13 @@ import type { SelfCheckStats } from "../../../src/cluster/member.js";
 
 export function healthyCare(rest: Partial<SelfCheckStats> = {}): SelfCheckStats {
   return {
-    ...{ diskFreeBytes: 5000, diskLow: false, diskCritical: false, fallsBehind: false },
-    ...{ droppedAppendsCount: 0, differingMembersCount: 0, lags: [], ...rest },
+    diskFreeBytes: 5000,
+    diskLow: false,
+    diskCritical: false,
+    fallsBehind: false,
+    droppedAppendsCount: 0,
+    differingMembersCount: 0,
+    lags: [],
+    ...rest,
   };
 }

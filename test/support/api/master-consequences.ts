@@ -13,14 +13,29 @@ interface Master {
 /** Returns the consequences of all findings about these masters, which have a leader. */
 export function consequencesOf(masters: readonly Master[]): string[] {
   const findings = masterFindings({
-    ...{ state: initialState(), nowMs: 0, missing: [], advice: new Map(), dataNodes: new Map() },
-    ...{ leaderId: "leader", leaderLostMs: undefined, home: "raft", movedTo: undefined },
-    ...{ waitsBecause: undefined, canFinishUpgrade: false },
+    state: initialState(),
+    nowMs: 0,
+    missing: [],
+    advice: new Map(),
+    dataNodes: new Map(),
+    leaderId: "leader",
+    leaderLostMs: undefined,
+    home: "raft",
+    movedTo: undefined,
+    waitsBecause: undefined,
+    canFinishUpgrade: false,
     dangling: { indexNames: [], indicesCount: 0, unusedCount: 0, unusedExample: undefined },
     masters: masters.map(({ nodeId, isVoter, isAnswering, spare = false, promotes }) => ({
-      ...{ nodeId, isVoter, isAnswering, isSpare: spare && !promotes },
-      ...{ silence: "", hasSilentApi: false, isPlaceholder: false },
-      ...{ lagEntriesCount: 0, disk: "ok", own: [] },
+      nodeId,
+      isVoter,
+      isAnswering,
+      isSpare: spare && !promotes,
+      silence: "",
+      hasSilentApi: false,
+      isPlaceholder: false,
+      lagEntriesCount: 0,
+      disk: "ok",
+      own: [],
     })),
   });
   return findings.flatMap(({ consequences }) => consequences);

@@ -75,7 +75,11 @@ export function clientOf(leader: Leader, { beforeCall, isKilled }: ClientHooks =
   };
   const nothing = (): void => undefined;
   return {
-    ...{ read: call, change: call, changeNow: call, rotate: nothing, learn: nothing },
+    read: call,
+    change: call,
+    changeNow: call,
+    rotate: nothing,
+    learn: nothing,
     readFromEach: () => Promise.resolve([]),
   } as Partial<MasterClient> as MasterClient;
 }

@@ -13,8 +13,13 @@ export function greetAsOlderRelease(
   const { memberId: selfId, members, removed } = handlers.describe();
   const { clusterUuid } = cluster.member(at);
   const hello = {
-    ...{ clusterUuid, memberId, nodeId, to: selfId },
-    ...{ peerAddress: address, grpcAddress: "", seenAddress: "" },
+    clusterUuid,
+    memberId,
+    nodeId,
+    to: selfId,
+    peerAddress: address,
+    grpcAddress: "",
+    seenAddress: "",
     boot: { count: 2, nonces: [2, 1] },
     featureVersion: 10,
   };

@@ -193,9 +193,18 @@ export class ReplacementModel {
     if (running === undefined) return undefined;
     const { memberId, nodeId } = running;
     const empty = {
-      ...{ nonce: memberId, memberId, nodeId, formation: undefined, joining: false },
-      ...{ replaces: undefined, members: [], removed: [], leaderEpoch: 0, leavesIfInvited: false },
-      ...{ wantedClusterUuid: undefined, featureVersion: this.featureVersion },
+      nonce: memberId,
+      memberId,
+      nodeId,
+      formation: undefined,
+      joining: false,
+      replaces: undefined,
+      members: [],
+      removed: [],
+      leaderEpoch: 0,
+      leavesIfInvited: false,
+      wantedClusterUuid: undefined,
+      featureVersion: this.featureVersion,
       peers: this.#formation.members.map((one) => one.address),
     };
     if (waiting !== undefined) return empty;

@@ -52,9 +52,20 @@ const transitions: Readonly<Record<string, (self: Fields, old: Fields) => boolea
 
 /** Keywords that do not affect the stored value. */
 const silent: ReadonlySet<string> = new Set([
-  ...["type", "properties", "items", "additionalProperties", "required", "default", "description"],
-  ...["format", "x-kubernetes-validations", "x-kubernetes-preserve-unknown-fields", "nullable"],
-  ...["x-kubernetes-list-type", "x-kubernetes-list-map-keys", "x-kubernetes-map-type"],
+  "type",
+  "properties",
+  "items",
+  "additionalProperties",
+  "required",
+  "default",
+  "description",
+  "format",
+  "x-kubernetes-validations",
+  "x-kubernetes-preserve-unknown-fields",
+  "nullable",
+  "x-kubernetes-list-type",
+  "x-kubernetes-list-map-keys",
+  "x-kubernetes-map-type",
 ]);
 
 /** The value as it is stored: without unknown fields, and with defaults. */

@@ -138,7 +138,12 @@ export class LibraryNode {
     };
     const options = { nodeId, dataDir: dataDirectory, maxShards: 0 };
     const node = await ReplicatingNode.open({
-      ...{ options, tuning, files, masters, clock, logger: logger.child({ node: nodeId }) },
+      options,
+      tuning,
+      files,
+      masters,
+      clock,
+      logger: logger.child({ node: nodeId }),
       processUuid: `${nodeId}-${this.#startsCount}`,
       engine: createMemoryEngine({ files, stores: this.stores, wait, extraBytes }),
       peers: linksOver(network, clock),
@@ -149,7 +154,10 @@ export class LibraryNode {
     this.#node = node;
     const described = { ...options, bindAddr: this.#host, tier: "", labels, version: "1" };
     const membership = {
-      ...{ masters, clock, logger: silentLogger, times: membershipTimes },
+      masters,
+      clock,
+      logger: silentLogger,
+      times: membershipTimes,
       request: () => registration(described, 9303, node),
       stats: () => node.heartbeatStats(),
       onRegistered: () => {

@@ -219,8 +219,14 @@ function singleAliasOf(body: unknown): JsonObject {
 }
 
 const singleAliasFields: readonly string[] = [
-  ...["index", "alias", "filter", "routing", "index_routing", "search_routing"],
-  ...["is_write_index", "is_hidden"],
+  "index",
+  "alias",
+  "filter",
+  "routing",
+  "index_routing",
+  "search_routing",
+  "is_write_index",
+  "is_hidden",
 ];
 
 /** If a field is a list, its last value counts, as in OpenSearch. Only `index` keeps its list. */

@@ -93,7 +93,16 @@ export const tableResponse: ResponseBody = {
 
 /** `h` selects columns, `v` adds a header, `s` sorts, and `ts=false` hides the time columns. */
 export const tableParameters: readonly string[] = [
-  ...["h", "v", "s", "help", "bytes", "time", "ts", "pri", "size", "timeout"],
+  "h",
+  "v",
+  "s",
+  "help",
+  "bytes",
+  "time",
+  "ts",
+  "pri",
+  "size",
+  "timeout",
 ];
 
 export function tableRoute<T = Row>(table: Table<T>): ApiRoute {

@@ -55,7 +55,11 @@ export const unknownMachine: MachineStats = {
   threadsCount: 0,
   volume: { directory: "data", mount: "data", type: "unknown", device: undefined },
   group: {
-    ...{ cpuPath: "/", memoryPath: "/", usageNanos: 0, periodMicros: 0, quotaMicros: -1 },
+    cpuPath: "/",
+    memoryPath: "/",
+    usageNanos: 0,
+    periodMicros: 0,
+    quotaMicros: -1,
     ...{
       periodsCount: 0,
       throttledCount: 0,
@@ -143,7 +147,13 @@ function deviceOf([, , name = "", ...fields]: readonly string[]): DeviceStats {
     fields.map(Number);
   const [, writtenSectors = 0, writeMs = 0, , busyMs = 0, queuedMs = 0] = rest;
   return {
-    ...{ name, readsCount, readMs, writesCount, writeMs, busyMs, queuedMs },
+    name,
+    readsCount,
+    readMs,
+    writesCount,
+    writeMs,
+    busyMs,
+    queuedMs,
     readBytes: sectorBytes * readSectors,
     writtenBytes: sectorBytes * writtenSectors,
   };

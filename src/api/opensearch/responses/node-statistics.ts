@@ -288,7 +288,10 @@ const idleSections: Readonly<Record<string, object>> = {
 
 /** Clients can request `file_cache`, but it has no section, because no node has such a cache. */
 export const nodeMetrics: readonly string[] = [
-  ...["indices", ...Object.keys(measuredSections), ...Object.keys(idleSections), "file_cache"],
+  "indices",
+  ...Object.keys(measuredSections),
+  ...Object.keys(idleSections),
+  "file_cache",
 ];
 
 const dataNodeMetrics: readonly string[] = ["os", "process", "fs"];

@@ -67,8 +67,17 @@ export interface FieldView {
 }
 
 const metadataFields: readonly string[] = [
-  ...["_data_stream_timestamp", "_doc_count", "_field_names", "_id", "_ignored", "_index"],
-  ...["_nested_path", "_routing", "_seq_no", "_source", "_version"],
+  "_data_stream_timestamp",
+  "_doc_count",
+  "_field_names",
+  "_id",
+  "_ignored",
+  "_index",
+  "_nested_path",
+  "_routing",
+  "_seq_no",
+  "_source",
+  "_version",
 ];
 
 /**

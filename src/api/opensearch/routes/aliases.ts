@@ -63,8 +63,13 @@ const addAliasRoute: Omit<Parameters<typeof changeRoute>[0], "methods" | "paths"
 export const aliasRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: [
-      ...["/_alias", "/_aliases", "/:index/_alias", "/:index/_aliases"],
-      ...["/_alias/:name", "/:index/_alias/:name", "/:index/_aliases/:name"],
+      "/_alias",
+      "/_aliases",
+      "/:index/_alias",
+      "/:index/_aliases",
+      "/_alias/:name",
+      "/:index/_alias/:name",
+      "/:index/_aliases/:name",
     ],
     summary: "Aliases of indices",
     parameters: [...selectionParameters, ...nameParameters],
@@ -95,8 +100,10 @@ export const aliasRoutes: readonly ApiRoute[] = [
     ...addAliasRoute,
     methods: ["PUT", "POST"],
     paths: [
-      ...["/:index/_alias/:name", "/:index/_aliases/:name"],
-      ...["/_alias/:name", "/_aliases/:name"],
+      "/:index/_alias/:name",
+      "/:index/_aliases/:name",
+      "/_alias/:name",
+      "/_aliases/:name",
     ],
   }),
   changeRoute({

@@ -20,11 +20,20 @@ export const catAllocation: ApiRoute = tableRoute({
     right("disk.avail da diskAvail: free disk space"),
     right("disk.total dt diskTotal: size of the disk"),
     right("disk.percent dp diskPercent: percentage of disk used"),
-    ...["host h: host of the node", "ip: address of the node", "node n: name of the node"],
+    "host h: host of the node",
+    "ip: address of the node",
+    "node n: name of the node",
   ],
   defaultColumns: [
-    ...["shards", "disk.indices", "disk.used", "disk.avail", "disk.total", "disk.percent"],
-    ...["host", "ip", "node"],
+    "shards",
+    "disk.indices",
+    "disk.used",
+    "disk.avail",
+    "disk.total",
+    "disk.percent",
+    "host",
+    "ip",
+    "node",
   ],
   find: async (request, deps) => {
     const { view, context, part } = request;

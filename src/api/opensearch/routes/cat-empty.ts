@@ -43,9 +43,12 @@ function emptyTable(
 }
 
 const segmentColumns: EmptyTable["columns"] = [
-  ...["index i idx: index name", "shard s sh: shard number"],
-  ...["prirep p pr primaryOrReplica: p for a primary, r for a replica", "ip: address of the node"],
-  ...["id: ID of the node", "segment seg: name of the segment"],
+  "index i idx: index name",
+  "shard s sh: shard number",
+  "prirep p pr primaryOrReplica: p for a primary, r for a replica",
+  "ip: address of the node",
+  "id: ID of the node",
+  "segment seg: name of the segment",
   right("generation g gen: generation of the segment"),
   right("docs.count dc docsCount: documents"),
   right("docs.deleted dd docsDeleted: deleted documents"),
@@ -58,12 +61,20 @@ const segmentColumns: EmptyTable["columns"] = [
 ];
 
 const taskColumns: EmptyTable["columns"] = [
-  ...["id: id of the task with the node", "action ac: kind of task", "task_id ti: ID of the task"],
-  ...["parent_task_id pti: ID of the parent task", "type ty: type of the task"],
-  ...["start_time start: start time in epoch ms", "timestamp ts hms hhmmss: start time of day"],
-  ...["running_time_ns time: duration in nanoseconds", "running_time time: duration"],
-  ...["node_id ni: ID of the node", "ip i: address of the node", "port po: port of the node"],
-  ...["node n: name of the node", "version v: version of the node"],
+  "id: id of the task with the node",
+  "action ac: kind of task",
+  "task_id ti: ID of the task",
+  "parent_task_id pti: ID of the parent task",
+  "type ty: type of the task",
+  "start_time start: start time in epoch ms",
+  "timestamp ts hms hhmmss: start time of day",
+  "running_time_ns time: duration in nanoseconds",
+  "running_time time: duration",
+  "node_id ni: ID of the node",
+  "ip i: address of the node",
+  "port po: port of the node",
+  "node n: name of the node",
+  "version v: version of the node",
   "x_opaque_id x: X-Opaque-Id header of the request",
 ];
 const hiddenTaskColumns = ["id", "running_time_ns", "node_id", "port", "version", "x_opaque_id"];
@@ -75,12 +86,14 @@ const detailedTasks = emptyTable(
 
 const snapshots = emptyTable(
   [
-    ...["id id snapshot: unique snapshot", "status s status: state of the snapshot"],
+    "id id snapshot: unique snapshot",
+    "status s status: state of the snapshot",
     ...[
       "start_epoch ste startEpoch: start time in epoch seconds",
       "start_time sti startTime: start time",
     ],
-    ...["end_epoch ete endEpoch: end time in epoch seconds", "end_time eti endTime: end time"],
+    "end_epoch ete endEpoch: end time in epoch seconds",
+    "end_time eti endTime: end time",
     right("duration dur duration: duration"),
     right("indices i indices: number of indices"),
     right("successful_shards ss successful_shards: complete shards"),
@@ -119,7 +132,8 @@ export const catEmptyRoutes: readonly ApiRoute[] = [
     ...emptyTable([
       right("insertOrder o: task insertion order"),
       right("timeInQueue t: time in the queue"),
-      ...["priority p: priority", "source s: cause of the change"],
+      "priority p: priority",
+      "source s: cause of the change",
     ]),
   }),
   tableRoute({
@@ -127,8 +141,11 @@ export const catEmptyRoutes: readonly ApiRoute[] = [
     summary: "Plugins. Always empty",
     ...emptyTable(
       [
-        ...["id: unique node id", "name n: name of the node", "component c: name of the plugin"],
-        ...["version v: version of the plugin", "description d: description of the plugin"],
+        "id: unique node id",
+        "name n: name of the node",
+        "component c: name of the plugin",
+        "version v: version of the plugin",
+        "description d: description of the plugin",
       ],
       ["id", "description"],
     ),
@@ -149,7 +166,11 @@ export const catEmptyRoutes: readonly ApiRoute[] = [
     summary: "Tasks. Always empty",
     parameters: [
       ...tableParameters,
-      ...["actions", "detailed", "nodes", "parent_task_id", "wait_for_completion"],
+      "actions",
+      "detailed",
+      "nodes",
+      "parent_task_id",
+      "wait_for_completion",
     ],
     response: tableResponse,
     respond: async (request, deps) => {
@@ -167,8 +188,12 @@ export const catEmptyRoutes: readonly ApiRoute[] = [
     summary: "Memory for field data. Always empty, because data nodes do not report it",
     parameters: ["fields"],
     ...emptyTable([
-      ...["id: node id", "host h: host name", "ip: address", "node n: name of the node"],
-      ...["field f: name of the field", "size s: used memory"],
+      "id: node id",
+      "host h: host name",
+      "ip: address",
+      "node n: name of the node",
+      "field f: name of the field",
+      "size s: used memory",
     ]),
   }),
   tableRoute({
@@ -183,9 +208,12 @@ export const catEmptyRoutes: readonly ApiRoute[] = [
     parameters: [...selectionParameters, "active_only", "detailed", "index", "shards"],
     ...emptyTable(
       [
-        ...["shardId s: shard Id", "target_node tnode: node of the replica"],
-        ...["target_host thost: host of the replica", "checkpoints_behind cpb: checkpoint lag"],
-        ...["bytes_behind bb: lag in bytes", "current_lag clag: replication lag"],
+        "shardId s: shard Id",
+        "target_node tnode: node of the replica",
+        "target_host thost: host of the replica",
+        "checkpoints_behind cpb: checkpoint lag",
+        "bytes_behind bb: lag in bytes",
+        "current_lag clag: replication lag",
         ...[
           "last_completed_lag lcl: lag of the last completed replication",
           "rejected_requests rr: rejected requests",

@@ -79,8 +79,16 @@ export const indicesTable: Pick<Table<IndexRow>, "columns" | "defaultColumns" | 
     left("search.throttled sth: whether searches are throttled", () => "false"),
   ],
   defaultColumns: [
-    ...["health", "status", "index", "uuid", "pri", "rep", "docs.count", "docs.deleted"],
-    ...["store.size", "pri.store.size"],
+    "health",
+    "status",
+    "index",
+    "uuid",
+    "pri",
+    "rep",
+    "docs.count",
+    "docs.deleted",
+    "store.size",
+    "pri.store.size",
   ],
 };
 

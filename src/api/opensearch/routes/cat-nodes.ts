@@ -179,8 +179,17 @@ export const catNodes: ApiRoute = tableRoute<NodeRow>({
     },
   ],
   defaultColumns: [
-    ...["ip", "heap.percent", "ram.percent", "cpu", "load_1m", "load_5m", "load_15m"],
-    ...["node.role", "node.roles", "cluster_manager", "name"],
+    "ip",
+    "heap.percent",
+    "ram.percent",
+    "cpu",
+    "load_1m",
+    "load_5m",
+    "load_15m",
+    "node.role",
+    "node.roles",
+    "cluster_manager",
+    "name",
   ],
   find: async ({ view, context }, deps) => {
     const { self, controlPlane } = deps;
@@ -213,9 +222,14 @@ export const catNodeAttributes: ApiRoute = tableRoute({
   paths: ["/_cat/nodeattrs"],
   summary: "Labels of registered nodes",
   columns: [
-    ...["node name: node name", "id id nodeId: ID of the node", "pid p: process ID"],
-    ...["host h: host name", "ip i: address", "port po: port of the gRPC API"],
-    ...["attr attr.name: name of the label", "value attr.value: value of the label"],
+    "node name: node name",
+    "id id nodeId: ID of the node",
+    "pid p: process ID",
+    "host h: host name",
+    "ip i: address",
+    "port po: port of the gRPC API",
+    "attr attr.name: name of the label",
+    "value attr.value: value of the label",
   ],
   defaultColumns: ["node", "host", "ip", "attr", "value"],
   find: ({ view }, deps) =>

@@ -73,7 +73,11 @@ export const clusterStateRoutes: readonly ApiRoute[] = [
     summary: "The cluster state, by part: _all, version, nodes, metadata, routing_table, ...",
     parameters: [
       ...selectionParameters,
-      ...["metric", "indices", "flat_settings", "wait_for_metadata_version", "wait_for_timeout"],
+      "metric",
+      "indices",
+      "flat_settings",
+      "wait_for_metadata_version",
+      "wait_for_timeout",
     ],
     response: responseBody(
       "ClusterState",

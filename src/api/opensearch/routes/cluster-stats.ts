@@ -32,18 +32,33 @@ import {
 const range = object(all(figure, "min max avg"));
 
 const nodeMetrics = [
-  ...["os", "process", "jvm", "fs", "plugins"],
-  ...["network_types", "discovery_types", "packaging_types", "ingest"],
+  "os",
+  "process",
+  "jvm",
+  "fs",
+  "plugins",
+  "network_types",
+  "discovery_types",
+  "packaging_types",
+  "ingest",
 ];
 const indexMetrics = [
-  ...["shards", "docs", "store", "fielddata", "query_cache", "completion", "segments"],
-  ...["mappings", "analysis"],
+  "shards",
+  "docs",
+  "store",
+  "fielddata",
+  "query_cache",
+  "completion",
+  "segments",
+  "mappings",
+  "analysis",
 ];
 
 export const clusterStatsRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: [
-      ...["/_cluster/stats", "/_cluster/stats/nodes/:nodeId"],
+      "/_cluster/stats",
+      "/_cluster/stats/nodes/:nodeId",
       "/_cluster/stats/:metric/nodes/:nodeId",
       "/_cluster/stats/:metric/:index_metric/nodes/:nodeId",
     ],

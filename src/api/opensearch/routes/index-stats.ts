@@ -49,8 +49,15 @@ export const indexStatsRoutes: readonly ApiRoute[] = [
     hasFigures: true,
     parameters: [
       ...selectionParameters,
-      ...["level", "fields", "groups", "types", "completion_fields", "fielddata_fields"],
-      ...["include_segment_file_sizes", "include_unloaded_segments", "forbid_closed_indices"],
+      "level",
+      "fields",
+      "groups",
+      "types",
+      "completion_fields",
+      "fielddata_fields",
+      "include_segment_file_sizes",
+      "include_unloaded_segments",
+      "forbid_closed_indices",
     ],
     response: responseBody(
       "IndexStats",

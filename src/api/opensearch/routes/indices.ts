@@ -110,8 +110,10 @@ export const indexRoutes: readonly ApiRoute[] = [
     operation: "OpenIndex",
     summary: "Open indices",
     parameters: [
-      ...[...selectionParameters, waitParameter],
-      ...["wait_for_completion", "task_execution_timeout"],
+      ...selectionParameters,
+      waitParameter,
+      "wait_for_completion",
+      "task_execution_timeout",
     ],
     response: responseBody("ShardsAcknowledged", object(shardsAcknowledged)),
     respond: openIndices,

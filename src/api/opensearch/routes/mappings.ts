@@ -129,8 +129,14 @@ function* requireMergeable({ mappings, settings }: IndexRecord, added: MappingTr
 
 /** Field parameters that cannot change, in addition to those that the state machine checks. */
 const fixedFieldParameters = [
-  ...["index_phrases", "index_prefixes", "locale", "null_value", "position_increment_gap"],
-  ...["preserve_position_increments", "preserve_separators", "print_format"],
+  "index_phrases",
+  "index_prefixes",
+  "locale",
+  "null_value",
+  "position_increment_gap",
+  "preserve_position_increments",
+  "preserve_separators",
+  "print_format",
 ];
 
 const typesWithoutDefaultDocValues = ["binary", "wildcard"];

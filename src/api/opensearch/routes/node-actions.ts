@@ -32,8 +32,10 @@ const threadTypes: readonly string[] = ["cpu", "wait", "block"];
 export const nodeActionRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: [
-      ...["/_nodes/usage", "/_nodes/usage/:metric"],
-      ...["/_nodes/:nodeId/usage", "/_nodes/:nodeId/usage/:metric"],
+      "/_nodes/usage",
+      "/_nodes/usage/:metric",
+      "/_nodes/:nodeId/usage",
+      "/_nodes/:nodeId/usage/:metric",
     ],
     summary: "Feature usage. Nodes do not collect these statistics",
     parameters: ["timeout"],
@@ -61,10 +63,14 @@ export const nodeActionRoutes: readonly ApiRoute[] = [
   }),
   readRoute({
     paths: [
-      ...["/_nodes/hot_threads", "/_nodes/hotthreads"],
-      ...["/_nodes/:nodeId/hot_threads", "/_nodes/:nodeId/hotthreads"],
-      ...["/_cluster/nodes/hot_threads", "/_cluster/nodes/hotthreads"],
-      ...["/_cluster/nodes/:nodeId/hot_threads", "/_cluster/nodes/:nodeId/hotthreads"],
+      "/_nodes/hot_threads",
+      "/_nodes/hotthreads",
+      "/_nodes/:nodeId/hot_threads",
+      "/_nodes/:nodeId/hotthreads",
+      "/_cluster/nodes/hot_threads",
+      "/_cluster/nodes/hotthreads",
+      "/_cluster/nodes/:nodeId/hot_threads",
+      "/_cluster/nodes/:nodeId/hotthreads",
     ],
     summary: "Threads of this master that use the most CPU time",
     parameters: ["threads", "interval", "snapshots", "type", "ignore_idle_threads", "timeout"],

@@ -38,15 +38,26 @@ import { headOf, nodeHead, nodesResponse } from "./nodes.js";
 export const nodeStatsRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: [
-      ...["/_nodes/stats", "/_nodes/stats/:metric", "/_nodes/stats/:metric/:index_metric"],
-      ...["/_nodes/:nodeId/stats", "/_nodes/:nodeId/stats/:metric"],
+      "/_nodes/stats",
+      "/_nodes/stats/:metric",
+      "/_nodes/stats/:metric/:index_metric",
+      "/_nodes/:nodeId/stats",
+      "/_nodes/:nodeId/stats/:metric",
       "/_nodes/:nodeId/stats/:metric/:index_metric",
     ],
     summary: "Load, memory and disks of nodes",
     hasFigures: true,
     parameters: [
-      ...["timeout", "level", "fields", "types", "groups", "completion_fields"],
-      ...["fielddata_fields", "include_segment_file_sizes", "include_all", "top"],
+      "timeout",
+      "level",
+      "fields",
+      "types",
+      "groups",
+      "completion_fields",
+      "fielddata_fields",
+      "include_segment_file_sizes",
+      "include_all",
+      "top",
     ],
     response: responseBody(
       "NodesStats",

@@ -45,7 +45,9 @@ export const nodeHead: Readonly<Record<string, Schema>> = {
 export const nodeRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: [
-      ...["/_nodes", "/_nodes/:nodeId", "/_nodes/:nodeId/:metrics"],
+      "/_nodes",
+      "/_nodes/:nodeId",
+      "/_nodes/:nodeId/:metrics",
       "/_nodes/:nodeId/info/:metrics",
     ],
     summary: "Name, address, roles and version of nodes",
@@ -223,8 +225,12 @@ interface Runtime {
 }
 
 const unknownRuntime: Runtime = {
-  ...{ pid: 0, version: "unknown", engineVersion: "unknown" },
-  ...{ collectors: [], pools: [], options: [] },
+  pid: 0,
+  version: "unknown",
+  engineVersion: "unknown",
+  collectors: [],
+  pools: [],
+  options: [],
 };
 
 function runtimeOfSelf(): Runtime {

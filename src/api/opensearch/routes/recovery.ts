@@ -76,7 +76,10 @@ function recoveryBody(
         percent: percentText(doneBytes, bytes),
       },
       files: {
-        ...{ total: 0, reused: 0, recovered: 0, percent: "0.0%" },
+        total: 0,
+        reused: 0,
+        recovered: 0,
+        percent: "0.0%",
         ...(isDetailed ? { details: [] } : {}),
       },
       total_time_in_millis: totalMs,
