@@ -12,7 +12,7 @@ import {
   drainProgress,
   explainShard,
   safeToRestart,
-} from "./support/placement/at-once.js";
+} from "./support/placement/sync-queries.js";
 import { commandOf } from "../src/placement/explain/changes.js";
 import { ClusterView } from "../src/placement/view/cluster-view.js";
 import type { CopyExplanation } from "../src/placement/explain/explain.js";

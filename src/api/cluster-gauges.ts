@@ -9,10 +9,10 @@ import { Gauge } from "prom-client";
 import { severities } from "../base/finding-kinds/section.js";
 import { clusterHealth, indexHealth, type ShardTotals } from "../state/health.js";
 import type { ClusterState, IndexRecord } from "../state/model/model.js";
-import type { ShardFigures } from "../placement/view/leader-stats.js";
+import type { ReportedShardStats } from "../placement/view/leader-stats.js";
 import type { LossRisk } from "../placement/explain/loss-check.js";
 import type { SelfCheckStats } from "../cluster/member.js";
-import type { KubernetesStats, ServerDeps, WalFigures } from "./deps.js";
+import type { KubernetesStats, ServerDeps, WalUsageStats } from "./deps.js";
 import { Slicer } from "./slicer.js";
 import { metricIndicesMax, metricShardsMax, metricVersionsMax } from "./limits.js";
 import { canFinish } from "./upgrade.js";
@@ -267,12 +267,12 @@ function exposeShards({ controlPlane, nodeReports, metrics, clock }: Deps): void
 }
 
 /** Values of one shard, or the totals of all shards beyond the limit `metricShardsMax`. */
-interface ShardSeries extends Pick<ShardFigures, "indexName" | "docsCount" | "sizeBytes"> {
+interface ShardSeries extends Pick<ReportedShardStats, "indexName" | "docsCount" | "sizeBytes"> {
   readonly shard: string;
 }
 
 async function readShards(
-  stats: Iterable<readonly ShardFigures[]>,
+  stats: Iterable<readonly ReportedShardStats[]>,
   slicer: Slicer,
 ): Promise<readonly ShardSeries[]> {
   const each: ShardSeries[] = [];
@@ -308,7 +308,7 @@ function exposeRaft({ controlPlane, raftStatus, metrics }: RaftDeps): void {
     "Raft messages that this member has dropped since the process started",
     () => raftStatus().droppedMessages,
   );
-  const wal = (name: string, help: string, value: (stats: WalFigures) => number): void => {
+  const wal = (name: string, help: string, value: (stats: WalUsageStats) => number): void => {
     gauge({ name: `quidditch_master_wal_${name}`, help, registers }, () => {
       const stats = raftStatus().wal;
       return stats === undefined ? 0 : value(stats);

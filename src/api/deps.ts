@@ -100,7 +100,7 @@ export interface RaftStatus extends MemberStatus {
   readonly term: number;
   readonly commitIndex: number;
   /** Undefined before the member takes part in the cluster. */
-  readonly wal: WalFigures | undefined;
+  readonly wal: WalUsageStats | undefined;
   readonly droppedMessages: number;
 }
 
@@ -110,7 +110,7 @@ export interface KubernetesStats {
 }
 
 /** Statistics of Raft's write-ahead log (WAL) since the process started. */
-export interface WalFigures {
+export interface WalUsageStats {
   readonly batchesCount: number;
   readonly writtenBytes: number;
   readonly queuedCount: number;

@@ -8,10 +8,10 @@ import { WhileLeading } from "../base/while-leading.js";
 import { shardKey, type ClusterView } from "../placement/view/cluster-view.js";
 import type {
   LeaderStats,
-  NodeFigures,
+  ReportedNodeStats,
   RecoveringCopy,
   ReportedStats,
-  ShardFigures,
+  ReportedShardStats,
   NodeReportedCopy,
 } from "../placement/view/leader-stats.js";
 import type { UpcomingMoves } from "../placement/explain/explain.js";
@@ -45,7 +45,7 @@ export interface LeaderQueries {
   moves(): UpcomingMoves | undefined;
   movesOutlook(): MovesOutlook | undefined;
   /** Liveness, disk usage and load of a node, or undefined if it is not a registered data node. */
-  nodeFigures(nodeId: string): NodeFigures | undefined;
+  nodeFigures(nodeId: string): ReportedNodeStats | undefined;
   /** Bytes that a recovery has copied so far, or undefined if the node has not reported any. */
   recoveredBytes(nodeId: string, copy: RecoveringCopy): number | undefined;
   /**
@@ -69,7 +69,7 @@ export interface Controller {
    * Yields the reported size and document count of the primaries, one index at a time, so that
    * callers can pause in between. Empty if this member does not lead.
    */
-  shardFigures(names?: Iterable<string>): Iterable<readonly ShardFigures[]>;
+  shardFigures(names?: Iterable<string>): Iterable<readonly ReportedShardStats[]>;
   /**
    * Returns false if the node ID is registered at a different address, and another process still
    * responds there with this ID. Works on every member.

@@ -9,10 +9,10 @@
 import { shardKey, type ClusterView } from "../placement/view/cluster-view.js";
 import type {
   LeaderStats,
-  NodeFigures,
+  ReportedNodeStats,
   RecoveringCopy,
   ReportedStats,
-  ShardFigures,
+  ReportedShardStats,
   NodeReportedCopy,
 } from "../placement/view/leader-stats.js";
 import type { DesiredMoves } from "../placement/assignment/moves.js";
@@ -163,7 +163,7 @@ export class LeaderSession {
     return this.#session.leaderStats(this.#session.clock.monotonicMs());
   }
 
-  nodeFigures(nodeId: string): NodeFigures | undefined {
+  nodeFigures(nodeId: string): ReportedNodeStats | undefined {
     const tracker = this.#session.trackers.get(nodeId);
     if (tracker === undefined) return undefined;
     const nowMs = this.#session.clock.monotonicMs();
@@ -229,13 +229,13 @@ export class LeaderSession {
     return this.#session.trackers.get(nodeId)?.lastSeenWallMs;
   }
 
-  *shardFigures(names?: Iterable<string>): Generator<readonly ShardFigures[], undefined> {
+  *shardFigures(names?: Iterable<string>): Generator<readonly ReportedShardStats[], undefined> {
     const { trackers, view } = this.#session;
     const { indices } = view.state;
     for (const name of names ?? indices.keys()) {
       const index = indices.get(name);
       if (index === undefined) continue;
-      const stats: ShardFigures[] = [];
+      const stats: ReportedShardStats[] = [];
       for (const shard of index.shards) {
         const nodeId = primaryOf(shard)?.nodeId ?? "";
         const entries = trackers.get(nodeId)?.held?.of(shardKey(index.name, shard.number));

@@ -18,11 +18,11 @@ export interface ReadRequest {
   readonly requestId: number;
 }
 
-export interface ReadAnswer extends ReadRequest {
+export interface ReadIndexResponse extends ReadRequest {
   readonly logIndex: number;
 }
 
-interface WaitingRead extends ReadAnswer {
+interface WaitingRead extends ReadIndexResponse {
   /** The first round that starts after the read has arrived. */
   readonly round: number;
 }
@@ -107,7 +107,7 @@ export class ReadQueue {
   }
 
   /** Removes and returns all reads that a quorum has confirmed, oldest first. */
-  takeConfirmed(membership: Membership): readonly ReadAnswer[] {
+  takeConfirmed(membership: Membership): readonly ReadIndexResponse[] {
     if (this.#waiting.length === 0) return this.#waiting;
     const { voters, votersOutgoing } = membership;
     // Given round numbers instead of log positions, this returns the newest round with a quorum.

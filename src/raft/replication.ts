@@ -10,7 +10,7 @@ import { snapshotOfferElectionTimeoutCount } from "./limits.js";
 import { payloadBytes } from "./log.js";
 import type { Progress } from "./progress.js";
 import { committedIndex } from "./quorum.js";
-import type { ReadAnswer } from "./read-index.js";
+import type { ReadIndexResponse } from "./read-index.js";
 import type { AppendResponseMessage, Entry, HeartbeatResponseMessage, MemberId } from "./types.js";
 
 const noEntries: readonly Entry[] = [];
@@ -157,7 +157,7 @@ export function answerConfirmedReads(core: Core): void {
   for (const answer of answers) answerRead(core, answer);
 }
 
-export function answerRead(core: Core, { from, requestId, logIndex }: ReadAnswer): void {
+export function answerRead(core: Core, { from, requestId, logIndex }: ReadIndexResponse): void {
   assert(logIndex <= core.log.commit, "a read returns only committed state");
   if (from === core.memberId) {
     core.outbox.readStates.push({ requestId, logIndex });

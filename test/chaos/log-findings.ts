@@ -2,7 +2,7 @@
  * Finds problems in a member's own log. A member that distrusts its data stops, copies everything
  * again and ends up like the others, so only its log shows the problem. Pure.
  */
-import { doubtEvents } from "../support/doubt-events.js";
+import { suspectedDamageEvents } from "../support/suspected-damage-events.js";
 
 /** Errors that the faults are expected to cause: a full disk, and a replaced member. */
 const expectedErrors: ReadonlySet<string> = new Set([
@@ -16,6 +16,6 @@ const lineStart = /"level":"(\w+)".*?"event":"([\w-]+)"/;
 export function logFindings(log: string): readonly string[] {
   return log.split("\n").filter((line) => {
     const [, level, event = ""] = lineStart.exec(line) ?? [];
-    return doubtEvents.has(event) || (level === "error" && !expectedErrors.has(event));
+    return suspectedDamageEvents.has(event) || (level === "error" && !expectedErrors.has(event));
   });
 }

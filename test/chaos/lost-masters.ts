@@ -8,7 +8,7 @@ import { setTimeout as wait } from "node:timers/promises";
 
 import { status, type ServiceError } from "@grpc/grpc-js";
 
-import { askAdmin } from "../support/cli/ask-admin.js";
+import { runAdminInProcess } from "../support/cli/admin-in-process.js";
 import type { AdminRun } from "../support/admin-program.js";
 import { MasterClient } from "../support/master-client.js";
 import { type MasterPlace, ProcessCluster } from "../support/process-cluster.js";
@@ -192,7 +192,7 @@ export class LostMasters {
   /** Runs `quidditch-admin` with all running masters as endpoints. */
   admin(...args: readonly string[]): Promise<AdminRun> {
     const endpoints = this.places.map(({ grpcPort }) => `127.0.0.1:${String(grpcPort)}`);
-    return askAdmin(...args, "--endpoint", endpoints.join(","));
+    return runAdminInProcess(...args, "--endpoint", endpoints.join(","));
   }
 
   /** Stops the clients. Returns the acknowledged writes of all, including those of lost masters. */

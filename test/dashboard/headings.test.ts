@@ -14,7 +14,7 @@ import { runStatus } from "../support/cli/run-status.js";
 import { AllocationScene } from "../support/api/allocation-scene.js";
 import { FakeMemberAdmin } from "../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../support/api/grpc-harness.js";
-import { healthyCare } from "../support/api/healthy-self-check.js";
+import { healthySelfCheck } from "../support/api/healthy-self-check.js";
 import { noBrowser, openDashboard, startBrowser } from "./browser.js";
 
 let browser: Browser;
@@ -144,7 +144,7 @@ async function arrange(states: readonly State[]): Promise<{ port: number; httpPo
   masters.edit(103, { lastContactMs: 900 });
   const own: Finding[] = [];
   const harness = new GrpcHarness({
-    ...{ memberAdmin: masters, care: healthyCare(), ownFindings: () => own },
+    ...{ memberAdmin: masters, care: healthySelfCheck(), ownFindings: () => own },
     clock: systemClock,
   });
   const scene = new AllocationScene(harness.controlPlane);

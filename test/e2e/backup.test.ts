@@ -14,7 +14,7 @@ import type { Item } from "../../src/state/encoding/items.js";
 import type { NodeRecord } from "../../src/state/model/model.js";
 import { createDisk } from "../../src/storage/disk.js";
 import { runAdmin } from "../support/admin-program.js";
-import { askAdmin } from "../support/cli/ask-admin.js";
+import { runAdminInProcess } from "../support/cli/admin-in-process.js";
 import { DocumentClient } from "../support/document-client.js";
 import { runBlock, type BlockOutput, type BlockRun } from "../support/page-commands.js";
 import { ProcessCluster } from "../support/process-cluster.js";
@@ -112,7 +112,7 @@ async function untilGreen(): Promise<void> {
   await eventually(
     "the cluster is green",
     async () => {
-      const { code, stdout } = await askAdmin("status", ...endpoints);
+      const { code, stdout } = await runAdminInProcess("status", ...endpoints);
       return code === 0 && /green/i.test(stdout) ? true : undefined;
     },
     60_000,
@@ -229,7 +229,7 @@ describe(page, { timeout: 120_000 }, () => {
     await eventually(
       "somebody tells of it",
       async () => {
-        const { stdout } = await askAdmin("status", "--endpoint", endpoint);
+        const { stdout } = await runAdminInProcess("status", "--endpoint", endpoint);
         return (
           /2 copies that are not in use, such as shard \d of index books on data-3/.test(stdout) ||
           undefined

@@ -19,7 +19,7 @@ import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 import { dataPaths } from "../../src/storage/data-directory.js";
 import { runAdmin } from "../support/admin-program.js";
 import { runsSlowScenarios } from "../support/cases.js";
-import { askAdmin } from "../support/cli/ask-admin.js";
+import { runAdminInProcess } from "../support/cli/admin-in-process.js";
 import { damageTail, flip, logEnd, tearTail } from "../support/cluster/damage.js";
 import { MasterClient, unary } from "../support/master-client.js";
 import { ProcessCluster } from "../support/process-cluster.js";
@@ -264,7 +264,7 @@ describe.runIf(runsSlowScenarios)("a cluster in which most logs end in such dama
     await eventually(
       "all three vote",
       async () => {
-        const { stdout } = await askAdmin("member", "list", "--endpoint", endpoint);
+        const { stdout } = await runAdminInProcess("member", "list", "--endpoint", endpoint);
         return stdout.includes("3 voters") || undefined;
       },
       40_000,

@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it } from "vitest";
 
-import { askAdmin } from "../support/cli/ask-admin.js";
+import { runAdminInProcess } from "../support/cli/admin-in-process.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
 
@@ -79,10 +79,10 @@ it("keep every digit in the log, a snapshot and a backup", async () => {
 
   const backup = join(cluster.directory, "numbers.backup");
   const endpoint = ["--endpoint", cluster.grpcAddress(0)];
-  expect(await askAdmin("backup", "create", backup, ...endpoint)).toMatchObject({ code: 0 });
+  expect(await runAdminInProcess("backup", "create", backup, ...endpoint)).toMatchObject({ code: 0 });
   await cluster.master(0).stop();
   const copy = join(cluster.directory, "copy");
-  const restored = await askAdmin("backup", "restore", backup, copy, "--new-uuid");
+  const restored = await runAdminInProcess("backup", "restore", backup, copy, "--new-uuid");
   expect(restored).toMatchObject({ code: 0 });
   rmSync(dataDir, { recursive: true });
   renameSync(copy, dataDir);

@@ -10,7 +10,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { exitCode } from "../../src/base/errors.js";
 import { runAdmin, startAdmin, type AdminRun } from "../support/admin-program.js";
 import { runsSlowScenarios } from "../support/cases.js";
-import { askAdmin } from "../support/cli/ask-admin.js";
+import { runAdminInProcess } from "../support/cli/admin-in-process.js";
 import { MasterClient } from "../support/master-client.js";
 import { memberStatus } from "../support/member-status.js";
 import { ProcessCluster, type MasterPlace } from "../support/process-cluster.js";
@@ -87,7 +87,7 @@ interface Listed {
 
 /** The members as `member list` at one of them shows them. */
 async function listed(place: MasterPlace): Promise<Listed> {
-  const run = await askAdmin("member", "list", "--json", ...endpoint(place));
+  const run = await runAdminInProcess("member", "list", "--json", ...endpoint(place));
   expect(run).toMatchObject({ code: exitCode.clean, stderr: "" });
   return (JSON.parse(run.stdout) as { members: Listed }).members;
 }

@@ -11,7 +11,7 @@ import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 
 import { type AdminRun, runAdmin, startAdmin } from "../support/admin-program.js";
 import { runsSlowScenarios } from "../support/cases.js";
-import { askAdmin } from "../support/cli/ask-admin.js";
+import { runAdminInProcess } from "../support/cli/admin-in-process.js";
 import { runBlock } from "../support/page-commands.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { adminProgram, eventually, freePorts, type ManagedProcess } from "../support/processes.js";
@@ -35,7 +35,7 @@ function admin(...args: readonly string[]): Promise<AdminRun> {
 
 /** Runs a command that is not under test in this process, which is much faster. */
 function read(...args: readonly string[]): Promise<AdminRun> {
-  return askAdmin(...endpoints, ...args);
+  return runAdminInProcess(...endpoints, ...args);
 }
 
 function argsOf(nodeId: string): string[] {

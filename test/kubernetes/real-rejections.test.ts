@@ -1,6 +1,6 @@
 /** A real API server behind a proxy that rejects one request of the leader with `Retry-After: 5`. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { Lane } from "../support/cluster/process-loop.js";
+import type { ProcessLoop } from "../support/cluster/process-loop.js";
 import { KubernetesCluster } from "../support/kubernetes/kubernetes-cluster.js";
 import { noApiServer, RealServer } from "../support/kubernetes/real-server.js";
 import { RejectingProxy, type RecordedRequest } from "../support/kubernetes/rejecting-proxy.js";
@@ -17,7 +17,7 @@ class ProxiedWorld extends RealWorld {
     this.#server = server;
   }
 
-  override async connect(lane: Lane): Promise<Way> {
+  override async connect(lane: ProcessLoop): Promise<Way> {
     const proxy = await RejectingProxy.open(this.#server.access);
     this.proxies.push(proxy);
     const nothing = (): void => undefined;

@@ -27,7 +27,7 @@ import { openLog } from "../../src/storage/wal/recovery.js";
 import type { WalOptions } from "../../src/storage/wal/engine.js";
 import { FakeTransport } from "../support/cluster/fake-transport.js";
 import type { NetworkCall } from "../support/devnode/node-network.js";
-import { doubtEvents } from "../support/doubt-events.js";
+import { suspectedDamageEvents } from "../support/suspected-damage-events.js";
 import { mustMakeLine } from "../support/log-lines.js";
 import type { DirectCall } from "../support/api/direct-service.js";
 import { DiskCrash, MemoryDisk, type CrashStyle } from "../support/storage/memory-disk.js";
@@ -321,7 +321,7 @@ export class SimMaster {
 
   /** No fault damages synced data, so a member must never distrust its data. */
   protected checkLog({ event, detail }: LogFields, _text: string): void {
-    this.#deps.findings.expect(!doubtEvents.has(event), "trust", () => {
+    this.#deps.findings.expect(!suspectedDamageEvents.has(event), "trust", () => {
       return `m${String(this.place)} does not trust its data: ${event} ${String(detail)}`;
     });
   }

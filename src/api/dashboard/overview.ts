@@ -18,7 +18,7 @@ import type { HttpDeps } from "../rest/route.js";
 import type { Leadership, Master, Overview } from "./responses.js";
 import { dataNodeRows, nodeTotals } from "./data-nodes.js";
 import type { NodeStatsById } from "../rest/stats.js";
-import type { LeaderFigures } from "./leader-stats.js";
+import type { DashboardStats } from "./dashboard-stats.js";
 import {
   answerKeptMs,
   kubernetesMasterSilentMs,
@@ -39,7 +39,7 @@ interface TaggedContent {
 
 export class OverviewFeed {
   readonly #deps: HttpDeps;
-  readonly #figures: LeaderFigures;
+  readonly #figures: DashboardStats;
   readonly #leaders: LeadersSeen;
   /** Distinguishes the tags of this process from those of earlier ones. */
   readonly #runId: string;
@@ -54,7 +54,7 @@ export class OverviewFeed {
   /** One callback for each waiting request, which makes it check for a change. */
   readonly #wakers = new Set<() => void>();
 
-  constructor(deps: HttpDeps, stats: LeaderFigures, leaders: LeadersSeen) {
+  constructor(deps: HttpDeps, stats: DashboardStats, leaders: LeadersSeen) {
     this.#deps = deps;
     this.#figures = stats;
     this.#leaders = leaders;

@@ -18,7 +18,7 @@ import { addRoutes, signalOf, type HttpDeps, type Route } from "../rest/route.js
 import type { DataNodeRow, IndexRow, Page, ShardGrid, UnassignedGroup } from "./responses.js";
 import { dataNodeRows, orderedNodes } from "./data-nodes.js";
 import { LatencySamples } from "./latency.js";
-import { LeaderFigures } from "./leader-stats.js";
+import { DashboardStats } from "./dashboard-stats.js";
 import {
   answerKeptMs,
   answersKeptCount,
@@ -110,14 +110,14 @@ class Dashboard {
   readonly files: PageFiles = new PageFiles();
   readonly overview: OverviewFeed;
   readonly responses: Cache<string>;
-  readonly #figures: LeaderFigures;
+  readonly #figures: DashboardStats;
   readonly #leaders: LeadersSeen;
   readonly #samples: LatencySamples;
 
   constructor(deps: HttpDeps) {
     const { clock, controlPlane } = deps;
     this.deps = deps;
-    this.#figures = new LeaderFigures(deps);
+    this.#figures = new DashboardStats(deps);
     this.#leaders = new LeadersSeen(controlPlane, clock);
     this.overview = new OverviewFeed(deps, this.#figures, this.#leaders);
     this.#samples = new LatencySamples(deps);

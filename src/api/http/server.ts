@@ -33,7 +33,7 @@ import { addTlsGate, limitConnectionsPerHost } from "../rest/connections.js";
 import { addDashboard } from "../dashboard/routes.js";
 import { resolveNames } from "../opensearch/dates/date-math.js";
 import { respondToErrors, respondToMalformed } from "../rest/errors.js";
-import { ClusterFigures } from "../rest/stats.js";
+import { RestStats } from "../rest/stats.js";
 import { filtered } from "../rest/filter-path.js";
 import { respondToInvalidHttp } from "./invalid-http.js";
 import { LongResponses } from "../rest/long-responses.js";
@@ -118,7 +118,7 @@ export function createHttpServer(options: HttpServerOptions, deps: Deps): HttpSe
   const shared = {
     ...deps,
     api,
-    figures: new ClusterFigures({ ...deps, api }),
+    figures: new RestStats({ ...deps, api }),
     responses: new LongResponses(deps.clock),
     texts,
     coordinationUrl,

@@ -4,7 +4,7 @@
  * (lookup tables over the cluster state) and the figures that data nodes report to it.
  */
 import { type ClusterView, shardKey } from "../../placement/view/cluster-view.js";
-import type { NodeFigures, ShardFigures } from "../../placement/view/leader-stats.js";
+import type { ReportedNodeStats, ReportedShardStats } from "../../placement/view/leader-stats.js";
 import { causesOfHighWorkload } from "../../placement/rules/workload.js";
 import { MasterError } from "../../base/errors.js";
 import { sortedBy, sortedStrings } from "../../base/sorted.js";
@@ -129,7 +129,7 @@ function meanWorkloads(
   return new Map([...tiers].map(([tier, { sum, count }]) => [tier, sum / count]));
 }
 
-function workloadOf(figures: NodeFigures | undefined, mean: number | undefined): Partial<DataNode> {
+function workloadOf(figures: ReportedNodeStats | undefined, mean: number | undefined): Partial<DataNode> {
   const workload = figures?.workload;
   if (workload === undefined || mean === undefined) return {};
   return {
@@ -147,7 +147,7 @@ function workloadOf(figures: NodeFigures | undefined, mean: number | undefined):
 function toDataNode(
   node: NodeRecord,
   view: ClusterView,
-  figures: NodeFigures | undefined,
+  figures: ReportedNodeStats | undefined,
 ): DataNode {
   const { incoming, outgoing } = view.load(node.nodeId);
   return {
@@ -175,7 +175,7 @@ function toDataNode(
 function usageOfNode(
   nodeId: string,
   view: ClusterView,
-  figures: NodeFigures | undefined,
+  figures: ReportedNodeStats | undefined,
 ): Partial<DataNode> {
   const { copies, primaries } = view.load(nodeId);
   const { disk, heat } = figures ?? {};
@@ -195,7 +195,7 @@ function usageOfNode(
   };
 }
 
-function livenessOf(figures: NodeFigures | undefined): Partial<DataNode> {
+function livenessOf(figures: ReportedNodeStats | undefined): Partial<DataNode> {
   if (figures === undefined) return { is_reachable: false, is_ready: false };
   const { lastSeenMs } = figures;
   return {
@@ -236,7 +236,7 @@ export function listShardFigures(
   return { indices, next_page_token };
 }
 
-function toFigures(indexName: string, reports: readonly ShardFigures[]): IndexFigures {
+function toFigures(indexName: string, reports: readonly ReportedShardStats[]): IndexFigures {
   return {
     index_name: indexName,
     shard_ids: reports.map(({ shard }) => shard),

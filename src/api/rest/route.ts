@@ -19,7 +19,7 @@ import { originOf } from "../request-origin.js";
 import { requireNotRetired } from "../retirement.js";
 import type { ReadMode } from "../read-policy.js";
 import { bodyOfGet, parseError } from "./body.js";
-import type { ClusterFigures } from "./stats.js";
+import type { RestStats } from "./stats.js";
 import { filtered } from "./filter-path.js";
 import { withReadable } from "./human.js";
 import type { ConnectionCounts } from "./connections.js";
@@ -34,7 +34,7 @@ import { methodFacts, type MethodName } from "../../net/protocol/methods.js";
 
 export interface HttpDeps extends Omit<AllocationDeps, "findings">, WithFindings {
   readonly api: LocalApi;
-  readonly figures: ClusterFigures;
+  readonly figures: RestStats;
   readonly responses: LongResponses;
   readonly texts: TextCache;
   /** Address of the coordination nodes, for error messages. */

@@ -20,18 +20,18 @@ import { Slicer } from "../slicer.js";
 import type { DataNode__Output } from "../../generated/quidditch/master/DataNode.js";
 import type { IndexFigures__Output } from "../../generated/quidditch/master/IndexFigures.js";
 
-interface FiguresDeps {
+interface RestStatsDeps {
   readonly api: LocalApi;
   readonly clock: Clock;
 }
 
-export class ClusterFigures {
-  readonly #deps: FiguresDeps;
+export class RestStats {
+  readonly #deps: RestStatsDeps;
   readonly #shards: Cache<ShardStatsByIndex>;
   readonly #nodes: Cache<NodeStatsById>;
   readonly #recoveries: Cache<RecoveredBytes>;
 
-  constructor(deps: FiguresDeps) {
+  constructor(deps: RestStatsDeps) {
     this.#deps = deps;
     this.#shards = new Cache(deps.clock, { ttlMs: figuresKeptMs });
     this.#nodes = new Cache(deps.clock, { ttlMs: figuresKeptMs });
@@ -95,18 +95,18 @@ async function orLastIfUnavailable<T>(listing: Promise<T>, last: T): Promise<T> 
   }
 }
 
-export type ShardStatsByIndex = ReadonlyMap<string, ShardFigures>;
+export type ShardStatsByIndex = ReadonlyMap<string, ReportedShardStats>;
 
 export type NodeStatsById = ReadonlyMap<string, DataNode__Output>;
 
 async function listShards(
-  { api, clock }: FiguresDeps,
+  { api, clock }: RestStatsDeps,
   context: CallContext,
 ): Promise<ShardStatsByIndex> {
-  const found = new Map<string, ShardFigures>();
+  const found = new Map<string, ReportedShardStats>();
   await eachPage(clock, async (page_token) => {
     const page = await api.call("ListShardFigures", { page_token }, context);
-    for (const index of page.indices) found.set(index.index_name, new ShardFigures(index));
+    for (const index of page.indices) found.set(index.index_name, new ReportedShardStats(index));
     return page.next_page_token;
   });
   return found;
@@ -114,7 +114,7 @@ async function listShards(
 
 /** @throws MasterError */
 export async function listNodes(
-  { api, clock }: FiguresDeps,
+  { api, clock }: RestStatsDeps,
   context: CallContext,
   { withStopped = false }: { readonly withStopped?: boolean } = {},
 ): Promise<NodeStatsById> {
@@ -136,7 +136,7 @@ export function recoveryKey(indexName: string, shard: number, targetNode: string
   return `${indexName}/${String(shard)}/${targetNode}`;
 }
 
-async function listRecoveries({ api }: FiguresDeps, context: CallContext): Promise<RecoveredBytes> {
+async function listRecoveries({ api }: RestStatsDeps, context: CallContext): Promise<RecoveredBytes> {
   const found = new Map<string, number>();
   const request = { page_size: entriesPerPageCountMax };
   const { recoveries } = await api.call("ListRecoveries", request, context);
@@ -189,7 +189,7 @@ export interface IndexTotals {
 }
 
 /** Document counts and sizes of the shards of one index, in a typed array to save memory. */
-class ShardFigures {
+class ReportedShardStats {
   /** Two numbers for each shard: its document count and its bytes. NaN if not reported. */
   readonly #pairs: Float64Array;
   #cachedTotals: { readonly index: IndexRecord; readonly totals: IndexTotals } | undefined;

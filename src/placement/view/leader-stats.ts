@@ -66,7 +66,7 @@ export interface Workloads {
 }
 
 /** Size of a shard from the last report of its primary, for display. */
-export interface ShardFigures {
+export interface ReportedShardStats {
   readonly indexName: string;
   readonly shard: number;
   readonly docsCount: number;
@@ -102,7 +102,7 @@ export interface NodeConnectionProblem {
   readonly isMaster: boolean;
 }
 
-export interface NodeFigures {
+export interface ReportedNodeStats {
   /**
    * True if the node answers the leader's probes, and so can receive orders: requests to create,
    * update or delete a copy.

@@ -6,7 +6,7 @@ import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import type { UpcomingMoves } from "../../../src/placement/explain/explain.js";
 import {
   type LeaderStats,
-  type NodeFigures,
+  type ReportedNodeStats,
   noLeaderStats,
   type RecoveringCopy,
   type NodeReportedCopy,
@@ -19,7 +19,7 @@ export class FakeLeaderQueries implements LeaderQueries {
   /** Data that the leader keeps in memory, outside the state. */
   facts: Partial<LeaderStats> = {};
   outlook: MovesOutlook = noMoves;
-  readonly figures: Map<string, NodeFigures> = new Map<string, NodeFigures>();
+  readonly figures: Map<string, ReportedNodeStats> = new Map<string, ReportedNodeStats>();
   /** Recovered bytes by node and shard, such as `n1 logs/0`. */
   readonly recovered: Map<string, number> = new Map<string, number>();
   /** Reports of the responding nodes, by shard key. */
@@ -56,7 +56,7 @@ export class FakeLeaderQueries implements LeaderQueries {
     return { ...noLeaderStats, nowMs: 1_000, ...this.facts };
   }
 
-  nodeFigures(nodeId: string): NodeFigures | undefined {
+  nodeFigures(nodeId: string): ReportedNodeStats | undefined {
     return this.figures.get(nodeId);
   }
 

@@ -13,7 +13,7 @@ import type {
   MemberAdmin,
   UpgradeAdmin,
 } from "../../../src/cluster/member.js";
-import type { ReportedStats, ShardFigures } from "../../../src/placement/view/leader-stats.js";
+import type { ReportedStats, ReportedShardStats } from "../../../src/placement/view/leader-stats.js";
 import { Admission } from "../../../src/api/admission.js";
 import type { LogLevels, RaftStatus } from "../../../src/api/deps.js";
 import type { NodeAddress } from "../../../src/data-nodes/controller.js";
@@ -53,12 +53,12 @@ export class FakeNodeReports {
   allow: boolean = true;
   /** Nodes that respond to a probe. */
   readonly alive: Set<string> = new Set<string>();
-  figures: readonly ShardFigures[] = [
+  figures: readonly ReportedShardStats[] = [
     { indexName: "logs", shard: 0, docsCount: 5, sizeBytes: 700 },
     { indexName: "logs", shard: 1, docsCount: 7, sizeBytes: 300 },
   ];
 
-  shardFigures(): Iterable<readonly ShardFigures[]> {
+  shardFigures(): Iterable<readonly ReportedShardStats[]> {
     return [this.figures];
   }
 

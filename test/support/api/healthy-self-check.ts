@@ -1,7 +1,7 @@
 /** The self-check results of a healthy master. */
 import type { SelfCheckStats } from "../../../src/cluster/member.js";
 
-export function healthyCare(rest: Partial<SelfCheckStats> = {}): SelfCheckStats {
+export function healthySelfCheck(rest: Partial<SelfCheckStats> = {}): SelfCheckStats {
   return {
     diskFreeBytes: 5000,
     diskLow: false,

@@ -1,7 +1,7 @@
 /** Runs all callbacks of one member, so that a test can pause the member or kill it. */
 import type { Clock } from "../../../src/base/clock.js";
 
-export class Lane {
+export class ProcessLoop {
   readonly clock: Clock;
   #state: "running" | "paused" | "ended" = "running";
   #held: (() => void)[] = [];

@@ -29,7 +29,7 @@ import {
 import { mustMakeLine } from "../log-lines.js";
 import { VirtualClock } from "../virtual-clock.js";
 import { FakeTransport } from "./fake-transport.js";
-import { Lane } from "./process-loop.js";
+import { ProcessLoop } from "./process-loop.js";
 import { MemoryNetwork } from "./network.js";
 
 export interface ClusterOptions {
@@ -45,7 +45,7 @@ export interface ClusterOptions {
 
 interface Running {
   readonly member: RaftMember;
-  readonly lane: Lane;
+  readonly lane: ProcessLoop;
   /** Replaced when the member gets a new identity. */
   transport: FakeTransport;
   /** Result of joining the cluster. */
@@ -269,7 +269,7 @@ export class SimCluster {
     more: Partial<MemberOptions> = {},
     deps: Partial<OpenDeps> = {},
   ): Promise<void> {
-    const lane = new Lane(this.clock);
+    const lane = new ProcessLoop(this.clock);
     let transport: FakeTransport | undefined;
     const disk: Disk = { ...createDisk(), freeBytes: () => this.freeBytes.get(at) ?? 2 ** 40 };
     const opening = RaftMember.open(

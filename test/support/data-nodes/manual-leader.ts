@@ -22,7 +22,7 @@ import { silentLogger } from "../cluster/silent-logger.js";
 import type { VirtualClock } from "../virtual-clock.js";
 import type { FakeControlPlane } from "../fake-control-plane.js";
 
-export interface LookingLeaderDeps {
+export interface ManualLeaderDeps {
   readonly clock: VirtualClock;
   readonly plane: FakeControlPlane;
   readonly random: Random;
@@ -30,8 +30,8 @@ export interface LookingLeaderDeps {
 }
 
 /** It is the leader until it is closed. */
-export class LookingLeader {
-  readonly #deps: LookingLeaderDeps;
+export class ManualLeader {
+  readonly #deps: ManualLeaderDeps;
   readonly #abort = new AbortController();
   readonly #session: Session;
   readonly #driver: ShardRequestDriver;
@@ -39,7 +39,7 @@ export class LookingLeader {
   /** Warnings so far. */
   readonly warned: LogFields[] = [];
 
-  constructor(deps: LookingLeaderDeps) {
+  constructor(deps: ManualLeaderDeps) {
     const { clock, plane, random, dialDataNode } = deps;
     this.#deps = deps;
     plane.lead(true);

@@ -14,7 +14,7 @@ import {
 import type { Proposed } from "../../../src/cluster/control-plane.js";
 import type { Command } from "../../../src/state/commands.js";
 import { budgetedPlane, type BudgetedPlane } from "../cluster/budgeted.js";
-import { Lane } from "../cluster/process-loop.js";
+import { ProcessLoop } from "../cluster/process-loop.js";
 import { mustMakeLine } from "../log-lines.js";
 import { settle, type KubernetesWorld, type Way } from "./worlds.js";
 
@@ -27,7 +27,7 @@ export interface KubernetesClusterOptions {
 
 interface Running {
   readonly member: KubernetesMember;
-  readonly lane: Lane;
+  readonly lane: ProcessLoop;
   readonly way: Way;
   /** Called when the process is killed. */
   readonly onKilled: Set<() => void>;
@@ -184,7 +184,7 @@ export class KubernetesCluster<W extends KubernetesWorld = KubernetesWorld> {
   async restart(at: number): Promise<void> {
     const { clock } = this.world;
     const offsetMs = (): number => this.wallOffsetMs.get(at) ?? 0;
-    const lane = new Lane({
+    const lane = new ProcessLoop({
       wallMs: () => Math.floor(clock.wallMs()) + offsetMs(),
       monotonicMs: () => clock.monotonicMs(),
       after: (delayMs, callback) => clock.after(delayMs, callback),

@@ -7,7 +7,7 @@ import { createRandom, type Random } from "../../../src/base/random.js";
 import { KubeClient } from "../../../src/kubernetes/client/client.js";
 import type { KubeApi } from "../../../src/kubernetes/client/types.js";
 import { systemClock } from "../../../src/host/system-clock.js";
-import type { Lane } from "../cluster/process-loop.js";
+import type { ProcessLoop } from "../cluster/process-loop.js";
 import { VirtualClock } from "../virtual-clock.js";
 import { Link } from "./link.js";
 import { ModelClient } from "./model-client.js";
@@ -25,7 +25,7 @@ export interface Way {
 
 export interface KubernetesWorld {
   readonly clock: Clock;
-  connect(lane: Lane): Promise<Way>;
+  connect(lane: ProcessLoop): Promise<Way>;
   /** Lets time pass until `probe` is true. */
   until(what: string, probe: () => boolean): Promise<void>;
   /** Waits for `ms`. */
@@ -59,7 +59,7 @@ export class ModelWorld implements KubernetesWorld {
     this.#random = createRandom(seed);
   }
 
-  connect(lane: Lane): Promise<ModelClient & Way> {
+  connect(lane: ProcessLoop): Promise<ModelClient & Way> {
     const client = new ModelClient({
       server: this.server,
       random: this.#random,
@@ -92,7 +92,7 @@ export class RealWorld implements KubernetesWorld {
     this.#server = server;
   }
 
-  async connect(lane: Lane): Promise<Way> {
+  async connect(lane: ProcessLoop): Promise<Way> {
     const { server, ...access } = this.#server.access;
     const link = await Link.open(Number(new URL(server).port));
     this.#links.push(link);

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { noLeaderStats } from "../../../src/placement/view/leader-stats.js";
 import { toAdvice } from "../../../src/api/operations/allocation-convert.js";
-import { adviseShard } from "../../support/placement/at-once.js";
+import { adviseShard } from "../../support/placement/sync-queries.js";
 import { createIndex } from "../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";

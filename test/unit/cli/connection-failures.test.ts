@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { connectionReason } from "../../../src/cli/connection/call-failures.js";
 import { systemClock } from "../../../src/host/system-clock.js";
-import { askAdmin } from "../../support/cli/ask-admin.js";
+import { runAdminInProcess } from "../../support/cli/admin-in-process.js";
 import { GrpcHarness, FakeLog } from "../../support/api/grpc-harness.js";
 import { Certificates } from "../../support/security/tls/certificates.js";
 
@@ -75,7 +75,7 @@ async function said(call: string, port: Port, withTls: boolean): Promise<string[
     certificates.path("client", name);
   const tls = ["--ca", file("authority"), "--cert", file("certificate"), "--key", file("key")];
   const words = [...call.split(" "), "--endpoint", endpoint, "--timeout", "3s"];
-  const { code, stderr } = await askAdmin(...words, ...(withTls ? tls : []));
+  const { code, stderr } = await runAdminInProcess(...words, ...(withTls ? tls : []));
   expect(code).toBe(75);
   return stderr.split("\n").filter((line) => line.startsWith(`  ${endpoint}: `));
 }

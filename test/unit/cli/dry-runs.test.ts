@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 
 import { exitCode } from "../../../src/base/errors.js";
 import { wire } from "../../../src/net/protocol/load.js";
-import { askAdmin } from "../../support/cli/ask-admin.js";
+import { runAdminInProcess } from "../../support/cli/admin-in-process.js";
 
 const server = new Server();
 let endpoint = "";
@@ -44,9 +44,9 @@ it.each([
   "index discard logs --accept-data-loss",
 ])("%s may have made a change, but not with --dry-run", async (line) => {
   const args = [...line.split(" "), "--endpoint", endpoint];
-  const real = await askAdmin(...args);
+  const real = await runAdminInProcess(...args);
   expect(real.stderr).toContain("the change may have been made");
-  const dry = await askAdmin(...args, "--dry-run");
+  const dry = await runAdminInProcess(...args, "--dry-run");
   expect(dry.code).toBe(exitCode.temporary);
   expect(dry.stderr).toContain("the leader was lost\nnothing was changed; try again");
 });

@@ -8,7 +8,7 @@ import { freePorts } from "../../support/processes.js";
 import { AllocationScene } from "../../support/api/allocation-scene.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
-import { healthyCare } from "../../support/api/healthy-self-check.js";
+import { healthySelfCheck } from "../../support/api/healthy-self-check.js";
 import { intentSet } from "../../support/state/commands.js";
 
 let admin: FakeMemberAdmin;
@@ -20,7 +20,7 @@ beforeEach(async () => {
   // Only the harness is reachable.
   for (const memberId of [101, 102, 103]) admin.edit(memberId, { grpcAddress: "" });
   admin.edit(103, { lastContactMs: 900 });
-  harness = new GrpcHarness({ memberAdmin: admin, care: healthyCare() });
+  harness = new GrpcHarness({ memberAdmin: admin, care: healthySelfCheck() });
   scene = new AllocationScene(harness.controlPlane);
   await harness.start();
   onTestFinished(() => harness.stop());
@@ -174,7 +174,7 @@ describe("status", () => {
   it("shows what a master reports that the command did not call", async () => {
     const other = new FakeMemberAdmin();
     other.known = () => ({ ...other.view, seenBy: "m3" });
-    const care = healthyCare({ differingMembersCount: 2 });
+    const care = healthySelfCheck({ differingMembersCount: 2 });
     const third = new GrpcHarness({ memberAdmin: other, care });
     await third.start();
     onTestFinished(() => third.stop());
@@ -186,7 +186,7 @@ describe("status", () => {
     const other = new FakeMemberAdmin();
     other.known = () => ({ ...other.view, seenBy: "m3" });
     const oldMasters = [{ nodeId: "m7", address: "10.0.0.7:9300", rejoins: false }];
-    const third = new GrpcHarness({ memberAdmin: other, care: healthyCare({ oldMasters }) });
+    const third = new GrpcHarness({ memberAdmin: other, care: healthySelfCheck({ oldMasters }) });
     await third.start();
     onTestFinished(() => third.stop());
     admin.edit(103, { grpcAddress: `127.0.0.1:${String(third.port)}` });

@@ -6,11 +6,11 @@ import type { LogFields, Logger } from "../../../src/base/log.js";
 import { syncSlowMs, syncStalledMs, syncWatchIntervalMs } from "../../../src/cluster/limits.js";
 import { WalWatchdog, type WatchedMember } from "../../../src/cluster/raft-backend/replica/disk-watch.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
-import { Lane } from "../../support/cluster/process-loop.js";
+import { ProcessLoop } from "../../support/cluster/process-loop.js";
 
 interface Watched {
   readonly clock: VirtualClock;
-  readonly lane: Lane;
+  readonly lane: ProcessLoop;
   readonly watchdog: WalWatchdog;
   readonly lines: LogFields[];
   readonly fatal: FatalError[];
@@ -23,7 +23,7 @@ interface Watched {
 
 function watch(electionTimeoutMs = 1000): Watched {
   const clock = new VirtualClock();
-  const lane = new Lane(clock);
+  const lane = new ProcessLoop(clock);
   const lines: LogFields[] = [];
   const note = (fields: LogFields): void => {
     lines.push(fields);

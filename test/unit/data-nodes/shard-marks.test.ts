@@ -11,7 +11,7 @@ import { type Capability, formerPrimaries, type NodeStatus } from "../../../src/
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { FakeDataNode } from "../../support/data-nodes/fake-data-node.js";
-import { LookingLeader } from "../../support/data-nodes/manual-leader.js";
+import { ManualLeader } from "../../support/data-nodes/manual-leader.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../support/state/commands.js";
 
 const names = ["a", "b", "c", "d"];
@@ -22,7 +22,7 @@ class RandomHistory {
   readonly #clock = VirtualClock.repeatable(1_000_000);
   readonly #plane = FakeControlPlane.checked();
   readonly #nodes: FakeDataNode[] = [];
-  leader: LookingLeader;
+  leader: ManualLeader;
   /** Reports that are on their way. */
   readonly #reports: (() => void)[] = [];
   /** Keys of copies that recover, with their nodes. */
@@ -195,8 +195,8 @@ class RandomHistory {
     await this.#propose({ kind: "shard.assign", ...why, assignments: [assignment] });
   }
 
-  #lead(): LookingLeader {
-    return new LookingLeader({
+  #lead(): ManualLeader {
+    return new ManualLeader({
       clock: this.#clock,
       plane: this.#plane,
       random: this.#random,
@@ -261,7 +261,7 @@ it.each([
   cluster.startedIndex("a", 0);
   cluster.ok(cluster.decide("a", { action: "relocate", slot: 0, nodeId: "n2", allocationId: "x" }));
   cluster.start("a", 1);
-  const leader = new LookingLeader({
+  const leader = new ManualLeader({
     clock: VirtualClock.repeatable(1_000_000),
     plane,
     random: createRandom(1),

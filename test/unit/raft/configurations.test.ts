@@ -6,17 +6,17 @@ import { describe, expect, it } from "vitest";
 import { decodeMembershipChange } from "../../../src/raft/membership.js";
 import type { Entry, MemberId, MembershipChange } from "../../../src/raft/types.js";
 import { RaftCoreCluster } from "../../support/raft/raft-core-cluster.js";
-import { Solo, appendTexts, changeOf, ofKind } from "../../support/raft/solo.js";
-import type { SoloOptions } from "../../support/raft/solo.js";
+import { ScriptedMember, appendTexts, changeOf, ofKind } from "../../support/raft/scripted-member.js";
+import type { ScriptedMemberOptions } from "../../support/raft/scripted-member.js";
 
-function settledLeader(options: SoloOptions = {}): Solo {
-  const solo = Solo.leader(options);
+function settledLeader(options: ScriptedMemberOptions = {}): ScriptedMember {
+  const solo = ScriptedMember.leader(options);
   solo.acknowledgeAll();
   return solo;
 }
 
 /** Proposes a change and lets all members acknowledge it. */
-function carryOut(solo: Solo, words: string, transition?: MembershipChange["transition"]): void {
+function carryOut(solo: ScriptedMember, words: string, transition?: MembershipChange["transition"]): void {
   expect(solo.node.proposeMembership(changeOf(words, transition)).ok).toBe(true);
   solo.settle();
   solo.acknowledgeAll();
@@ -51,7 +51,7 @@ describe("a change", () => {
   });
 
   it("is rejected by a new leader until it has applied the entries that it was elected with", () => {
-    const solo = Solo.leader({ terms: [1, 1], term: 1 });
+    const solo = ScriptedMember.leader({ terms: [1, 1], term: 1 });
     const refused = { ok: false, reason: "unapplied" };
     expect(solo.node.proposeMembership(changeOf("v4"))).toEqual(refused);
     solo.acknowledge(2, 3);
@@ -62,7 +62,7 @@ describe("a change", () => {
     const old = settledLeader();
     old.node.proposeMembership(changeOf("v4"));
     const change = ofKind(old.settle(), "append")[0]?.entries ?? [];
-    const solo = new Solo({ id: 2, term: 1, terms: [1], commit: 1 });
+    const solo = new ScriptedMember({ id: 2, term: 1, terms: [1], commit: 1 });
     solo.settle();
     solo.hear(1, "append", { prevLogIndex: 1, prevLogTerm: 1, entries: change, commit: 1 });
     solo.elect();
@@ -135,7 +135,7 @@ describe("a change", () => {
     const solo = settledLeader();
     carryOut(solo, "v4");
     const before = solo.view;
-    const again = new Solo({
+    const again = new ScriptedMember({
       membership: before.membership,
       terms: [1, 1],
       commit: 2,
@@ -221,7 +221,7 @@ describe("a joint configuration", () => {
       learnersNext: [3],
       autoLeave: true,
     };
-    const solo = Solo.leader({ membership, terms: [1], commit: 1, applied: 1, term: 1 });
+    const solo = ScriptedMember.leader({ membership, terms: [1], commit: 1, applied: 1, term: 1 });
     expect(solo.view.lastLogIndex).toBe(2);
     solo.acknowledgeAll();
     expect(solo.view.lastLogIndex).toBe(3);

@@ -5,13 +5,13 @@
  */
 import { describe, expect, it } from "vitest";
 import type { MemberId, Role } from "../../../src/raft/types.js";
-import { Solo, ofKind, seeded } from "../../support/raft/solo.js";
-import type { SoloOptions } from "../../support/raft/solo.js";
+import { ScriptedMember, ofKind, seeded } from "../../support/raft/scripted-member.js";
+import type { ScriptedMemberOptions } from "../../support/raft/scripted-member.js";
 
 /** A member of three brought into a role in term 1 (a pre-candidate in term 0). */
-function inRole(role: Role, options: SoloOptions = {}): Solo {
+function inRole(role: Role, options: ScriptedMemberOptions = {}): ScriptedMember {
   const config = { preVote: role === "preCandidate", ...options.config };
-  const solo = new Solo({ ...options, config });
+  const solo = new ScriptedMember({ ...options, config });
   if (role === "leader") solo.elect();
   else if (role === "follower") solo.hearAppend(2, { term: 1 });
   else solo.hup();
@@ -24,7 +24,7 @@ const voting = ["vote", "preVote"] as const;
 
 describe("a member (5.1, 5.2)", () => {
   it("starts as a follower that knows no leader", () => {
-    expect(new Solo().view).toMatchObject({ role: "follower", leader: 0, term: 0 });
+    expect(new ScriptedMember().view).toMatchObject({ role: "follower", leader: 0, term: 0 });
   });
 
   it.each(roles)("as %s follows the leader of a higher term", (role) => {
@@ -105,7 +105,7 @@ describe("an election timeout (5.2)", () => {
   );
 
   it("is drawn evenly from once to twice the configured time", () => {
-    const solo = new Solo({ random: seeded(3) });
+    const solo = new ScriptedMember({ random: seeded(3) });
     const seen = new Map<number, number>();
     for (let round = 0; round < 1000; round += 1) {
       solo.hearAppend(2, { term: solo.term + 1 });
@@ -123,7 +123,7 @@ describe("an election timeout (5.2)", () => {
     const roundCount = 300;
     for (let round = 0; round < roundCount; round += 1) {
       const ids = [1, 2, 3, 4, 5];
-      const solos = ids.map((id) => new Solo({ id, voters: ids, random: seeded(round * 10 + id) }));
+      const solos = ids.map((id) => new ScriptedMember({ id, voters: ids, random: seeded(round * 10 + id) }));
       let campaigns = 0;
       while (campaigns === 0) {
         for (const solo of solos) solo.tick();
@@ -139,14 +139,14 @@ describe("an election timeout (5.2)", () => {
     ["a non-member", { voters: [2, 3] }],
     ["a member without a configuration", { voters: [] }],
   ])("means nothing to %s", (_, options) => {
-    const solo = new Solo(options);
+    const solo = new ScriptedMember(options);
     expect(solo.tick(60)).toEqual([]);
     solo.hup();
     expect(solo.view).toMatchObject({ role: "follower", term: 0 });
   });
 
   it("means nothing to a member whose snapshot is not durable yet", () => {
-    const solo = new Solo({ term: 2 });
+    const solo = new ScriptedMember({ term: 2 });
     const { membership } = solo.view;
     solo.say(2, "snapshot", { snapshot: { logIndex: 8, term: 1, membership } });
     solo.take();
@@ -182,7 +182,7 @@ describe("a campaign (5.2)", () => {
   ];
   it.each(rows)("among %i with the answers %j ends as %s", (size, votes, role) => {
     const voters = Array.from({ length: size }, (_, at) => at + 1);
-    const solo = new Solo({ voters });
+    const solo = new ScriptedMember({ voters });
     solo.hup();
     for (const [from, granted] of Object.entries(votes)) {
       solo.hear(Number(from), "voteResponse", { reject: !granted, term: 1 });
@@ -191,7 +191,7 @@ describe("a campaign (5.2)", () => {
   });
 
   it("counts each member once, and the first answer only", () => {
-    const solo = new Solo({ voters: [1, 2, 3, 4, 5] });
+    const solo = new ScriptedMember({ voters: [1, 2, 3, 4, 5] });
     solo.hup();
     for (let round = 0; round < 4; round += 1) solo.hear(2, "voteResponse", { reject: false });
     expect(solo.role).toBe("candidate");
@@ -201,7 +201,7 @@ describe("a campaign (5.2)", () => {
   });
 
   it("does not count members without a vote", () => {
-    const solo = new Solo({ voters: [1, 2, 3], learners: [4] });
+    const solo = new ScriptedMember({ voters: [1, 2, 3], learners: [4] });
     solo.hup();
     solo.hear(4, "voteResponse", { reject: false });
     solo.hear(9, "voteResponse", { reject: false });
@@ -216,7 +216,7 @@ describe("a campaign (5.2)", () => {
       learnersNext: [],
       autoLeave: false,
     };
-    const solo = new Solo({ membership });
+    const solo = new ScriptedMember({ membership });
     expect(ofKind(solo.hup(), "vote").map(({ to }) => to)).toEqual([2, 3, 4, 5]);
     solo.hear(2, "voteResponse", { reject: false });
     solo.hear(3, "voteResponse", { reject: false });
@@ -230,7 +230,7 @@ describe("a campaign (5.2)", () => {
     { terms: [1, 2], last: [2, 2] },
     { terms: [1, 1, 4], last: [3, 4] },
   ])("names the end of its log $last (5.4.1)", ({ terms, last }) => {
-    const solo = new Solo({ terms });
+    const solo = new ScriptedMember({ terms });
     const named = ofKind(solo.hup(), "vote").map((vote) => [vote.lastLogIndex, vote.lastLogTerm]);
     expect(named).toEqual([last, last]);
   });
@@ -243,13 +243,13 @@ describe("a campaign (5.2)", () => {
 
   it("waits while a change is committed and not applied, in either form of change", () => {
     for (const transition of ["auto", "jointExplicit"] as const) {
-      const leader = Solo.leader();
+      const leader = ScriptedMember.leader();
       leader.acknowledgeAll();
       const steps = [{ kind: "addVoter", member: 4 }] as const;
       leader.node.proposeMembership({ transition, steps, context: new Uint8Array(0) });
       const [append] = ofKind(leader.settle(), "append");
       const entries = append?.entries ?? [];
-      const solo = new Solo({ id: 2 });
+      const solo = new ScriptedMember({ id: 2 });
       solo.hearAppend(1, { term: 1, terms: [1], commit: 1 });
       solo.say(1, "append", { prevLogIndex: 1, prevLogTerm: 1, entries, commit: 2 });
       const first = solo.take();
@@ -273,7 +273,7 @@ describe("a vote (5.2, 5.4.1)", () => {
     { vote: 3, from: 2, reject: true },
     { vote: 1, from: 2, reject: true },
   ])("for $from after one for $vote in the same term is refused: $reject", (row) => {
-    const solo = new Solo({ term: 1, vote: row.vote });
+    const solo = new ScriptedMember({ term: 1, vote: row.vote });
     const request = { lastLogIndex: 0, lastLogTerm: 0, transfer: false };
     const sent = solo.hear(row.from, "vote", request);
     expect(ofKind(sent, "voteResponse")).toMatchObject([
@@ -282,7 +282,7 @@ describe("a vote (5.2, 5.4.1)", () => {
   });
 
   it("is not granted to another member once the term has a known leader", () => {
-    const solo = new Solo({ term: 1 });
+    const solo = new ScriptedMember({ term: 1 });
     solo.heartbeat(2);
     const request = { lastLogIndex: 0, lastLogTerm: 0, transfer: false };
     expect(ofKind(solo.hear(3, "vote", request), "voteResponse")).toMatchObject([{ reject: true }]);
@@ -303,7 +303,7 @@ describe("a vote (5.2, 5.4.1)", () => {
       { terms: [2, 2], last: [1, 3], reject: false },
       { terms: [2], last: [0, 0], reject: true },
     ])("own log $terms, requested with $last: refused $reject", ({ terms, last, reject }) => {
-      const solo = new Solo({ terms, term: 3 });
+      const solo = new ScriptedMember({ terms, term: 3 });
       const [lastLogIndex = 0, lastLogTerm = 0] = last;
       const request = { term: 4, lastLogIndex, lastLogTerm, transfer: false };
       const sent = solo.hear(2, kind, request);
@@ -318,14 +318,14 @@ describe("a vote (5.2, 5.4.1)", () => {
     ["a learner", { voters: [2, 3], learners: [1] }],
     ["a member that does not know of its promotion", { voters: [2], learners: [1, 3] }],
   ])("is also granted by %s", (_, options) => {
-    const solo = new Solo(options);
+    const solo = new ScriptedMember(options);
     const request = { term: 2, lastLogIndex: 4, lastLogTerm: 1, transfer: false };
     const sent = solo.hear(2, "vote", request);
     expect(ofKind(sent, "voteResponse")).toMatchObject([{ term: 2, reject: false }]);
   });
 
   it("in a term that is known already must be durable too", () => {
-    const solo = new Solo({ term: 4 });
+    const solo = new ScriptedMember({ term: 4 });
     solo.say(2, "vote", { lastLogIndex: 0, lastLogTerm: 0, transfer: false });
     const ready = solo.take();
     expect(ready).toMatchObject({ hardState: { term: 4, vote: 2 }, mustSync: true, sendNow: [] });
@@ -333,12 +333,12 @@ describe("a vote (5.2, 5.4.1)", () => {
 
   it("restarts the voter's own election timeout, a pre-vote does not", () => {
     const request = { lastLogIndex: 9, lastLogTerm: 9, transfer: false };
-    const voter = new Solo();
+    const voter = new ScriptedMember();
     voter.tick(9);
     voter.hear(2, "vote", { ...request, term: 1 });
     voter.tick(9);
     expect(voter.role).toBe("follower");
-    const asked = new Solo();
+    const asked = new ScriptedMember();
     asked.tick(9);
     asked.hear(2, "preVote", { ...request, term: 1 });
     asked.tick(1);
@@ -348,7 +348,7 @@ describe("a vote (5.2, 5.4.1)", () => {
 
 describe("a member's own vote", () => {
   it.each([false, true])("is ignored once the election is lost, pre-vote %s", (preVote) => {
-    const solo = new Solo({ config: { preVote } });
+    const solo = new ScriptedMember({ config: { preVote } });
     solo.node.stepLocal({ kind: "hup" });
     const { mark } = solo.take();
     solo.say(2, "heartbeat", { term: 1, commit: 0, readRound: 0 });
@@ -358,7 +358,7 @@ describe("a member's own vote", () => {
   });
 
   it("for a pre-vote does not count in the campaign that follows", () => {
-    const solo = new Solo({ config: { preVote: true } });
+    const solo = new ScriptedMember({ config: { preVote: true } });
     solo.node.stepLocal({ kind: "hup" });
     const preVote = solo.take();
     solo.say(2, "preVoteResponse", { term: 1, reject: false });
@@ -375,7 +375,7 @@ describe("a member's own vote", () => {
 
   it("makes a single member the leader, in one step with a vote and in two with a pre-vote", () => {
     for (const preVote of [false, true]) {
-      const solo = new Solo({ voters: [1], config: { preVote } });
+      const solo = new ScriptedMember({ voters: [1], config: { preVote } });
       solo.node.stepLocal({ kind: "hup" });
       expect(solo.role).not.toBe("leader");
       solo.settle();
@@ -385,14 +385,14 @@ describe("a member's own vote", () => {
 });
 
 describe("a pre-vote (9.6)", () => {
-  function preCandidate(voters: readonly MemberId[] = [1, 2, 3]): Solo {
-    const solo = new Solo({ voters, term: 4, terms: [4], config: { preVote: true } });
+  function preCandidate(voters: readonly MemberId[] = [1, 2, 3]): ScriptedMember {
+    const solo = new ScriptedMember({ voters, term: 4, terms: [4], config: { preVote: true } });
     solo.hup();
     return solo;
   }
 
   it("changes neither term nor vote, and asks for the next term", () => {
-    const solo = new Solo({ term: 4, vote: 2, config: { preVote: true } });
+    const solo = new ScriptedMember({ term: 4, vote: 2, config: { preVote: true } });
     const sent = solo.hup();
     expect(solo.view).toMatchObject({ role: "preCandidate", term: 4, vote: 2, leader: 0 });
     expect(ofKind(sent, "preVote").map(({ term }) => term)).toEqual([5, 5]);
@@ -422,7 +422,7 @@ describe("a pre-vote (9.6)", () => {
   });
 
   it("of an old term is answered with the current term, so that the sender learns it", () => {
-    const solo = new Solo({ term: 7 });
+    const solo = new ScriptedMember({ term: 7 });
     const request = { term: 3, lastLogIndex: 9, lastLogTerm: 9, transfer: false };
     const sent = solo.hear(2, "preVote", request);
     expect(ofKind(sent, "preVoteResponse")).toMatchObject([{ to: 2, term: 7, reject: true }]);
@@ -465,7 +465,7 @@ describe("a member in contact with a leader (4.2.3)", () => {
   const request = { term: 6, lastLogIndex: 9, lastLogTerm: 5, transfer: false };
 
   it.each(voting)("ignores a %s until the shortest election timeout has passed", (kind) => {
-    const solo = new Solo({ term: 3, drawnTicks: 9, config: { checkQuorum: true } });
+    const solo = new ScriptedMember({ term: 3, drawnTicks: 9, config: { checkQuorum: true } });
     solo.heartbeat(2);
     solo.tick(9);
     expect(solo.hear(3, kind, request)).toEqual([]);
@@ -482,14 +482,14 @@ describe("a member in contact with a leader (4.2.3)", () => {
   });
 
   it("does not refuse one whose campaign the leader ordered", () => {
-    const solo = new Solo({ term: 3, config: { checkQuorum: true } });
+    const solo = new ScriptedMember({ term: 3, config: { checkQuorum: true } });
     solo.heartbeat(2);
     const sent = solo.hear(3, "vote", { ...request, transfer: true });
     expect(ofKind(sent, "voteResponse")).toMatchObject([{ term: 6, reject: false }]);
   });
 
   it("answers it again after it is ordered to forget the leader", () => {
-    const solo = new Solo({ term: 3, config: { checkQuorum: true, preVote: true } });
+    const solo = new ScriptedMember({ term: 3, config: { checkQuorum: true, preVote: true } });
     solo.heartbeat(2);
     solo.node.stepLocal({ kind: "forgetLeader" });
     expect(solo.view).toMatchObject({ role: "follower", term: 3, leader: 0 });
@@ -500,7 +500,7 @@ describe("a member in contact with a leader (4.2.3)", () => {
   });
 
   it("keeps its election timeout when it forgets the leader", () => {
-    const solo = new Solo({ term: 3 });
+    const solo = new ScriptedMember({ term: 3 });
     solo.heartbeat(2);
     solo.tick(9);
     solo.node.stepLocal({ kind: "forgetLeader" });
@@ -517,14 +517,14 @@ describe("a member in contact with a leader (4.2.3)", () => {
 });
 
 describe("an old leader's message", () => {
-  const answered: readonly (readonly [string, SoloOptions["config"], boolean])[] = [
+  const answered: readonly (readonly [string, ScriptedMemberOptions["config"], boolean])[] = [
     ["neither option", { preVote: false, checkQuorum: false }, false],
     ["pre-votes", { preVote: true, checkQuorum: false }, true],
     ["the check of the quorum", { preVote: false, checkQuorum: true }, true],
   ];
   it.each(answered)("with %s is answered by the current term: %j %s", (_, config, isAnswered) => {
     for (const kind of ["append", "heartbeat"] as const) {
-      const solo = new Solo({ term: 5, config: config ?? {} });
+      const solo = new ScriptedMember({ term: 5, config: config ?? {} });
       const sent =
         kind === "append"
           ? solo.hearAppend(2, { term: 2 })
@@ -536,7 +536,7 @@ describe("an old leader's message", () => {
 
   it("makes that leader step down, which unblocks a candidate of a higher term", () => {
     const leader = inRole("leader", { config: { checkQuorum: true } });
-    const stuck = new Solo({ id: 3, term: 6, config: { checkQuorum: true } });
+    const stuck = new ScriptedMember({ id: 3, term: 6, config: { checkQuorum: true } });
     stuck.hup();
     const beats = ofKind(leader.tick(1), "heartbeat").filter(({ to }) => to === 3);
     expect(beats.length).toBe(1);
@@ -553,7 +553,7 @@ describe("a leader without a quorum (6.2)", () => {
     { answers: [2], role: "leader" },
     { answers: [2, 3], role: "leader" },
   ])("with answers of $answers in an election timeout ends as $role", ({ answers, role }) => {
-    const solo = Solo.leader({ learners: [4], config: { checkQuorum: true } });
+    const solo = ScriptedMember.leader({ learners: [4], config: { checkQuorum: true } });
     solo.acknowledgeAll();
     solo.tick(10);
     for (let tick = 0; tick < 9; tick += 1) {
@@ -572,7 +572,7 @@ describe("a leader without a quorum (6.2)", () => {
       learnersNext: [],
       autoLeave: false,
     };
-    const solo = Solo.leader({ membership, config: { checkQuorum: true } });
+    const solo = ScriptedMember.leader({ membership, config: { checkQuorum: true } });
     solo.acknowledgeAll();
     solo.tick(10);
     solo.hear(2, "heartbeatResponse", { readRound: 0 });
@@ -582,16 +582,16 @@ describe("a leader without a quorum (6.2)", () => {
   });
 
   it("stays without the check, and alone it is a quorum", () => {
-    const three = Solo.leader();
+    const three = ScriptedMember.leader();
     three.tick(50);
     expect(three.role).toBe("leader");
-    const alone = Solo.leader({ voters: [1], config: { checkQuorum: true } });
+    const alone = ScriptedMember.leader({ voters: [1], config: { checkQuorum: true } });
     alone.tick(50);
     expect(alone.role).toBe("leader");
   });
 
   it("gives a member that was just added the time to answer", () => {
-    const solo = Solo.leader({ voters: [1], config: { checkQuorum: true } });
+    const solo = ScriptedMember.leader({ voters: [1], config: { checkQuorum: true } });
     solo.settle();
     solo.tick(9);
     const steps = [{ kind: "addVoter", member: 2 }] as const;

@@ -4,12 +4,12 @@
  */
 import { describe, expect, it } from "vitest";
 import { readWaitingCountMax } from "../../../src/raft/limits.js";
-import { Solo, changeOf, ofKind } from "../../support/raft/solo.js";
-import type { SoloOptions } from "../../support/raft/solo.js";
+import { ScriptedMember, changeOf, ofKind } from "../../support/raft/scripted-member.js";
+import type { ScriptedMemberOptions } from "../../support/raft/scripted-member.js";
 
 /** A leader whose first entry, at position 1, is committed. */
-function settledLeader(options: SoloOptions = {}): Solo {
-  const solo = Solo.leader(options);
+function settledLeader(options: ScriptedMemberOptions = {}): ScriptedMember {
+  const solo = ScriptedMember.leader(options);
   solo.acknowledgeAll();
   return solo;
 }
@@ -74,7 +74,7 @@ describe("a read at a leader", () => {
   });
 
   it("waits for the first commit of the term, however old the log is", () => {
-    const solo = Solo.leader({ terms: [1, 1, 2], commit: 3, term: 2 });
+    const solo = ScriptedMember.leader({ terms: [1, 1, 2], commit: 3, term: 2 });
     solo.node.readIndex(1);
     expect(ofKind(solo.settle(), "heartbeat")).toEqual([]);
     solo.tick(1);
@@ -86,7 +86,7 @@ describe("a read at a leader", () => {
   });
 
   it("alone is answered at once, but not before its own first commit", () => {
-    const solo = new Solo({ voters: [1] });
+    const solo = new ScriptedMember({ voters: [1] });
     solo.node.stepLocal({ kind: "hup" });
     const campaign = solo.take();
     solo.node.persisted(campaign.mark);
@@ -156,7 +156,7 @@ describe("a read at a leader", () => {
 
 describe("a read at another member", () => {
   it("is forwarded to the leader and returns a position", () => {
-    const solo = new Solo({ term: 1 });
+    const solo = new ScriptedMember({ term: 1 });
     solo.heartbeat(2);
     solo.node.readIndex(4);
     const forwarded = { from: 1, to: 2, term: 0, requestId: 4 };
@@ -200,7 +200,7 @@ describe("a read at another member", () => {
   });
 
   it("waits for the first commit of the term, and confirms no read but its own", () => {
-    const solo = Solo.leader({ terms: [1, 1, 2], commit: 3, term: 2 });
+    const solo = ScriptedMember.leader({ terms: [1, 1, 2], commit: 3, term: 2 });
     expect(solo.hear(2, "readIndex", { requestId: 11, term: 0 })).toEqual([]);
     const settled = settledLeader();
     settled.node.readIndex(1);
@@ -210,7 +210,7 @@ describe("a read at another member", () => {
   });
 
   it("is not forwarded without a leader, and an answer of an old term is ignored", () => {
-    const solo = new Solo({ term: 3 });
+    const solo = new ScriptedMember({ term: 3 });
     expect(solo.node.readIndex(1)).toEqual({ ok: false, reason: "noLeader" });
     solo.heartbeat(2);
     solo.hear(3, "readIndexResponse", { requestId: 1, logIndex: 9, term: 2 });

@@ -5,19 +5,19 @@
  */
 import { describe, expect, it } from "vitest";
 import type { Message } from "../../../src/raft/types.js";
-import { Solo, appendTexts, changeOf, ofKind } from "../../support/raft/solo.js";
-import type { SoloOptions } from "../../support/raft/solo.js";
+import { ScriptedMember, appendTexts, changeOf, ofKind } from "../../support/raft/scripted-member.js";
+import type { ScriptedMemberOptions } from "../../support/raft/scripted-member.js";
 
 /** A leader of three in term 1 whose first entry is committed everywhere. */
-function settledLeader(options: SoloOptions = {}): Solo {
-  const solo = Solo.leader(options);
+function settledLeader(options: ScriptedMemberOptions = {}): ScriptedMember {
+  const solo = ScriptedMember.leader(options);
   solo.acknowledgeAll();
   return solo;
 }
 
 describe("a leader's heartbeat (5.2)", () => {
   it("is sent to all members once per interval, including learners", () => {
-    const solo = Solo.leader({
+    const solo = ScriptedMember.leader({
       learners: [4],
       config: { heartbeatTicks: 3, electionTimeoutTicks: 20 },
     });
@@ -87,7 +87,7 @@ describe("a leader's proposal (5.3)", () => {
   });
 
   it("is rejected by all other members, and by a leader that a change removed", () => {
-    for (const solo of [new Solo(), new Solo({ voters: [2, 3], learners: [1] })]) {
+    for (const solo of [new ScriptedMember(), new ScriptedMember({ voters: [2, 3], learners: [1] })]) {
       expect(solo.propose(1)).toEqual({ ok: false, reason: "noLeader" });
       solo.heartbeat(2, 0);
       solo.hear(2, "heartbeat", { term: 1, commit: 0, readRound: 0 });
@@ -110,7 +110,7 @@ describe("a new leader (5.4.2)", () => {
     { terms: [1] },
     { terms: [1, 1, 2, 2, 2] },
   ])("with $terms commits them with its own first entry", ({ terms }) => {
-    const solo = Solo.leader({ terms, term: 2 });
+    const solo = ScriptedMember.leader({ terms, term: 2 });
     expect(solo.terms).toEqual([...terms, 3]);
     expect(solo.view.commit).toBe(0);
     solo.acknowledge(2, terms.length + 1);
@@ -123,7 +123,7 @@ describe("a new leader (5.4.2)", () => {
     { logIndex: 3, commit: 3 },
     { logIndex: 4, commit: 4 },
   ])("commits nothing of an earlier term alone: $logIndex gives $commit", (row) => {
-    const solo = Solo.leader({ terms: [1, 2], term: 2 });
+    const solo = ScriptedMember.leader({ terms: [1, 2], term: 2 });
     solo.propose(1);
     solo.settle();
     solo.acknowledge(2, row.logIndex);
@@ -210,7 +210,7 @@ describe("a follower's append (5.3)", () => {
     { prev: [2, 1], answer: { logIndex: 2, reject: true, hintLogIndex: 1, hintTerm: 1 } },
     { prev: [3, 3], answer: { logIndex: 3, reject: true, hintLogIndex: 2, hintTerm: 2 } },
   ] as const)("behind $prev is answered with $answer", ({ prev, answer }) => {
-    const solo = new Solo({ terms: [1, 2], term: 2, commit: 1 });
+    const solo = new ScriptedMember({ terms: [1, 2], term: 2, commit: 1 });
     const sent = solo.hearAppend(2, { term: 3, prev });
     expect(ofKind(sent, "appendResponse")).toMatchObject([{ to: 2, term: 3, ...answer }]);
     expect(solo.terms).toEqual([1, 2]);
@@ -224,7 +224,7 @@ describe("a follower's append (5.3)", () => {
     { prev: [1, 1], terms: [2], after: [1, 2], written: [] },
     { prev: [0, 0], terms: [1, 2, 2], after: [1, 2, 2], written: [2] },
   ] as const)("of $terms behind $prev leaves $after", ({ prev, terms, after, written }) => {
-    const solo = new Solo({ terms: [1, 2], term: 2 });
+    const solo = new ScriptedMember({ terms: [1, 2], term: 2 });
     const from = solo.readys.length;
     solo.hearAppend(2, { term: 4, prev, terms });
     expect(solo.terms).toEqual(after);
@@ -239,20 +239,20 @@ describe("a follower's append (5.3)", () => {
     { prev: [0, 0], terms: [1, 1], commit: 9, expected: 2 },
     { prev: [0, 0], terms: [], commit: 3, expected: 0 },
   ] as const)("of $terms with commit $commit commits up to $expected", (row) => {
-    const solo = new Solo({ term: 1 });
+    const solo = new ScriptedMember({ term: 1 });
     solo.hearAppend(2, row);
     expect(solo.view.commit).toBe(row.expected);
     expect(solo.applied.length).toBe(row.expected);
   });
 
   it("commits no more than the append has shown to match, however long its own log is", () => {
-    const solo = new Solo({ terms: [1, 1, 1], term: 1 });
+    const solo = new ScriptedMember({ terms: [1, 1, 1], term: 1 });
     solo.hearAppend(2, { term: 2, prev: [1, 1], commit: 3 });
     expect(solo.view.commit).toBe(1);
   });
 
   it("that arrives twice, or after a longer one, takes nothing away", () => {
-    const solo = new Solo({ term: 1 });
+    const solo = new ScriptedMember({ term: 1 });
     solo.hearAppend(2, { terms: [1, 1, 1], commit: 1 });
     const sent = solo.hearAppend(2, { terms: [1] });
     expect(ofKind(sent, "appendResponse")).toMatchObject([{ logIndex: 1, reject: false }]);
@@ -261,7 +261,7 @@ describe("a follower's append (5.3)", () => {
   });
 
   it("answers are sent only after the entries that they acknowledge are durable", () => {
-    const solo = new Solo({ term: 1 });
+    const solo = new ScriptedMember({ term: 1 });
     const rest = { prevLogIndex: 0, prevLogTerm: 0, commit: 1 };
     solo.say(2, "append", { ...rest, entries: [{ logIndex: 1, term: 1, ...normal }] });
     const ready = solo.take();
@@ -270,7 +270,7 @@ describe("a follower's append (5.3)", () => {
   });
 
   it("may not start the log of a member that has no configuration", () => {
-    const solo = new Solo({ voters: [], term: 1 });
+    const solo = new ScriptedMember({ voters: [], term: 1 });
     const sent = solo.hearAppend(2, { terms: [1, 1], commit: 2 });
     expect(ofKind(sent, "appendResponse")).toMatchObject([{ logIndex: 0, reject: true }]);
     expect(solo.view.lastLogIndex).toBe(0);
@@ -285,7 +285,7 @@ describe("a follower's heartbeat", () => {
     { commit: 1, expected: 2 },
     { commit: 0, expected: 2 },
   ])("with $commit leaves the commit position at $expected", ({ commit, expected }) => {
-    const solo = new Solo({ terms: [1, 2, 3], term: 3, commit: 2 });
+    const solo = new ScriptedMember({ terms: [1, 2, 3], term: 3, commit: 2 });
     const sent = solo.heartbeat(2, commit, 7);
     expect(ofKind(sent, "heartbeatResponse")).toMatchObject([{ to: 2, term: 3, readRound: 7 }]);
     expect(solo.view.commit).toBe(expected);
@@ -300,9 +300,9 @@ describe("repairing a log (5.3)", () => {
   function repair(
     leaderTerms: readonly number[],
     followerTerms: readonly number[],
-  ): { readonly leader: Solo; readonly follower: Solo; readonly refusals: number } {
-    const leader = Solo.leader({ terms: leaderTerms, term: 7 });
-    const follower = new Solo({ id: 2, terms: followerTerms, term: 7 });
+  ): { readonly leader: ScriptedMember; readonly follower: ScriptedMember; readonly refusals: number } {
+    const leader = ScriptedMember.leader({ terms: leaderTerms, term: 7 });
+    const follower = new ScriptedMember({ id: 2, terms: followerTerms, term: 7 });
     leader.propose(0);
     let refusals = 0;
     let wire = [...leader.readys.flatMap(({ sendNow }) => sendNow), ...leader.settle()];
@@ -383,7 +383,7 @@ describe("an answer to an append", () => {
   });
 
   it("from a probed member that is out of date does not move the probe", () => {
-    const solo = Solo.leader({ terms: [1, 1, 1, 1], term: 1 });
+    const solo = ScriptedMember.leader({ terms: [1, 1, 1, 1], term: 1 });
     expect(solo.progressOf(2)).toMatchObject({ state: "probe", next: 5 });
     expect(solo.refuse(2, 9, [1, 1])).toEqual([]);
     expect(solo.refuse(2, 2, [1, 1])).toEqual([]);
@@ -415,7 +415,7 @@ describe("an answer to an append", () => {
   });
 
   it("begins to pipeline, and a lost message makes the leader probe again", () => {
-    const solo = Solo.leader();
+    const solo = ScriptedMember.leader();
     expect(solo.progressOf(2)).toMatchObject({ state: "probe", paused: true });
     solo.acknowledge(2, 1);
     expect(solo.progressOf(2)).toMatchObject({ state: "replicate", match: 1, next: 2 });
@@ -431,7 +431,7 @@ describe("an answer to an append", () => {
 
 describe("the flow of appends", () => {
   it("to a probed member is one until it answers, or lives", () => {
-    const solo = Solo.leader();
+    const solo = ScriptedMember.leader();
     for (let round = 0; round < 3; round += 1) {
       solo.propose(1);
       expect(appendTexts(solo.settle(), 2)).toEqual([]);

@@ -5,8 +5,8 @@
 import { describe, expect, it } from "vitest";
 import { emptyMembership } from "../../../src/raft/membership.js";
 import type { Membership, SnapshotMeta } from "../../../src/raft/types.js";
-import { Solo, appendTexts, ofKind } from "../../support/raft/solo.js";
-import type { SoloOptions } from "../../support/raft/solo.js";
+import { ScriptedMember, appendTexts, ofKind } from "../../support/raft/scripted-member.js";
+import type { ScriptedMemberOptions } from "../../support/raft/scripted-member.js";
 
 const three: Membership = { ...emptyMembership, voters: [1, 2, 3] };
 
@@ -15,12 +15,12 @@ function snapshotAt(logIndex: number, term: number, membership = three): Snapsho
 }
 
 /** A leader with its log forgotten up to 11; members 2 and 3 are being probed there. */
-function compactedLeader(options: SoloOptions = {}): Solo {
-  return Solo.leader({ snapshot: { logIndex: 11, term: 11 }, ...options });
+function compactedLeader(options: ScriptedMemberOptions = {}): ScriptedMember {
+  return ScriptedMember.leader({ snapshot: { logIndex: 11, term: 11 }, ...options });
 }
 
 /** A {@link compactedLeader} that has offered member 2 its snapshot. */
-function offeringLeader(options: SoloOptions = {}): Solo {
+function offeringLeader(options: ScriptedMemberOptions = {}): ScriptedMember {
   const solo = compactedLeader(options);
   const sent = solo.refuse(2, 11, [0, 0]);
   expect(ofKind(sent, "snapshot")).toMatchObject([{ to: 2, snapshot: { logIndex: 11 } }]);
@@ -39,7 +39,7 @@ describe("a leader whose log is compacted", () => {
   });
 
   it("offers it only to a member that gives signs of life", () => {
-    const solo = Solo.leader();
+    const solo = ScriptedMember.leader();
     solo.acknowledge(2, 1);
     solo.propose(1);
     solo.settle();
@@ -60,9 +60,9 @@ describe("a leader whose log is compacted", () => {
   });
 
   it("has nothing to offer without a snapshot, says so, and does not spin", () => {
-    const solo = Solo.leader({ voters: [1] });
+    const solo = ScriptedMember.leader({ voters: [1] });
     expect(solo.view.snapshotLogIndex).toBe(0);
-    const joined = Solo.leader();
+    const joined = ScriptedMember.leader();
     joined.refuse(2, 0, [0, 0]);
     expect(joined.events.at(-1)?.event).toBe("became-leader");
     joined.hear(2, "heartbeatResponse", { readRound: 0 });
@@ -145,7 +145,7 @@ describe("an offered snapshot", () => {
 
 describe("a received snapshot", () => {
   it("replaces the log, and counts as committed at once and as applied when it is durable", () => {
-    const solo = new Solo({ term: 11, terms: [1, 1] });
+    const solo = new ScriptedMember({ term: 11, terms: [1, 1] });
     solo.say(2, "snapshot", { snapshot: snapshotAt(11, 11) });
     expect(solo.view).toMatchObject({
       commit: 11,
@@ -163,13 +163,13 @@ describe("a received snapshot", () => {
   });
 
   it("comes from the leader of its term", () => {
-    const solo = new Solo({ term: 1 });
+    const solo = new ScriptedMember({ term: 1 });
     solo.hear(2, "snapshot", { snapshot: snapshotAt(11, 11), term: 12 });
     expect(solo.view).toMatchObject({ leader: 2, term: 12, role: "follower" });
   });
 
   it("that says nothing new is answered with the commit position", () => {
-    const solo = new Solo({ term: 1, terms: [1, 1, 1], commit: 2 });
+    const solo = new ScriptedMember({ term: 1, terms: [1, 1, 1], commit: 2 });
     solo.settle();
     for (const logIndex of [1, 2]) {
       const sent = solo.hear(2, "snapshot", { snapshot: snapshotAt(logIndex, 1) });
@@ -179,28 +179,28 @@ describe("a received snapshot", () => {
   });
 
   it("that the log already leads up to only moves the commit position", () => {
-    const solo = new Solo({ term: 2, terms: [1, 1, 2], commit: 1 });
+    const solo = new ScriptedMember({ term: 2, terms: [1, 1, 2], commit: 1 });
     const sent = solo.hear(2, "snapshot", { snapshot: snapshotAt(2, 1) });
     expect(solo.view).toMatchObject({ commit: 2, lastLogIndex: 3, snapshotLogIndex: 0 });
     expect(ofKind(sent, "appendResponse")).toMatchObject([{ logIndex: 2 }]);
   });
 
   it("at a held position, but of another history, replaces the log behind it too", () => {
-    const solo = new Solo({ term: 3, terms: [1, 1, 1, 1], commit: 1 });
+    const solo = new ScriptedMember({ term: 3, terms: [1, 1, 1, 1], commit: 1 });
     solo.hear(2, "snapshot", { snapshot: snapshotAt(2, 3) });
     expect(solo.view).toMatchObject({ lastLogIndex: 2, commit: 2, applied: 2 });
     expect(solo.node.termAt(2)).toBe(3);
   });
 
   it("of a greater term never replaces committed entries", () => {
-    const solo = new Solo({ term: 3, terms: [1, 1, 1], commit: 3 });
+    const solo = new ScriptedMember({ term: 3, terms: [1, 1, 1], commit: 3 });
     solo.settle();
     solo.hear(2, "snapshot", { snapshot: snapshotAt(3, 3) });
     expect([solo.terms, solo.view.snapshotLogIndex]).toEqual([[1, 1, 1], 0]);
   });
 
   it("from before this member was added is installed: the entry that adds it follows", () => {
-    const solo = new Solo({ term: 3 });
+    const solo = new ScriptedMember({ term: 3 });
     const before = { ...emptyMembership, voters: [2, 3, 4] };
     const sent = solo.hear(2, "snapshot", { snapshot: snapshotAt(9, 3, before) });
     expect(solo.view).toMatchObject({ commit: 9, snapshotLogIndex: 9, membership: before });
@@ -216,7 +216,7 @@ describe("a received snapshot", () => {
     ["an outgoing voter", outgoing],
     ["an outgoing voter that becomes a learner", { ...outgoing, learnersNext: [1] }],
   ])("makes this member %s once it is durable", (_, membership) => {
-    const solo = new Solo({ term: 3 });
+    const solo = new ScriptedMember({ term: 3 });
     solo.say(2, "snapshot", { snapshot: snapshotAt(9, 3, membership) });
     expect(solo.view.membership).toEqual(three);
     solo.settle();
@@ -224,14 +224,14 @@ describe("a received snapshot", () => {
   });
 
   it("makes a learner of a voter's snapshot a voter, which may then campaign", () => {
-    const solo = new Solo({ voters: [2, 3], learners: [1], term: 3 });
+    const solo = new ScriptedMember({ voters: [2, 3], learners: [1], term: 3 });
     solo.hear(2, "snapshot", { snapshot: snapshotAt(9, 3) });
     solo.hup();
     expect(solo.view).toMatchObject({ role: "candidate", term: 4 });
   });
 
   it("gives a member without a configuration its first one", () => {
-    const solo = new Solo({ voters: [] });
+    const solo = new ScriptedMember({ voters: [] });
     solo.hear(2, "snapshot", { snapshot: snapshotAt(9, 3), term: 3 });
     expect(solo.view).toMatchObject({ membership: three, applied: 9 });
   });
@@ -240,7 +240,7 @@ describe("a received snapshot", () => {
     ["each reported by itself", [1, 2]],
     ["reported together", [2]],
   ])("followed by another before it is durable: both are installed, %s", (_, marks) => {
-    const solo = new Solo({ term: 4, terms: [1, 1] });
+    const solo = new ScriptedMember({ term: 4, terms: [1, 1] });
     const later = { ...emptyMembership, voters: [1, 2, 3, 4] };
     solo.say(2, "snapshot", { snapshot: snapshotAt(9, 3) });
     const first = solo.take();
@@ -254,7 +254,7 @@ describe("a received snapshot", () => {
   });
 
   it("followed by another in one batch installs the later one", () => {
-    const solo = new Solo({ term: 4 });
+    const solo = new ScriptedMember({ term: 4 });
     solo.say(2, "snapshot", { snapshot: snapshotAt(9, 3) });
     solo.say(2, "snapshot", { snapshot: snapshotAt(15, 4) });
     expect(solo.take().snapshot?.logIndex).toBe(15);
@@ -263,7 +263,7 @@ describe("a received snapshot", () => {
   });
 
   it("may be followed by entries before it is durable; they wait for it", () => {
-    const solo = new Solo({ term: 4 });
+    const solo = new ScriptedMember({ term: 4 });
     solo.say(2, "snapshot", { snapshot: snapshotAt(9, 3) });
     const first = solo.take();
     const entry = { logIndex: 10, term: 4, kind: "normal", data: new Uint8Array(1) } as const;
@@ -277,7 +277,7 @@ describe("a received snapshot", () => {
 
 describe("compaction", () => {
   it("does not touch members that are not behind it", () => {
-    const solo = Solo.leader();
+    const solo = ScriptedMember.leader();
     solo.acknowledgeAll();
     solo.propose(1, 1);
     solo.settle();

@@ -5,11 +5,11 @@
 import { describe, expect, it } from "vitest";
 import type { MemberId } from "../../../src/raft/types.js";
 import { RaftCoreCluster } from "../../support/raft/raft-core-cluster.js";
-import { Solo, appendTexts, changeOf, ofKind } from "../../support/raft/solo.js";
-import type { SoloOptions } from "../../support/raft/solo.js";
+import { ScriptedMember, appendTexts, changeOf, ofKind } from "../../support/raft/scripted-member.js";
+import type { ScriptedMemberOptions } from "../../support/raft/scripted-member.js";
 
-function settledLeader(options: SoloOptions = {}): Solo {
-  const solo = Solo.leader(options);
+function settledLeader(options: ScriptedMemberOptions = {}): ScriptedMember {
+  const solo = ScriptedMember.leader(options);
   solo.acknowledgeAll();
   return solo;
 }
@@ -175,7 +175,7 @@ describe("a transfer", () => {
 
 describe("a member that is ordered to campaign", () => {
   it("does so without a pre-vote, despite the others' leases, and marks it as ordered", () => {
-    const solo = new Solo({ term: 3, config: { preVote: true, checkQuorum: true } });
+    const solo = new ScriptedMember({ term: 3, config: { preVote: true, checkQuorum: true } });
     solo.heartbeat(2);
     const sent = solo.hear(2, "timeoutNow", {});
     expect(solo.view).toMatchObject({ role: "candidate", term: 4 });
@@ -186,21 +186,21 @@ describe("a member that is ordered to campaign", () => {
     ["is a learner", { voters: [2, 3], learners: [1] }],
     ["is no member", { voters: [2, 3] }],
   ])("does not when it %s", (_, options) => {
-    const solo = new Solo({ term: 3, ...options });
+    const solo = new ScriptedMember({ term: 3, ...options });
     solo.heartbeat(2);
     solo.hear(2, "timeoutNow", {});
     expect(solo.view).toMatchObject({ role: "follower", term: 3, leader: 2 });
   });
 
   it("does not by an order of an old term", () => {
-    const solo = new Solo({ term: 3 });
+    const solo = new ScriptedMember({ term: 3 });
     solo.hear(2, "timeoutNow", { term: 2 });
     expect(solo.role).toBe("follower");
   });
 
   it("before it knows of its promotion refuses, and the leader resumes after a while", () => {
     const leader = settledLeader({ voters: [1, 3], learners: [2] });
-    const target = new Solo({ id: 2, voters: [1, 3], learners: [2], term: 1 });
+    const target = new ScriptedMember({ id: 2, voters: [1, 3], learners: [2], term: 1 });
     leader.node.proposeMembership(changeOf("v2"));
     leader.settle();
     leader.acknowledge(3, 2);

@@ -13,7 +13,7 @@ import { preparedName } from "../../../src/storage/wal/segment.js";
 import type { Wal } from "../../../src/storage/wal/wal.js";
 import { WalWriter } from "../../../src/storage/wal/writer.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
-import { Lane } from "../../support/cluster/process-loop.js";
+import { ProcessLoop } from "../../support/cluster/process-loop.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { MemoryDisk } from "../../support/storage/memory-disk.js";
 import { directory, entriesOf, identity } from "../../support/storage/wal-fixtures.js";
@@ -97,7 +97,7 @@ describe("the log in the background", () => {
       handOver: () => Promise.resolve(),
     };
     const watchdog = new WalWatchdog(member, {
-      clock: new Lane(clock).clock,
+      clock: new ProcessLoop(clock).clock,
       log: silentLogger,
       dataDir: "/data",
       electionTimeoutMs: 1000,

@@ -5,21 +5,21 @@ import type { Backend } from "../../../../src/state/model/model.js";
 import type { BudgetedPlane } from "../../cluster/budgeted.js";
 import { indexCreate } from "../../state/commands.js";
 import type { ModelServer } from "../model-server.js";
-import type { HarnessMove, TwoHomes } from "./two-backends.js";
+import type { HarnessMove, TwoBackends } from "./two-backends.js";
 
 export const noDeadline = { deadlineMs: undefined } as const;
 
-export async function leaderMove(homes: TwoHomes): Promise<HarnessMove> {
+export async function leaderMove(homes: TwoBackends): Promise<HarnessMove> {
   await homes.until("Raft has a leader", () => homes.leading() >= 0);
   return assertDefined(homes.moves[homes.leading()], "each master has its move commands");
 }
 
-export function isClosed({ raft }: TwoHomes): boolean {
+export function isClosed({ raft }: TwoBackends): boolean {
   return raft.members.every((at) => raft.plane(at).leader().movedTo !== undefined);
 }
 
 /** Closes Raft, and cuts the masters in Kubernetes mode off the API before they can lead. */
-export async function closeWithoutLeader(homes: TwoHomes): Promise<void> {
+export async function closeWithoutLeader(homes: TwoBackends): Promise<void> {
   const { raft, kubernetes } = homes;
   const subscription = raft.plane(await raft.leader()).onLeaderChange(({ movedTo }) => {
     if (movedTo !== undefined) for (const at of kubernetes.places) kubernetes.cut(at);
@@ -30,7 +30,7 @@ export async function closeWithoutLeader(homes: TwoHomes): Promise<void> {
   await homes.pass(500);
 }
 
-export async function transferLeadership(homes: TwoHomes): Promise<void> {
+export async function transferLeadership(homes: TwoBackends): Promise<void> {
   const { raft } = homes;
   const from = homes.leading();
   const [to = 0] = raft.others(from);
@@ -41,7 +41,7 @@ export async function transferLeadership(homes: TwoHomes): Promise<void> {
 
 /** Returns true if the master acknowledged a new index with this name. */
 export async function acknowledges(
-  homes: TwoHomes,
+  homes: TwoBackends,
   plane: BudgetedPlane,
   name: string,
 ): Promise<boolean> {
@@ -55,7 +55,7 @@ export async function acknowledges(
 }
 
 /** Ends the network faults, and returns the sides that then acknowledge a write. */
-export async function writingSides(homes: TwoHomes): Promise<Backend[]> {
+export async function writingSides(homes: TwoBackends): Promise<Backend[]> {
   homes.interfere = undefined;
   homes.kubernetes.heal();
   await homes.pass(12_000);

@@ -15,7 +15,7 @@ import type { Command } from "../../../../src/state/commands.js";
 import type { Backend } from "../../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import type { BudgetedPlane } from "../../cluster/budgeted.js";
-import type { Lane } from "../../cluster/process-loop.js";
+import type { ProcessLoop } from "../../cluster/process-loop.js";
 import { SimCluster } from "../../cluster/sim-cluster.js";
 import { silentLogger } from "../../cluster/silent-logger.js";
 import { KubernetesCluster } from "../kubernetes-cluster.js";
@@ -37,11 +37,11 @@ export interface HarnessMove extends Pick<MoveToKubernetes, "cancel" | "close" |
   move(to: Backend, moveId?: number): Promise<MoveView>;
 }
 
-export class TwoHomes implements KubernetesWorld {
+export class TwoBackends implements KubernetesWorld {
   readonly raft: SimCluster;
   readonly server: ModelServer;
   /** Undefined until masters are started there. */
-  kubernetes!: KubernetesCluster<TwoHomes>;
+  kubernetes!: KubernetesCluster<TwoBackends>;
   /** By place. */
   readonly moves: HarnessMove[] = [];
   /**
@@ -62,8 +62,8 @@ export class TwoHomes implements KubernetesWorld {
   }
 
   /** Starts a named cluster of Raft masters, and masters in Kubernetes mode without any data. */
-  static async start(featureVersion: number = featureVersionMax): Promise<TwoHomes> {
-    const homes = new TwoHomes(await SimCluster.formed({ size: 3 }));
+  static async start(featureVersion: number = featureVersionMax): Promise<TwoBackends> {
+    const homes = new TwoBackends(await SimCluster.formed({ size: 3 }));
     homes.kubernetes = await KubernetesCluster.start(homes, { size: 2, ringSize });
     for (const at of homes.raft.members) homes.openMove(at);
     const uuid = { clusterUuid: "moving", clusterName: "c", featureVersion };
@@ -83,7 +83,7 @@ export class TwoHomes implements KubernetesWorld {
     return this.raft.pass(ms);
   }
 
-  connect(lane: Lane): Promise<ModelClient> {
+  connect(lane: ProcessLoop): Promise<ModelClient> {
     const run = (callback: () => void): void => {
       lane.run(callback);
     };

@@ -16,7 +16,7 @@ import { openInlineWal } from "../../../../src/storage/wal/wal.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
 import { FakeTransport } from "../../../support/cluster/fake-transport.js";
 import { MemoryNetwork } from "../../../support/cluster/network.js";
-import { Lane } from "../../../support/cluster/process-loop.js";
+import { ProcessLoop } from "../../../support/cluster/process-loop.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 import { MemoryDisk } from "../../../support/storage/memory-disk.js";
 import { memoryKeyValue } from "../../../support/storage/memory-key-value.js";
@@ -43,7 +43,7 @@ const options: MemberOptions = {
 
 function depsOn(disk: MemoryDisk, clock = new VirtualClock()): OpenDeps {
   const random = createRandom(3);
-  const lane = new Lane(clock);
+  const lane = new ProcessLoop(clock);
   const network = new MemoryNetwork();
   return {
     disk,

@@ -5,13 +5,13 @@ import type { MoveView } from "../../../../src/cluster/member.js";
 import { takeoverNoticeMs } from "../../../../src/kubernetes/limits.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import { acknowledges, noDeadline } from "../../../support/kubernetes/moving/move-scenes.js";
-import { TwoHomes } from "../../../support/kubernetes/moving/two-backends.js";
+import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
 
 const arriving = 4;
-let homes: TwoHomes;
+let homes: TwoBackends;
 
 beforeEach(async () => {
-  homes = await TwoHomes.start();
+  homes = await TwoBackends.start();
   const init = { clusterUuid: "own", clusterName: "c", featureVersion: featureVersionMax };
   const leader = homes.kubernetes.plane(await homes.kubernetes.leader());
   await homes.change(leader, { kind: "cluster.init", ...init });

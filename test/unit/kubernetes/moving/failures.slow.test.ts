@@ -12,18 +12,18 @@ import {
   ArrivalCrash,
   type ArrivalStep,
 } from "../../../support/kubernetes/moving/arrival-crash.js";
-import { TwoHomes } from "../../../support/kubernetes/moving/two-backends.js";
+import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
 import type { Writer } from "../../../support/kubernetes/moving/writer.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 /** Location of the first Raft master that takes over the cluster. */
 const newcomer = 5;
 
-let homes: TwoHomes;
+let homes: TwoBackends;
 let writers: Writer[];
 
 beforeEach(async () => {
-  homes = await TwoHomes.start();
+  homes = await TwoBackends.start();
   writers = homes.write(1);
   await homes.pass(200);
 });

@@ -15,13 +15,13 @@ import {
   noDeadline,
   outcomeOf,
 } from "../../../support/kubernetes/moving/move-scenes.js";
-import { TwoHomes } from "../../../support/kubernetes/moving/two-backends.js";
+import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
 import { indexCreate, nodeRegister } from "../../../support/state/commands.js";
 
-let homes: TwoHomes;
+let homes: TwoBackends;
 
 beforeEach(async () => {
-  homes = await TwoHomes.start();
+  homes = await TwoBackends.start();
 });
 
 afterEach(async () => {
@@ -104,7 +104,7 @@ function leaseName(): string {
   return `${leasePath("default")}/${homes.kubernetes.name}`;
 }
 
-function lease(): ReturnType<TwoHomes["server"]["answer"]> {
+function lease(): ReturnType<TwoBackends["server"]["answer"]> {
   return homes.server.answer("GET", leaseName());
 }
 

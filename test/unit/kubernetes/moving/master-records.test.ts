@@ -3,12 +3,12 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { masterRenewMs, masterSilentMs } from "../../../../src/kubernetes/limits.js";
 import { KubernetesControlPlane } from "../../../../src/kubernetes/log/kubernetes-control-plane.js";
-import { TwoHomes } from "../../../support/kubernetes/moving/two-backends.js";
+import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
 
-let homes: TwoHomes;
+let homes: TwoBackends;
 
 beforeEach(async () => {
-  homes = await TwoHomes.start();
+  homes = await TwoBackends.start();
 });
 
 afterEach(async () => {

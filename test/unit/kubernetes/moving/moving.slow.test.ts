@@ -9,13 +9,13 @@ import { raftSideOf } from "../../../../src/kubernetes/moving/raft-side.js";
 import { hashState } from "../../../../src/state/encoding/hash.js";
 import type { ClusterState } from "../../../../src/state/model/model.js";
 import type { BudgetedPlane } from "../../../support/cluster/budgeted.js";
-import { TwoHomes } from "../../../support/kubernetes/moving/two-backends.js";
+import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
 import { indexCreate, nodeRegister } from "../../../support/state/commands.js";
 
-let homes: TwoHomes;
+let homes: TwoBackends;
 
 beforeEach(async () => {
-  homes = await TwoHomes.start();
+  homes = await TwoBackends.start();
 });
 
 afterEach(async () => {

@@ -11,14 +11,14 @@ import {
   noDeadline,
   outcomeOf,
 } from "../../../support/kubernetes/moving/move-scenes.js";
-import { TwoHomes } from "../../../support/kubernetes/moving/two-backends.js";
+import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 const [first, second, third] = [4, 5, 6];
-let homes: TwoHomes;
+let homes: TwoBackends;
 
 beforeEach(async () => {
-  homes = await TwoHomes.start();
+  homes = await TwoBackends.start();
   const init = { clusterUuid: "own", clusterName: "c", featureVersion: featureVersionMax };
   await homes.change(homes.kubernetes.plane(await homes.kubernetes.leader()), {
     kind: "cluster.init",

@@ -15,10 +15,10 @@ import {
   transferLeadership,
   writingSides,
 } from "../../../support/kubernetes/moving/move-scenes.js";
-import { TwoHomes } from "../../../support/kubernetes/moving/two-backends.js";
+import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
 import { indexCreate, tokenSet } from "../../../support/state/commands.js";
 
-let homes: TwoHomes;
+let homes: TwoBackends;
 
 afterEach(async () => {
   await homes.close();
@@ -45,7 +45,7 @@ async function startPods(): Promise<void> {
 
 describe("a cancellation after Raft is closed", () => {
   it("is confirmed twice if it is sent twice while the API is slow", async () => {
-    homes = await TwoHomes.start();
+    homes = await TwoBackends.start();
     await closeWithoutLeader(homes);
     homes.interfere = (method, path) =>
       method === "POST" && path.endsWith("/quidditchsnapshots")
@@ -60,7 +60,7 @@ describe("a cancellation after Raft is closed", () => {
   it.each([0, 1, 2, 3])(
     "leaves one side if the followers stall for 7 s at write %i",
     async (nth) => {
-      homes = await TwoHomes.start();
+      homes = await TwoBackends.start();
       await closeWithoutLeader(homes);
       const followers = homes.raft.others(homes.leading());
       const stall = (): void => {
@@ -82,7 +82,7 @@ describe("a cancellation after Raft is closed", () => {
   );
 
   it("is completed by the next leader", async () => {
-    homes = await TwoHomes.start();
+    homes = await TwoBackends.start();
     await closeWithoutLeader(homes);
     homes.interfere = () => "fail";
     const deadlineMs = homes.clock.monotonicMs() + 1000;
@@ -98,7 +98,7 @@ describe("a cancellation after Raft is closed", () => {
 
 describe("a cancellation before Raft is closed", () => {
   it("makes a late closing entry and a late poll fail", async () => {
-    homes = await TwoHomes.start();
+    homes = await TwoBackends.start();
     await stopPods();
     const move = await leaderMove(homes);
     const { moveId = 0 } = await move.move("kubernetes");
@@ -120,7 +120,7 @@ describe("a cancellation before Raft is closed", () => {
 
 describe("a requested move", () => {
   it("continues after a new leader and a restart of all masters", async () => {
-    homes = await TwoHomes.start();
+    homes = await TwoBackends.start();
     await stopPods();
     await (await leaderMove(homes)).move("kubernetes");
     await transferLeadership(homes);
@@ -135,7 +135,7 @@ describe("a requested move", () => {
   });
 
   it("loses no write if the snapshot of one leader and the claim of the next are late", async () => {
-    homes = await TwoHomes.start();
+    homes = await TwoBackends.start();
     const [pointer, claim] = [gate(), gate()];
     const leader = homes.raft.plane(homes.leading());
     homes.interfere = (method, path) =>
@@ -177,7 +177,7 @@ describe("a requested move", () => {
   it.each([1, 2])(
     "is refused, instead of waiting forever, if object %i of its copy is deleted",
     async (nth) => {
-      homes = await TwoHomes.start();
+      homes = await TwoBackends.start();
       await stopPods();
       await (await leaderMove(homes)).move("kubernetes");
       for (const name of ["a", "b", "c"]) {
@@ -195,7 +195,7 @@ describe("a requested move", () => {
   );
 
   it("starts beyond the position in a Lease whose log was deleted", async () => {
-    homes = await TwoHomes.start();
+    homes = await TwoBackends.start();
     const plane = homes.kubernetes.plane(await homes.kubernetes.leader());
     // The copy of a move into an empty log would start at 513.
     for (let n = 0; n < 520; n += 1) await homes.change(plane, indexCreate(`old-${String(n)}`));
@@ -220,7 +220,7 @@ describe("a requested move", () => {
     ["a token", [tokenSet("ci", "a")]],
     ["a template", [template]],
   ])("does not replace a cluster that has only %s", async (_, commands) => {
-    homes = await TwoHomes.start();
+    homes = await TwoBackends.start();
     const plane = homes.kubernetes.plane(await homes.kubernetes.leader());
     const init = {
       kind: "cluster.init",
@@ -238,7 +238,7 @@ describe("a refused move", () => {
   it.each([true, false])(
     "reports its reason once, and works after a repair (by ID: %s)",
     async (hasId) => {
-      homes = await TwoHomes.start();
+      homes = await TwoBackends.start();
       await homes.change(
         homes.kubernetes.plane(await homes.kubernetes.leader()),
         indexCreate("other"),
@@ -260,7 +260,7 @@ describe("a refused move", () => {
 
 describe("closed Raft masters whose log on the API was deleted", () => {
   it("do not copy their old state after the move has finished", async () => {
-    homes = await TwoHomes.start();
+    homes = await TwoBackends.start();
     await homes.moveOut();
     await stopPods();
     deleteObjects(homes.server, "quidditchlogs", "quidditchsnapshots");
@@ -270,7 +270,7 @@ describe("closed Raft masters whose log on the API was deleted", () => {
   });
 
   it("serve their old state again only if the log is lost and an operator accepts that", async () => {
-    homes = await TwoHomes.start();
+    homes = await TwoBackends.start();
     await homes.moveOut();
     const move = await leaderMove(homes);
     const cancel = (acceptsDataLoss: boolean): Promise<string> =>
@@ -285,7 +285,7 @@ describe("closed Raft masters whose log on the API was deleted", () => {
   });
 
   it("wait for an operator if they do not know whether it has finished", async () => {
-    homes = await TwoHomes.start();
+    homes = await TwoBackends.start();
     await closeWithoutLeader(homes);
     deleteObjects(homes.server, "quidditchlogs", "quidditchsnapshots");
     await transferLeadership(homes);
@@ -301,7 +301,7 @@ describe("closed Raft masters whose log on the API was deleted", () => {
 describe("a cluster with feature version 10", () => {
   /** Copies the state and closes Raft, as release 0.5 does. The closing entry is not copied. */
   async function beginOldMove(): Promise<void> {
-    homes = await TwoHomes.start(10);
+    homes = await TwoBackends.start(10);
     await stopPods();
     const log = homes.openLog(0);
     const state = raftSideOf(homes.raft.member(homes.leading())).state();
@@ -310,7 +310,7 @@ describe("a cluster with feature version 10", () => {
   }
 
   it("rejects a new move, and names the command that enables it", async () => {
-    homes = await TwoHomes.start(10);
+    homes = await TwoBackends.start(10);
     await expect(homes.moveOut()).rejects.toThrow(/needs feature version 11.*upgrade finish/);
   });
 

@@ -5,12 +5,12 @@ import { retiredTo } from "../../../../src/api/retirement.js";
 import { assertDefined } from "../../../../src/base/assert.js";
 import type { Backend } from "../../../../src/state/model/model.js";
 import { closeWithoutLeader, noDeadline } from "../../../support/kubernetes/moving/move-scenes.js";
-import { TwoHomes } from "../../../support/kubernetes/moving/two-backends.js";
+import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
 
-let homes: TwoHomes;
+let homes: TwoBackends;
 
 beforeEach(async () => {
-  homes = await TwoHomes.start();
+  homes = await TwoBackends.start();
 });
 
 afterEach(() => homes.close());

@@ -9,15 +9,15 @@ import {
   leaderMove,
   noDeadline,
 } from "../../../support/kubernetes/moving/move-scenes.js";
-import { TwoHomes } from "../../../support/kubernetes/moving/two-backends.js";
+import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 type Watched = Pick<ControlPlane, "watch" | "leader" | "local">;
 
-let homes: TwoHomes;
+let homes: TwoBackends;
 
 beforeEach(async () => {
-  homes = await TwoHomes.start();
+  homes = await TwoBackends.start();
   await homes.pass(500);
 });
 

@@ -5,7 +5,7 @@
 import { describe, expect, it } from "vitest";
 import { type Advice, adviseInSteps } from "../../../../src/placement/explain/advice.js";
 import type { Change } from "../../../../src/placement/explain/changes.js";
-import { adviseShard } from "../../../support/placement/at-once.js";
+import { adviseShard } from "../../../support/placement/sync-queries.js";
 import { stuckIndex, stuckWorld } from "../../../support/placement/stuck-situations.js";
 import { PlacementCluster } from "../../../support/placement/placement-cluster.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import type { DrainProgress } from "../../../../src/placement/explain/drain-progress.js";
 import { intentKey, type NodeIntent } from "../../../../src/state/model/model.js";
-import { drainProgress } from "../../../support/placement/at-once.js";
+import { drainProgress } from "../../../support/placement/sync-queries.js";
 import { PlacementCluster } from "../../../support/placement/placement-cluster.js";
 import { indexCreate, nodeRegister } from "../../../support/state/commands.js";
 

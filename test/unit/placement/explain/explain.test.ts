@@ -8,7 +8,7 @@ import { nextDecisions } from "../../../../src/placement/assignment/plan.js";
 import { planRebalance } from "../../../../src/placement/explain/what-if.js";
 import type { DesiredMove } from "../../../../src/placement/balancer/planner-port.js";
 import { createRandom } from "../../../../src/base/random.js";
-import { explainShard } from "../../../support/placement/at-once.js";
+import { explainShard } from "../../../support/placement/sync-queries.js";
 import { AllocationLife } from "../../../support/data-nodes/allocation-life.js";
 import { stuckIndex, stuckWorld } from "../../../support/placement/stuck-situations.js";
 import type { PlacementCluster } from "../../../support/placement/placement-cluster.js";

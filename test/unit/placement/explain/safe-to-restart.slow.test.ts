@@ -8,7 +8,7 @@ import {
   largestSet,
   type RestartAdvice,
 } from "../../../../src/placement/explain/safe-to-restart.js";
-import { safeToRestart } from "../../../support/placement/at-once.js";
+import { safeToRestart } from "../../../support/placement/sync-queries.js";
 import { isActive, type ClusterState } from "../../../../src/state/model/model.js";
 import { nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";

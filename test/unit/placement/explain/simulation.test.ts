@@ -7,7 +7,7 @@ import { ClusterView } from "../../../../src/placement/view/cluster-view.js";
 import { Loads } from "../../../../src/placement/view/loads.js";
 import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { Simulation } from "../../../../src/placement/explain/simulation.js";
-import { adviseShard } from "../../../support/placement/at-once.js";
+import { adviseShard } from "../../../support/placement/sync-queries.js";
 import { stuckIndex, stuckWorld } from "../../../support/placement/stuck-situations.js";
 import { nodeRegister } from "../../../support/state/commands.js";
 

@@ -53,7 +53,7 @@ class LeaderValue<T> {
   }
 }
 
-export class LeaderFigures {
+export class DashboardStats {
   readonly members: LeaderValue<MembersView | undefined>;
   readonly nodes: LeaderValue<NodeStatsById>;
   readonly intents: LeaderValue<readonly NodeIntentStatus__Output[]>;

@@ -5,7 +5,7 @@ import type { AdminRun } from "../admin-program.js";
 import { RecordedTerminal } from "./recorded-terminal.js";
 
 /** Runs a command, and returns the output that a process would have printed. */
-export async function askAdmin(...args: readonly string[]): Promise<AdminRun> {
+export async function runAdminInProcess(...args: readonly string[]): Promise<AdminRun> {
   const terminal = new RecordedTerminal();
   const code = await runCommandLine(args, terminal).catch((thrown: unknown) => {
     if (!(thrown instanceof FatalError)) throw thrown;

@@ -29,7 +29,7 @@ import type {
 } from "../../../src/raft/types.js";
 
 /** Initial state of the member. By default it is empty, and the voters are 1, 2 and 3. */
-export interface SoloOptions {
+export interface ScriptedMemberOptions {
   readonly id?: MemberId;
   readonly voters?: readonly MemberId[];
   readonly learners?: readonly MemberId[];
@@ -82,7 +82,7 @@ export function changeOf(
   return { transition, steps, context: new Uint8Array(0) };
 }
 
-export class Solo {
+export class ScriptedMember {
   readonly id: MemberId;
   readonly node: RaftNode;
   /** Records of the member's activity since its start. */
@@ -91,7 +91,7 @@ export class Solo {
   readonly events: RaftEvent[] = [];
   readonly readys: Ready[] = [];
 
-  constructor(options: SoloOptions = {}) {
+  constructor(options: ScriptedMemberOptions = {}) {
     const { voters = [1, 2, 3], learners = [], terms = [], drawnTicks = 0 } = options;
     this.id = options.id ?? 1;
     const membership = options.membership ?? { ...emptyMembership, voters, learners };
@@ -116,8 +116,8 @@ export class Solo {
   }
 
   /** Creates an elected leader. Its first entry is sent, but not acknowledged. */
-  static leader(options: SoloOptions = {}): Solo {
-    const solo = new Solo(options);
+  static leader(options: ScriptedMemberOptions = {}): ScriptedMember {
+    const solo = new ScriptedMember(options);
     solo.elect();
     return solo;
   }
@@ -185,7 +185,7 @@ export class Solo {
     checkState(this.view);
   }
 
-  /** Like {@link Solo.say}, and returns the messages that this member then sends. */
+  /** Like {@link ScriptedMember.say}, and returns the messages that this member then sends. */
   hear<Kind extends Message["kind"]>(
     from: MemberId,
     kind: Kind,
@@ -267,7 +267,7 @@ export class Solo {
   }
 }
 
-/** Content of an append. See {@link Solo.hearAppend}. */
+/** Content of an append. See {@link ScriptedMember.hearAppend}. */
 export interface AppendText {
   /** Position and term before the entries. */
   readonly prev?: readonly [number, number];
