@@ -1,7 +1,7 @@
 /**
- * Collects the copies that shard-request-driver.ts has found started, failed or deleted on data nodes, and
- * proposes these events in batches. `NewShardStartGate` delays the start event of a new primary, so
- * that its replicas can start in the same log entry.
+ * Collects the copies that shard-request-driver.ts has found started, failed or deleted on data
+ * nodes, and proposes these events in batches. `NewShardStartGate` delays the start event of a new
+ * primary, so that its replicas can start in the same log entry.
  */
 import type { ShardFailedItem, ShardStartedItem } from "../../state/commands/shard-reports.js";
 import { primaryOf, type ShardCopy, type ShardRecord, type ShardRef } from "../../state/model/model.js";

@@ -1,7 +1,8 @@
 /**
- * Records which shards of a data node shard-request-driver.ts must check with `reconcileShard`, which
- * compares the cluster state with the node's report and returns the necessary actions. A shard is
- * _due_ if it was marked for a check. It is _open_ if that result can change without a mark.
+ * Records which shards of a data node shard-request-driver.ts must check with `reconcileShard`,
+ * which compares the cluster state with the node's report and returns the necessary actions. A
+ * shard is _due_ if it was marked for a check. It is _open_ if that result can change without a
+ * mark.
  *
  * Invariant: for a shard that is neither due nor open, `reconcileShard` returns nothing, and its
  * dangling copies (those that the state does not explain) are exactly those recorded here. This

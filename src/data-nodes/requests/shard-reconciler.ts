@@ -3,9 +3,10 @@
  * returns the necessary changes of the state and orders (to create, update or delete a copy). It
  * has no side effects: the order driver acts on the result. Only an INITIALIZING copy gets a create
  * order. A missing started copy is reported as missing, and never created again. A shard is deleted
- * only if the state lists it as replaced, cancelled or deleted; see keep-or-delete.ts. Below, a `copy`
- * is from the cluster state, and an `entry` is from the node's report (`held`). A node without the
- * capability `peer_recovery` knows shards only by index name and number, and cannot copy them.
+ * only if the state lists it as replaced, cancelled or deleted; see keep-or-delete.ts. Below, a
+ * `copy` is from the cluster state, and an `entry` is from the node's report (`held`). A node
+ * without the capability `peer_recovery` knows shards only by index name and number, and cannot
+ * copy them.
  */
 import { findShardByKey, shardKey, type IndexAndShard } from "../../placement/view/cluster-view.js";
 import { absentCopyDetails } from "../../state/nodes/shards-by-node.js";

@@ -1,8 +1,8 @@
 /**
- * Sends orders (create, update or delete a copy) to data nodes for shard-request-driver.ts, and retries
- * failed ones. Only one order per shard and node runs at a time. A `tracker` contains the leader's
- * data about one node, such as its reported shards (`held`), with shards identified by a `key`
- * (index name and number).
+ * Sends orders (create, update or delete a copy) to data nodes for shard-request-driver.ts, and
+ * retries failed ones. Only one order per shard and node runs at a time. A `tracker` contains the
+ * leader's data about one node, such as its reported shards (`held`), with shards identified by a
+ * `key` (index name and number).
  */
 import { hasCapability } from "../../state/model/model.js";
 import type { ShardRequest, ShardRequestAuthority } from "./data-node.js";
