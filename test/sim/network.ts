@@ -31,7 +31,7 @@ const wireSampleRate = 0.02;
 const placesMax = 1024;
 
 /** A place is the number of a machine. A link is one direction between two places. */
-export class SimNetwork extends FakeNetwork {
+export class SimNetwork extends FakeNetwork<FakeTransport> {
   readonly conditions: WireConditions;
   readonly world: World;
   readonly coverage: Coverage;

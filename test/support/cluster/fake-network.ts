@@ -3,19 +3,26 @@
  * A subclass decides when a frame arrives, and which faults it meets: `MemoryNetwork` follows the
  * script of a test, and `SimNetwork` follows a seed.
  */
+import type { Clock } from "../../../src/base/clock.js";
 import type { MasterError } from "../../../src/base/errors.js";
 import type { MemberId, Message } from "../../../src/raft/types.js";
 import type { ClusterPeers, ForwardRequest } from "../../../src/net/peers/types.js";
-import type { FakeTransport } from "./fake-transport.js";
 
-export interface PeerCall<T> {
+/** The part of a transport that the network uses. */
+interface Endpoint<Host> {
+  readonly options: { readonly peerAddress: string };
+  readonly loop: { readonly clock: Clock; readonly hasEnded: boolean };
+  onGone(closed: Host): void;
+}
+
+export interface PeerCall<Host, T> {
   readonly kind: "forward" | "administer" | "probe" | "openSnapshot" | "readSnapshot";
   readonly address: string;
   readonly timeoutMs: number;
   /** Creates the error for a call without a response. */
   readonly lost: () => MasterError;
   /** Runs in the process of the receiver. */
-  readonly serve: (receiver: FakeTransport) => Promise<T>;
+  readonly serve: (receiver: Host) => Promise<T>;
 }
 
 export interface NetworkOptions {
@@ -25,15 +32,15 @@ export interface NetworkOptions {
   readonly encodesCalls: boolean;
 }
 
-export abstract class FakeNetwork {
+export abstract class FakeNetwork<Host extends Endpoint<Host>> {
   readonly options: NetworkOptions;
   /** Addresses by host name. */
   readonly names: Map<string, string> = new Map<string, string>();
-  readonly #transports = new Map<string, FakeTransport>();
+  readonly #transports = new Map<string, Host>();
   /** Called when a member joins its cluster. */
   onJoined: (cluster: ClusterPeers) => void = () => undefined;
   /** Called when a hello, a probe or the response to a probe arrives. */
-  onContact: (receiver: FakeTransport, sender: FakeTransport) => void = () => undefined;
+  onContact: (receiver: Host, sender: Host) => void = () => undefined;
   /** Called when the process at a place notices that the process of a member has ended. */
   onGone: (place: number, member: MemberId) => void = () => undefined;
   /** Called when the transfer of a snapshot begins. */
@@ -46,15 +53,15 @@ export abstract class FakeNetwork {
   }
 
   /** Calls `arrive` later in the process of the receiver, unless the frame is lost. */
-  abstract deliver(from: FakeTransport, to: FakeTransport, arrive: () => void): void;
+  abstract deliver(from: Host, to: Host, arrive: () => void): void;
 
   /** Returns the messages that leave the sender. */
-  abstract onSend(from: FakeTransport, messages: readonly Message[]): readonly Message[];
+  abstract onSend(from: Host, messages: readonly Message[]): readonly Message[];
 
   /** Returns the messages that the receiver of a frame handles. */
   abstract onReceive(
-    from: FakeTransport,
-    to: FakeTransport,
+    from: Host,
+    to: Host,
     frame: readonly Message[],
   ): readonly Message[];
 
@@ -67,18 +74,18 @@ export abstract class FakeNetwork {
   protected abstract refusesCall(): boolean;
 
   /** Calls `notice` later in the process of `peer`, if that sees the connection to `closed` end. */
-  protected abstract reset(closed: FakeTransport, peer: FakeTransport, notice: () => void): void;
+  protected abstract reset(closed: Host, peer: Host, notice: () => void): void;
 
-  at(address: string): FakeTransport | undefined {
+  at(address: string): Host | undefined {
     return this.#transports.get(this.names.get(address) ?? address);
   }
 
-  add(transport: FakeTransport): void {
+  add(transport: Host): void {
     this.#transports.set(transport.options.peerAddress, transport);
   }
 
   /** With `resetsConnections`, the peers notice it. A power loss resets no connection. */
-  remove(transport: FakeTransport, resetsConnections: boolean): void {
+  remove(transport: Host, resetsConnections: boolean): void {
     const address = transport.options.peerAddress;
     if (this.#transports.get(address) !== transport) return;
     this.#transports.delete(address);
@@ -91,12 +98,12 @@ export abstract class FakeNetwork {
   }
 
   /** Delivers a request and its response as one frame each. */
-  call<T>(from: FakeTransport, { address, timeoutMs, lost, serve }: PeerCall<T>): Promise<T> {
+  call<T>(from: Host, { address, timeoutMs, lost, serve }: PeerCall<Host, T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const timer = from.loop.clock.after(timeoutMs, () => {
         reject(lost());
       });
-      const respond = <V>(sender: FakeTransport, settle: (value: V) => void, value: V): void => {
+      const respond = <V>(sender: Host, settle: (value: V) => void, value: V): void => {
         this.deliver(sender, from, () => {
           timer.cancel();
           settle(value);

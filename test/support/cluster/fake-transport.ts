@@ -55,7 +55,7 @@ export class FakeTransport implements Transport {
   readonly handlers: PeerHandlers;
   readonly loop: HostLoop;
   readonly place: number;
-  readonly #network: FakeNetwork;
+  readonly #network: FakeNetwork<FakeTransport>;
   /** Peers whose hello was accepted. */
   readonly #greeted = new Set<FakeTransport>();
   /** Addresses of connected peers that the membership does not list. */
@@ -70,7 +70,7 @@ export class FakeTransport implements Transport {
   constructor(
     options: GrpcTransportOptions,
     handlers: PeerHandlers,
-    deps: { readonly network: FakeNetwork; readonly loop: HostLoop; readonly place: number },
+    deps: { readonly network: FakeNetwork<FakeTransport>; readonly loop: HostLoop; readonly place: number },
   ) {
     this.options = options;
     this.handlers = handlers;

@@ -7,7 +7,7 @@ import { FakeNetwork, type PeerCall } from "./fake-network.js";
 import type { FakeTransport } from "./fake-transport.js";
 import { throughWire } from "./through-wire.js";
 
-export class MemoryNetwork extends FakeNetwork {
+export class MemoryNetwork extends FakeNetwork<FakeTransport> {
   readonly #isolated = new Set<FakeTransport>();
   /** Returns true for a message that is lost. */
   drops: ((message: Message) => boolean) | undefined;
@@ -36,7 +36,7 @@ export class MemoryNetwork extends FakeNetwork {
   }
 
   /** Probes and snapshots have no timeout, because a real disk is slow in virtual time. */
-  override async call<T>(from: FakeTransport, call: PeerCall<T>): Promise<T> {
+  override async call<T>(from: FakeTransport, call: PeerCall<FakeTransport, T>): Promise<T> {
     const { kind, address, lost, serve } = call;
     if (kind === "forward") return this.#forward(from, call);
     if (kind === "openSnapshot") this.snapshotFetchCount += 1;
@@ -72,7 +72,7 @@ export class MemoryNetwork extends FakeNetwork {
     peer.loop.soon(notice);
   }
 
-  #forward<T>(from: FakeTransport, call: PeerCall<T>): Promise<T> {
+  #forward<T>(from: FakeTransport, call: PeerCall<FakeTransport, T>): Promise<T> {
     const fault = this.forwardFault?.() ?? "none";
     if (fault === "repeat") return Promise.race([super.call(from, call), super.call(from, call)]);
     const serve = async (receiver: FakeTransport): Promise<T> => {
