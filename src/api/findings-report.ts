@@ -4,10 +4,7 @@
  */
 import type { FindingKind } from "../base/finding-kinds.js";
 import { type Finding, severityOf } from "../base/finding.js";
-import type {
-  Finding as Message,
-  Finding__Output,
-} from "../generated/quidditch/master/Finding.js";
+import type { Finding as Message, Finding__Output } from "../generated/quidditch/master/Finding.js";
 import type { PendingOperation } from "./pending-operations.js";
 
 export interface TimedFinding extends Omit<Finding, "startedMs"> {

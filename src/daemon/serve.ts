@@ -9,7 +9,10 @@ import type { AuditLog } from "../security/audit/audit-log.js";
 import { TokenReader } from "../security/access/tokens.js";
 import { createController, type Controller } from "../data-nodes/controller.js";
 import { createDataNodeClient } from "../data-nodes/requests/data-node-client.js";
-import { PendingRegistrations, reconcileRestoredCluster } from "../data-nodes/restore/restored-cluster.js";
+import {
+  PendingRegistrations,
+  reconcileRestoredCluster,
+} from "../data-nodes/restore/restored-cluster.js";
 import { exitCode, FatalError, MasterError } from "../base/errors.js";
 import { hostPortText } from "../base/host-port.js";
 import type { Random } from "../base/random.js";

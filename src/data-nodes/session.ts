@@ -71,7 +71,10 @@ export interface ControllerDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
-  readonly onShardRequestFinished: (kind: ShardRequest["kind"], outcome: ShardRequestOutcome["kind"]) => void;
+  readonly onShardRequestFinished: (
+    kind: ShardRequest["kind"],
+    outcome: ShardRequestOutcome["kind"],
+  ) => void;
   /**
    * Called with the number of empty replicas that were cancelled because their primary started
    * before they existed, so that they could have missed its first writes.

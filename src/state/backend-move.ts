@@ -172,7 +172,10 @@ function afterCancel(
 }
 
 function withMove(move: BackendMove): MoveFields {
-  return { ...backendField(isSourceClosed(move) ? move.to : otherBackend(move.to)), backendMove: move };
+  return {
+    ...backendField(isSourceClosed(move) ? move.to : otherBackend(move.to)),
+    backendMove: move,
+  };
 }
 
 /**

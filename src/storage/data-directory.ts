@@ -222,7 +222,10 @@ export function isFormed(disk: Disk, directory: string): boolean {
  * @throws FatalError (data refused) if the formation is damaged, or missing next to the data of a
  * member.
  */
-export function readBootstrapRecord(disk: Disk, directory: string): StoredBootstrapRecord | undefined {
+export function readBootstrapRecord(
+  disk: Disk,
+  directory: string,
+): StoredBootstrapRecord | undefined {
   const paths = dataPaths(directory);
   const value = readSmallFile(disk, paths.formation, bootstrapRecordKind);
   if (value === undefined) {
@@ -232,12 +235,21 @@ export function readBootstrapRecord(disk: Disk, directory: string): StoredBootst
     throw new FatalError(exitCode.dataRefused, text, { file: paths.formation });
   }
   if (!isFormation(value))
-    throw damaged(paths.formation, bootstrapRecordKind, headerBytes, "a field has an invalid value");
+    throw damaged(
+      paths.formation,
+      bootstrapRecordKind,
+      headerBytes,
+      "a field has an invalid value",
+    );
   return value;
 }
 
 /** The formation must be durable before the member takes part in the cluster. */
-export function writeBootstrapRecord(disk: Disk, directory: string, formation: StoredBootstrapRecord): void {
+export function writeBootstrapRecord(
+  disk: Disk,
+  directory: string,
+  formation: StoredBootstrapRecord,
+): void {
   assert(isFormation(formation), "a formation names its cluster and at least one member");
   const paths = dataPaths(directory);
   assert(disk.stat(paths.formation) === undefined, "a formation is recorded once");

@@ -180,7 +180,12 @@ function readPlan(disk: Disk, paths: DataPaths): StoredPlan | undefined {
   }
   const { name, identity } = value;
   if (typeof name !== "string" || !isSetAsideName(name)) {
-    throw damaged(paths.rejoinPlan, rejoinPlanKind, headerBytes, "its target directory name is invalid");
+    throw damaged(
+      paths.rejoinPlan,
+      rejoinPlanKind,
+      headerBytes,
+      "its target directory name is invalid",
+    );
   }
   assert(identity.memberId > 0, "a member id is positive");
   return { name, identity };

@@ -79,7 +79,9 @@ it("keep every digit in the log, a snapshot and a backup", async () => {
 
   const backup = join(cluster.directory, "numbers.backup");
   const endpoint = ["--endpoint", cluster.grpcAddress(0)];
-  expect(await runAdminInProcess("backup", "create", backup, ...endpoint)).toMatchObject({ code: 0 });
+  expect(await runAdminInProcess("backup", "create", backup, ...endpoint)).toMatchObject({
+    code: 0,
+  });
   await cluster.master(0).stop();
   const copy = join(cluster.directory, "copy");
   const restored = await runAdminInProcess("backup", "restore", backup, copy, "--new-uuid");

@@ -10,7 +10,9 @@ function writableOnApi(world: World): Machine[] {
   return readings
     .filter(({ isDamaged }) => !isDamaged)
     .map(({ view }) => view.machine)
-    .filter((one) => backendOf(one.cluster) === "kubernetes" && mayWrite(one, "kubernetes", "epoch"));
+    .filter(
+      (one) => backendOf(one.cluster) === "kubernetes" && mayWrite(one, "kubernetes", "epoch"),
+    );
 }
 
 function writableOnRaft({ rafts }: World): Machine[] {

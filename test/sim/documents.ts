@@ -3,7 +3,12 @@
  * active or primary must hold every document that was acknowledged before, and so must all active
  * copies at the end.
  */
-import { isActive, primaryOf, type IndexRecord, type ShardCopy } from "../../src/state/model/model.js";
+import {
+  isActive,
+  primaryOf,
+  type IndexRecord,
+  type ShardCopy,
+} from "../../src/state/model/model.js";
 import type { PutDocumentRequest } from "../../src/generated/quidditch/devnode/PutDocumentRequest.js";
 import { limitedCall } from "../support/limited-call.js";
 import type { DataNodes } from "./data-nodes.js";

@@ -18,7 +18,10 @@ import type {
 } from "../../src/cluster/raft-backend/member-options.js";
 import { nameCluster } from "../../src/cluster/name-cluster.js";
 import { RaftMember } from "../../src/cluster/raft-backend/raft-member.js";
-import { WalWatchdog, type WatchedMember } from "../../src/cluster/raft-backend/replica/disk-watch.js";
+import {
+  WalWatchdog,
+  type WatchedMember,
+} from "../../src/cluster/raft-backend/replica/disk-watch.js";
 import { noMember, type MemberId } from "../../src/raft/types.js";
 import type { Disk } from "../../src/storage/disk.js";
 import { failureOf } from "../../src/host/exit.js";

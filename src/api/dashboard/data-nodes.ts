@@ -5,7 +5,10 @@
  */
 import { sortedBy } from "../../base/sorted.js";
 import { allExpectedBack, asNodeRecord } from "../../state/model/absence.js";
-import { allocationSettings, type AllocationSettings } from "../../state/settings/allocation-settings.js";
+import {
+  allocationSettings,
+  type AllocationSettings,
+} from "../../state/settings/allocation-settings.js";
 import type { ClusterState, NodeRecord } from "../../state/model/model.js";
 import { addressOf } from "../../state/nodes/node-attributes.js";
 import { watermarkBytes } from "../../state/settings/setting-values.js";

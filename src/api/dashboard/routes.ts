@@ -134,10 +134,7 @@ class Dashboard {
     const { from, find } = selectionOf(query);
     const order = choiceOf(query, "order", ["trouble", "disk", "shards", "name"]) ?? "trouble";
     const stats = this.#figures;
-    const [nodes, intents] = await Promise.all([
-      stats.of(stats.nodes),
-      stats.of(stats.intents),
-    ]);
+    const [nodes, intents] = await Promise.all([stats.of(stats.nodes), stats.of(stats.intents)]);
     const { state } = this.deps.controlPlane.local();
     const all = dataNodeRows(state, nodes?.value ?? new Map<string, never>(), intents?.value ?? []);
     const rows = all.filter((row) => `${row.nodeId} ${row.address} ${row.tier}`.includes(find));

@@ -26,4 +26,3 @@ export interface MemberLink {
   ): Promise<ListFindingsResponse__Output | undefined>;
   close(): void;
 }
-

@@ -17,7 +17,12 @@ import type { ServerDeps } from "../deps.js";
 import { Slicer } from "../slicer.js";
 import { canFinish } from "../upgrade.js";
 import { clusterFindings } from "./cluster-findings.js";
-import { type FindingsReport, fromMessage, fromTimedMessage, type TimedFinding } from "../findings-report.js";
+import {
+  type FindingsReport,
+  fromMessage,
+  fromTimedMessage,
+  type TimedFinding,
+} from "../findings-report.js";
 import { findDanglingShards } from "./dangling-findings.js";
 import type { ClusterFacts, DataNodeFacts, DrainObstacle, MasterFacts } from "./facts.js";
 import { LossChecks } from "./loss-risks.js";

@@ -86,7 +86,10 @@ interface GrpcServerDeps extends AllocationDeps {
 }
 
 /** The server can start before there is a leader: calls that need one wait for it. */
-export function createGrpcServer(options: GrpcApiServerOptions, deps: GrpcServerDeps): GrpcApiServer {
+export function createGrpcServer(
+  options: GrpcApiServerOptions,
+  deps: GrpcServerDeps,
+): GrpcApiServer {
   const native = newGrpcServer(options, deps);
   // `GrpcServer` implements the part of the `Server` class of grpc-js that this file uses.
   const server = native as unknown as Server;

@@ -9,7 +9,16 @@ import { Slicer } from "../slicer.js";
 import { exposeCluster } from "../cluster-gauges.js";
 import { toUpgrade } from "../upgrade.js";
 import type { ApiRoute, HttpDeps } from "../rest/route.js";
-import { flag, listOf, mapOf, object, open, plainText, responseBody, text } from "../rest/schema.js";
+import {
+  flag,
+  listOf,
+  mapOf,
+  object,
+  open,
+  plainText,
+  responseBody,
+  text,
+} from "../rest/schema.js";
 
 export const probeRoutes: readonly ApiRoute[] = [
   {

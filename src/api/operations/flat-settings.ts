@@ -1,5 +1,8 @@
 /** The settings of an index under their names in OpenSearch, for HTTP responses and watches. */
-import { delayedTimeoutDefaultMs, delayedTimeoutKey } from "../../state/settings/allocation-settings.js";
+import {
+  delayedTimeoutDefaultMs,
+  delayedTimeoutKey,
+} from "../../state/settings/allocation-settings.js";
 import type { IndexRecord } from "../../state/model/model.js";
 import { indexFields } from "../../state/settings/settings-table.js";
 import { providedNameKey } from "./indices.js";

@@ -56,7 +56,10 @@ import type { ControlPlane } from "../../cluster/control-plane.js";
 import type { ClusterMetrics } from "../metrics.js";
 import { nextIteration, prioritizeWrite, runInSlicesIfLong } from "../slicer.js";
 import type { StateDelta } from "../../state/changes.js";
-import { allocationSettings, indexAllocationSettings } from "../../state/settings/allocation-settings.js";
+import {
+  allocationSettings,
+  indexAllocationSettings,
+} from "../../state/settings/allocation-settings.js";
 import { type AwaitLimits, awaitState } from "../await-state.js";
 
 export interface WriteDeps extends ServerDeps {

@@ -129,7 +129,10 @@ function meanWorkloads(
   return new Map([...tiers].map(([tier, { sum, count }]) => [tier, sum / count]));
 }
 
-function workloadOf(figures: ReportedNodeStats | undefined, mean: number | undefined): Partial<DataNode> {
+function workloadOf(
+  figures: ReportedNodeStats | undefined,
+  mean: number | undefined,
+): Partial<DataNode> {
   const workload = figures?.workload;
   if (workload === undefined || mean === undefined) return {};
   return {

@@ -26,7 +26,10 @@ import { authorOf } from "./cluster-settings.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import { originOf } from "./reroute.js";
 import type { CallContext } from "../call-context.js";
-import { checkClusterSettings, checkWhatIfSettings } from "../../state/settings/requested-settings.js";
+import {
+  checkClusterSettings,
+  checkWhatIfSettings,
+} from "../../state/settings/requested-settings.js";
 import { writeOptions } from "./indices.js";
 import type { AtLeader, LeaderContext } from "./leader-calls.js";
 import { requireCount, requireText } from "./convert.js";

@@ -16,7 +16,12 @@ import { indexNotFound, requireCount, requireText, toAllocation } from "./conver
 import { type WriteDeps, writeOptions } from "./indices.js";
 import type { LeaderCalls, LeaderContext } from "./leader-calls.js";
 import type { ReportingProcess, ShardFailedItem } from "../../state/commands/shard-reports.js";
-import { type ClusterState, isActive, primaryOf, type ShardRecord } from "../../state/model/model.js";
+import {
+  type ClusterState,
+  isActive,
+  primaryOf,
+  type ShardRecord,
+} from "../../state/model/model.js";
 
 /** Succeeds even if the leader has already placed the copy. */
 export async function allocateShard(

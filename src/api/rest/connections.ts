@@ -40,4 +40,3 @@ export interface ConnectionCounts {
   /** Connections that were opened since the process started. */
   readonly openedCount: number;
 }
-

@@ -70,10 +70,7 @@ export class RestStats {
 }
 
 /** Returns undefined if no data node has reported a shard of the index. */
-export function indexTotals(
-  index: IndexRecord,
-  stats: ShardStatsByIndex,
-): IndexTotals | undefined {
+export function indexTotals(index: IndexRecord, stats: ShardStatsByIndex): IndexTotals | undefined {
   return stats.get(index.name)?.totalsOf(index);
 }
 
@@ -136,7 +133,10 @@ export function recoveryKey(indexName: string, shard: number, targetNode: string
   return `${indexName}/${String(shard)}/${targetNode}`;
 }
 
-async function listRecoveries({ api }: RestStatsDeps, context: CallContext): Promise<RecoveredBytes> {
+async function listRecoveries(
+  { api }: RestStatsDeps,
+  context: CallContext,
+): Promise<RecoveredBytes> {
   const found = new Map<string, number>();
   const request = { page_size: entriesPerPageCountMax };
   const { recoveries } = await api.call("ListRecoveries", request, context);

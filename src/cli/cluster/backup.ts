@@ -5,7 +5,13 @@
 import { hostname, tmpdir } from "node:os";
 import { resolve } from "node:path";
 
-import { exitCode, type ExitCode, FatalError, MasterError, refusedExit } from "../../base/errors.js";
+import {
+  exitCode,
+  type ExitCode,
+  FatalError,
+  MasterError,
+  refusedExit,
+} from "../../base/errors.js";
 import { readFailure } from "../../base/files.js";
 import { BackupFile } from "../../cluster/backup/backup-file.js";
 import { createDisk, type Disk } from "../../storage/disk.js";

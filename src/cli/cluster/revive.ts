@@ -10,7 +10,10 @@ import { basename, dirname, join, resolve } from "node:path";
 
 import { exitCode, FatalError, type ExitCode, refusedExit } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
-import { readRestartState, type RestartState } from "../../cluster/raft-backend/recovery/revival.js";
+import {
+  readRestartState,
+  type RestartState,
+} from "../../cluster/raft-backend/recovery/revival.js";
 import { backendOf } from "../../state/model/model.js";
 import { createDisk, systemCode, type Disk } from "../../storage/disk.js";
 import { isInterruptedRestore, interruptedRestoreText } from "../../storage/interrupted-restore.js";

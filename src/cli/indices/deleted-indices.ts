@@ -1,7 +1,14 @@
 /** Implements `index deleted`, `index undelete` and `index purge`. */
 import { counted } from "../../base/counted.js";
 import type { DeletedIndex__Output } from "../../generated/quidditch/master/DeletedIndex.js";
-import { callBudgetMs, changeCall, type CommandContext, confirmed, show, warn } from "../context.js";
+import {
+  callBudgetMs,
+  changeCall,
+  type CommandContext,
+  confirmed,
+  show,
+  warn,
+} from "../context.js";
 import { renderTable, timeText } from "../output/table.js";
 
 export async function listDeleted(context: CommandContext): Promise<void> {

@@ -17,7 +17,12 @@ import {
   warn,
 } from "../context.js";
 import { pause } from "../../host/pause.js";
-import { drainRetryMs, drainTimeoutDefaultMs, nodesPerPageCount, pagesCountMax } from "../limits.js";
+import {
+  drainRetryMs,
+  drainTimeoutDefaultMs,
+  nodesPerPageCount,
+  pagesCountMax,
+} from "../limits.js";
 import { orDash, renderTable, sizeText, span, timeText, type Column } from "../output/table.js";
 import type { ListDataNodesResponse__Output } from "../../generated/quidditch/master/ListDataNodesResponse.js";
 import type { DataNode__Output } from "../../generated/quidditch/master/DataNode.js";

@@ -4,7 +4,11 @@ import { createHash } from "node:crypto";
 import { FatalError, refusedExit } from "../../base/errors.js";
 import type { SettingChange } from "../../generated/quidditch/master/SettingChange.js";
 import { shortValueLimits } from "../../state/value-limits.js";
-import { parseRollout, recordPrefix, type RolloutRecord } from "../../state/model/rollout-record.js";
+import {
+  parseRollout,
+  recordPrefix,
+  type RolloutRecord,
+} from "../../state/model/rollout-record.js";
 
 /** Returns a hash of the process ID, with only 48 bits to keep the record short. */
 export function processMark(processId: string): string {

@@ -92,7 +92,10 @@ export async function explainShards(
   }
   const document = responses.length === 1 ? responses[0] : { shards: responses, ...responses[0] };
   const lines = (): string[] =>
-    responses.flatMap((response, at) => [...(at === 0 ? [] : [""]), ...renderExplanation(response)]);
+    responses.flatMap((response, at) => [
+      ...(at === 0 ? [] : [""]),
+      ...renderExplanation(response),
+    ]);
   show(document, lines, context);
 }
 
@@ -128,7 +131,9 @@ export async function showMoves(command: MovesOptions, context: CommandContext):
   // The response starts with the oldest moves, which suits scripts (`--since` or `--json`), because
   // they continue from the last version that they read.
   const needsNewest = since === undefined && !context.json && response.next_page_token !== "";
-  const shown = needsNewest ? await newestMoves(response.cluster_version, limit, context) : response;
+  const shown = needsNewest
+    ? await newestMoves(response.cluster_version, limit, context)
+    : response;
   show(shown, () => renderMoves(shown), context);
 }
 

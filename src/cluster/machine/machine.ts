@@ -13,7 +13,12 @@ import type { Entry, MemberId } from "../../raft/types.js";
 import type { StateDelta } from "../../state/changes.js";
 import type { StateHash, TextHash } from "../../state/encoding/hash.js";
 import { Holdings } from "../../state/nodes/shards-by-node.js";
-import { type ClusterState, type Backend, backendOf, type WithBackend } from "../../state/model/model.js";
+import {
+  type ClusterState,
+  type Backend,
+  backendOf,
+  type WithBackend,
+} from "../../state/model/model.js";
 import type { ProposalTag } from "../../net/peers/types.js";
 import {
   CommandBytes,
@@ -404,7 +409,11 @@ interface MoveState {
  * be appended only on the backend of the last leader. After a move, the state machine ignores
  * commands from the old backend, except for the one that cancels the move.
  */
-export function mayWrite({ cluster, leader }: MoveState, home: Backend, kind: EnvelopeKind): boolean {
+export function mayWrite(
+  { cluster, leader }: MoveState,
+  home: Backend,
+  kind: EnvelopeKind,
+): boolean {
   if (leader.epoch === 0) return kind === "epoch";
   return backendOf(leader) === home || (kind === "epoch" && backendOf(cluster) === home);
 }
@@ -413,7 +422,10 @@ export function mayWrite({ cluster, leader }: MoveState, home: Backend, kind: En
  * Backend to which the cluster has moved from `home`. Undefined if it has not moved or is not
  * initialized yet.
  */
-export function movedTo({ cluster }: Pick<MoveState, "cluster">, home: Backend): Backend | undefined {
+export function movedTo(
+  { cluster }: Pick<MoveState, "cluster">,
+  home: Backend,
+): Backend | undefined {
   const actual = backendOf(cluster);
   return cluster.clusterUuid === "" || actual === home ? undefined : actual;
 }

@@ -7,7 +7,11 @@ import { asNodeRecord, isRunning } from "../../state/model/absence.js";
 import type { Change } from "../../state/changes.js";
 import { copyTakersCount } from "../../state/indices/allocation-forecast.js";
 import { type IndexRecord, intentKey, type NodeRecord } from "../../state/model/model.js";
-import { mayLoseReplicas, replicaRangeOf, replicasFor } from "../../state/indices/replica-expansion.js";
+import {
+  mayLoseReplicas,
+  replicaRangeOf,
+  replicasFor,
+} from "../../state/indices/replica-expansion.js";
 import { limits } from "../limits.js";
 import type { Session } from "../session.js";
 

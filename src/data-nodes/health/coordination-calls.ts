@@ -2,7 +2,11 @@
  * Records in the cluster state that Go coordination nodes call the data nodes, so that the fact
  * survives a change of leader and restarts of the nodes. Steady calls cause one change per hour.
  */
-import { coordinationTimes, endsAddressChange, isLaterCall } from "../../state/nodes/coordination-nodes.js";
+import {
+  coordinationTimes,
+  endsAddressChange,
+  isLaterCall,
+} from "../../state/nodes/coordination-nodes.js";
 import type { NodeRecord } from "../../state/model/model.js";
 import { isEnabled } from "../../state/versions.js";
 import type { Session } from "../session.js";

@@ -219,17 +219,17 @@ export class ChangedStats {
   }
 }
 
-export function isDiskChanged(
-  before: DiskStats | undefined,
-  now: DiskStats | undefined,
-): boolean {
+export function isDiskChanged(before: DiskStats | undefined, now: DiskStats | undefined): boolean {
   if (before === undefined || now === undefined) return before !== now;
   if (before.totalBytes !== now.totalBytes) return true;
   const changedBytes = Math.abs(now.usedBytes - before.usedBytes);
   return changedBytes * 100 > now.totalBytes * limits.diskChangePercent;
 }
 
-export function isCpuLoadChanged(before: NodeCpuLoad | undefined, now: NodeCpuLoad | undefined): boolean {
+export function isCpuLoadChanged(
+  before: NodeCpuLoad | undefined,
+  now: NodeCpuLoad | undefined,
+): boolean {
   if (before === undefined || now === undefined) return before !== now;
   return (
     Math.abs(now.cpuPercent - before.cpuPercent) >= limits.cpuChangePercent ||

@@ -15,7 +15,10 @@ import { isDiskChanged, isCpuLoadChanged, isSizeChanged } from "./leader-stats.j
 import type { HeldShards } from "./held-shards.js";
 import { IntentKeeper, type IntentKeeperDeps } from "../allocation/intent-keeper.js";
 import { limits } from "../limits.js";
-import { MissingDeletedCopies, type MissingDeletedCopiesDeps } from "../restore/missing-deleted-copies.js";
+import {
+  MissingDeletedCopies,
+  type MissingDeletedCopiesDeps,
+} from "../restore/missing-deleted-copies.js";
 import type { NodeTracker } from "./node-tracker.js";
 import type { Session } from "../session.js";
 import { discountPause, isNewVerdict, isSurelyHealthy, judge } from "./liveness.js";

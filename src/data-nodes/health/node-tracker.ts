@@ -296,7 +296,8 @@ export class NodeTracker {
   applyStats(stats: ReportedStats, nowMs: number): void {
     // Keeps the old objects if the values are equal, because thousands of responses per second
     // would cause much garbage.
-    if (!isSameCpuLoad(this.lastCpuLoad, stats.heat)) this.lastCpuLoad = stats.heat ?? this.lastCpuLoad;
+    if (!isSameCpuLoad(this.lastCpuLoad, stats.heat))
+      this.lastCpuLoad = stats.heat ?? this.lastCpuLoad;
     if (!isSameDisk(this.disk, stats.disk)) this.disk = stats.disk ?? this.disk;
     this.unmeasuredBytes = 0;
     if (stats.heat !== undefined) this.#heat.note(stats.heat, nowMs);

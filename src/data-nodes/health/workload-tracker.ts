@@ -15,7 +15,12 @@ import type {
   Workloads,
 } from "../../placement/view/leader-stats.js";
 import type { Change } from "../../state/changes.js";
-import { type CopyRole, type IndexRecord, isActive, type ShardRecord } from "../../state/model/model.js";
+import {
+  type CopyRole,
+  type IndexRecord,
+  isActive,
+  type ShardRecord,
+} from "../../state/model/model.js";
 import type { ReportedWorkload } from "../requests/data-node.js";
 import { limits } from "../limits.js";
 

@@ -2,7 +2,13 @@
  * The interface through which the leader calls a data node, and the interpretation of the node's
  * response to an order (a request to create, update or delete a copy).
  */
-import type { Leadership, NodeResponse, ShardRequest, ShardRequestAuthority, ReportedShard } from "./data-node.js";
+import type {
+  Leadership,
+  NodeResponse,
+  ShardRequest,
+  ShardRequestAuthority,
+  ReportedShard,
+} from "./data-node.js";
 import { grpcStatus } from "../../base/errors.js";
 import { limits as bounds } from "../limits.js";
 
@@ -47,7 +53,11 @@ export interface DataNodeClient {
     shard: { readonly indexName: string; readonly shard: number },
     limits: CallLimits,
   ): Promise<CallResult<ReportedShard["phase"]>>;
-  send(shardRequest: ShardRequest, authority: ShardRequestAuthority, limits: CallLimits): Promise<CallResult<void>>;
+  send(
+    shardRequest: ShardRequest,
+    authority: ShardRequestAuthority,
+    limits: CallLimits,
+  ): Promise<CallResult<void>>;
   close(): void;
 }
 
@@ -109,7 +119,10 @@ function successOutcome({ order, peerRecovery }: ShardRequestCall): ShardRequest
   return { kind: recovers ? "recovering" : "done" };
 }
 
-async function interpret(call: ShardRequestCall, failure: CallFailure): Promise<ShardRequestOutcome> {
+async function interpret(
+  call: ShardRequestCall,
+  failure: CallFailure,
+): Promise<ShardRequestOutcome> {
   const detail = detailOf(failure);
   if (failure.code === grpcStatus.failedPrecondition) return { kind: "fenced", detail };
   switch (call.order.kind) {
@@ -123,7 +136,10 @@ async function interpret(call: ShardRequestCall, failure: CallFailure): Promise<
   }
 }
 
-async function interpretCreate(call: ShardRequestCall, failure: CallFailure): Promise<ShardRequestOutcome> {
+async function interpretCreate(
+  call: ShardRequestCall,
+  failure: CallFailure,
+): Promise<ShardRequestOutcome> {
   const detail = detailOf(failure);
   if (/already exists/.test(failure.message)) return await resolveAlreadyExists(call, detail);
   if (/max shards limit reached/.test(failure.message)) {
@@ -140,7 +156,10 @@ async function interpretCreate(call: ShardRequestCall, failure: CallFailure): Pr
   return { kind: "retry", detail };
 }
 
-async function resolveAlreadyExists(call: ShardRequestCall, detail: string): Promise<ShardRequestOutcome> {
+async function resolveAlreadyExists(
+  call: ShardRequestCall,
+  detail: string,
+): Promise<ShardRequestOutcome> {
   const { client, order, limits } = call;
   const loaded: CallResult<string> = await client.getShardPhase(order, limits);
   if (loaded.ok)

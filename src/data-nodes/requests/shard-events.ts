@@ -4,7 +4,12 @@
  * primary, so that its replicas can start in the same log entry.
  */
 import type { ShardFailedItem, ShardStartedItem } from "../../state/commands/shard-reports.js";
-import { primaryOf, type ShardCopy, type ShardRecord, type ShardRef } from "../../state/model/model.js";
+import {
+  primaryOf,
+  type ShardCopy,
+  type ShardRecord,
+  type ShardRef,
+} from "../../state/model/model.js";
 import { limits } from "../limits.js";
 import type { Proposer } from "../leadership.js";
 import { type ClusterView, shardKey } from "../../placement/view/cluster-view.js";

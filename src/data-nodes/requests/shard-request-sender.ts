@@ -97,7 +97,11 @@ export class ShardRequestSender {
     this.#overflow.set(`${tracker.nodeId} ${key}`, { tracker, key });
   }
 
-  async #carryOut(tracker: NodeTracker, key: string, current: ShardRequest | undefined): Promise<void> {
+  async #carryOut(
+    tracker: NodeTracker,
+    key: string,
+    current: ShardRequest | undefined,
+  ): Promise<void> {
     try {
       const order = current ?? this.#currentOrder(tracker, key);
       if (order === undefined) return;
@@ -132,7 +136,11 @@ export class ShardRequestSender {
     return reconcileShard(this.#contexts.of(tracker, tracker.held), key).order;
   }
 
-  async #send(tracker: NodeTracker, key: string, order: ShardRequest): Promise<ShardRequestOutcome> {
+  async #send(
+    tracker: NodeTracker,
+    key: string,
+    order: ShardRequest,
+  ): Promise<ShardRequestOutcome> {
     const { fence, epoch, view, signal } = this.#session;
     if (order.kind === "delete") {
       if (!(await fence.confirmNow())) {

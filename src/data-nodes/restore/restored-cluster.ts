@@ -489,7 +489,10 @@ async function answerOf(
   signal: AbortSignal,
 ): Promise<NodeResponse | undefined> {
   const { restoreCallMs: deadlineMs } = limits;
-  const response = await client.getNodeStats({ includeShards: true, leader }, { deadlineMs, signal });
+  const response = await client.getNodeStats(
+    { includeShards: true, leader },
+    { deadlineMs, signal },
+  );
   return response.ok && response.value.nodeId === nodeId ? response.value : undefined;
 }
 

@@ -14,7 +14,12 @@ import {
   type IndexSettingsPatch,
   type IndexSettingsUpdate,
 } from "../../state/commands/indices.js";
-import { mappingText, mergeMappings, toFieldMappings, toMappingTree } from "../../state/mappings/mapping.js";
+import {
+  mappingText,
+  mergeMappings,
+  toFieldMappings,
+  toMappingTree,
+} from "../../state/mappings/mapping.js";
 import { parseMapping } from "../../state/mappings/requested-mapping.js";
 import { withTemplates } from "../../state/indices/apply-templates.js";
 import { requireValid } from "../../state/commands.js";

@@ -6,7 +6,12 @@ import { replicaWarnings } from "../../state/indices/allocation-forecast.js";
 import { assert } from "../../base/assert.js";
 import { counted } from "../../base/counted.js";
 import { sortedStrings } from "../../base/sorted.js";
-import { isActive, primaryOf, type ClusterState, type IndexRecord } from "../../state/model/model.js";
+import {
+  isActive,
+  primaryOf,
+  type ClusterState,
+  type IndexRecord,
+} from "../../state/model/model.js";
 import { conditionsOf, type Finding } from "./kube-object.js";
 import type { IndexObject, IndexObjectState, IndexStatus, ListedCopy } from "./index-object.js";
 import { limits } from "./limits.js";

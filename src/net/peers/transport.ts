@@ -185,7 +185,11 @@ export class GrpcTransport implements Transport {
     return decodeAdministered(response);
   }
 
-  async probe(address: string, timeoutMs: number, notice: ProbeNotice = {}): Promise<PeerProbeResponse> {
+  async probe(
+    address: string,
+    timeoutMs: number,
+    notice: ProbeNotice = {},
+  ): Promise<PeerProbeResponse> {
     const deadline = this.#clock.wallMs() + timeoutMs;
     const request = { nonce: this.#options.nonce, ...encodeNotice(notice) };
     const quiet = notice.isFormerAddress === true ? this.#security?.quiet : undefined;

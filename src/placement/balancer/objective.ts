@@ -107,7 +107,10 @@ export function crowding(indexCopies: number, share: number): number {
  * copies.
  */
 export function cpuLoadArrivalCost(cpuPercent: number, perCopy: number): number {
-  return Math.min(cpuLoadCostPerCopyMax, cpuLoadCost(cpuPercent + perCopy) - cpuLoadCost(cpuPercent));
+  return Math.min(
+    cpuLoadCostPerCopyMax,
+    cpuLoadCost(cpuPercent + perCopy) - cpuLoadCost(cpuPercent),
+  );
 }
 
 function cpuLoadCost(cpuPercent: number): number {

@@ -245,7 +245,8 @@ export class PlacementDraft {
 
   nodeGain(node: number, size: number): number {
     return (
-      departureGain(int(this.copies, node), num(this.load, node), size) + num(this.#cpuLoadGain, node)
+      departureGain(int(this.copies, node), num(this.load, node), size) +
+      num(this.#cpuLoadGain, node)
     );
   }
 

@@ -4,7 +4,10 @@
  * because rules affect each other.
  */
 import { ownValue } from "../../base/own-value.js";
-import { allocationSettings, indexAllocationSettings } from "../../state/settings/allocation-settings.js";
+import {
+  allocationSettings,
+  indexAllocationSettings,
+} from "../../state/settings/allocation-settings.js";
 import { engineKindField } from "../../state/nodes/engine-kind.js";
 import { engineKindFor } from "../../state/nodes/kind-choice.js";
 import {
@@ -19,7 +22,11 @@ import type { CopyQuestion, Decision, NodeQuestion } from "../rules/decision.js"
 import { reasonOf } from "../rules/rule-table.js";
 import type { RemedyName } from "../rules/rule.js";
 import { attributeOf, labelOf } from "../../state/nodes/node-attributes.js";
-import { clusterSettings, forcePrefix, indexSettings } from "../../state/settings/settings-table.js";
+import {
+  clusterSettings,
+  forcePrefix,
+  indexSettings,
+} from "../../state/settings/settings-table.js";
 
 const tierSetting = indexSettings.tierPreference.key;
 

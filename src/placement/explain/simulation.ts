@@ -5,7 +5,12 @@
 import { type Command, dryRun } from "../../state/commands.js";
 import { engineKindField } from "../../state/nodes/engine-kind.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";
-import type { IndexRecord, InitializingCopy, NodeRecord, ShardRecord } from "../../state/model/model.js";
+import type {
+  IndexRecord,
+  InitializingCopy,
+  NodeRecord,
+  ShardRecord,
+} from "../../state/model/model.js";
 import { shardKey, type ClusterView } from "../view/cluster-view.js";
 import type { CopyQuestion } from "../rules/decision.js";
 import type { DiskStats, LeaderStats } from "../view/leader-stats.js";

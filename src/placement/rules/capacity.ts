@@ -118,10 +118,7 @@ export function excessBytes(
  * Returns the disk if the watermarks apply to it. They do not apply if they are disabled, if the
  * node reports no disk usage, or if it is the only data node.
  */
-export function checkedDisk(
-  view: ClusterView,
-  disk: DiskStats | undefined,
-): DiskStats | undefined {
+export function checkedDisk(view: ClusterView, disk: DiskStats | undefined): DiskStats | undefined {
   const { diskThresholdEnabled } = allocationSettings(view.state.settings);
   if (!diskThresholdEnabled || view.dataNodes.length <= 1) return undefined;
   return disk === undefined || disk.totalBytes <= 0 ? undefined : disk;

@@ -4,7 +4,16 @@
  */
 import { counted } from "../../base/counted.js";
 import type { Steps } from "../../base/steps.js";
-import { boolean, list, object, oneOf, optional, string, union, type Codec } from "../encoding/codec.js";
+import {
+  boolean,
+  list,
+  object,
+  oneOf,
+  optional,
+  string,
+  union,
+  type Codec,
+} from "../encoding/codec.js";
 import { deleteBlock, sortedRecord, type Draft } from "../draft.js";
 import { indexNamesOfAlias } from "../health.js";
 import { limits } from "../limits.js";

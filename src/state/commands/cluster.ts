@@ -1,6 +1,15 @@
 /** Commands that initialize, upgrade and move the cluster, and record its backups. */
 import { afterMoveEvent, lostVersionsCount, type MoveEvent } from "../backend-move.js";
-import { boolean, natural, object, oneOf, optional, string, union, type Codec } from "../encoding/codec.js";
+import {
+  boolean,
+  natural,
+  object,
+  oneOf,
+  optional,
+  string,
+  union,
+  type Codec,
+} from "../encoding/codec.js";
 import type { Draft } from "../draft.js";
 import { limits } from "../limits.js";
 import { backendOf, backendField, type Backend } from "../model/model.js";

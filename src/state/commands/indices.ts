@@ -52,7 +52,11 @@ import {
 } from "../model/model.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
 import { changeBlock, creationBlock, shardLimitProblem } from "../settings/protections.js";
-import { changedExpansion, mayLoseReplicas, startsExpanding } from "../indices/replica-expansion.js";
+import {
+  changedExpansion,
+  mayLoseReplicas,
+  startsExpanding,
+} from "../indices/replica-expansion.js";
 import { floodBlockSetting } from "../settings/settings-table.js";
 import {
   copyInSlot,

@@ -11,7 +11,13 @@ import type { Steps } from "../../base/steps.js";
 import { natural, optional, string } from "../encoding/codec.js";
 import { findIndex, type Draft, type IndexTarget } from "../draft.js";
 import { limits } from "../limits.js";
-import { mappingText, fixedRootKeys, propertiesOf, mergeSteps, toMappingTree } from "../mappings/mapping.js";
+import {
+  mappingText,
+  fixedRootKeys,
+  propertiesOf,
+  mergeSteps,
+  toMappingTree,
+} from "../mappings/mapping.js";
 import type { FieldMapping, Mappings } from "../model/model.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
 import { changeBlock } from "../settings/protections.js";

@@ -6,7 +6,12 @@
 import { boolean, natural, string } from "../encoding/codec.js";
 import { staleEpoch, type Draft } from "../draft.js";
 import { limits } from "../limits.js";
-import { intentKey, intentKindCodec, type NodeIntent, type NodeIntentKind } from "../model/model.js";
+import {
+  intentKey,
+  intentKindCodec,
+  type NodeIntent,
+  type NodeIntentKind,
+} from "../model/model.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
 import { firstOf, invalid, naturalProblem, nodeIdProblem, textProblem } from "../validation.js";
 import type { CommandTable } from "./definition.js";

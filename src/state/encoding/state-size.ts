@@ -4,7 +4,13 @@
  */
 import type { Steps } from "../../base/steps.js";
 import type { Change } from "../changes.js";
-import type { AliasOptions, ClusterState, IndexRecord, Mappings, Tombstone } from "../model/model.js";
+import type {
+  AliasOptions,
+  ClusterState,
+  IndexRecord,
+  Mappings,
+  Tombstone,
+} from "../model/model.js";
 import { bytesOfMappings, bytesOfText, MappingPool } from "../mappings/shared-mappings.js";
 
 const indexBytes = 1024;

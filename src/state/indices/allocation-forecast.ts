@@ -6,12 +6,22 @@
  */
 import { counted } from "../../base/counted.js";
 import { MasterError } from "../../base/errors.js";
-import { type ClusterState, hasCapability, type IndexSettings, type NodeRecord } from "../model/model.js";
+import {
+  type ClusterState,
+  hasCapability,
+  type IndexSettings,
+  type NodeRecord,
+} from "../model/model.js";
 import { allocationSettings, indexAllocationSettings } from "../settings/allocation-settings.js";
 import { engineText } from "../nodes/engine-kind.js";
 import { engineKindFor, type KindSubject } from "../nodes/kind-choice.js";
 import { filterObjection, labelOf } from "../nodes/node-attributes.js";
-import { clusterSettings, indexFields, indexSettings, settingValue } from "../settings/settings-table.js";
+import {
+  clusterSettings,
+  indexFields,
+  indexSettings,
+  settingValue,
+} from "../settings/settings-table.js";
 
 export interface NewIndex extends KindSubject {
   readonly name: string;

@@ -1,6 +1,14 @@
 /** Fields of the cluster state that are stored together under one key (items.ts). */
 import { backendMoveCodec } from "./backend-move-record.js";
-import { natural, object, oneOf, optional, string, type TextCodec, withText } from "../encoding/codec.js";
+import {
+  natural,
+  object,
+  oneOf,
+  optional,
+  string,
+  type TextCodec,
+  withText,
+} from "../encoding/codec.js";
 import type { ClusterState } from "./model.js";
 
 export type ClusterMeta = Pick<

@@ -1,5 +1,13 @@
 /** Records of recent purges. The tombstone of an index disappears with its files, but these stay. */
-import { boolean, list, natural, object, string, type TextCodec, withText } from "../encoding/codec.js";
+import {
+  boolean,
+  list,
+  natural,
+  object,
+  string,
+  type TextCodec,
+  withText,
+} from "../encoding/codec.js";
 
 export interface PurgeRecord {
   readonly indexName: string;

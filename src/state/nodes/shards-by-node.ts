@@ -9,7 +9,13 @@ import { assert, assertDefined } from "../../base/assert.js";
 import { compareStrings } from "../../base/sorted.js";
 import type { Change } from "../changes.js";
 import { limits } from "../limits.js";
-import type { ClusterState, IndexRecord, ShardCopy, ShardRecord, UnassignedCopy } from "../model/model.js";
+import type {
+  ClusterState,
+  IndexRecord,
+  ShardCopy,
+  ShardRecord,
+  UnassignedCopy,
+} from "../model/model.js";
 
 export interface HeldShard {
   readonly indexName: string;

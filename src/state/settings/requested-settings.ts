@@ -18,7 +18,11 @@ import {
 } from "./allocation-settings.js";
 import type { IndexSettingsPatch } from "../commands/indices.js";
 import { patchRecord } from "../draft.js";
-import { copyTakersCount, defaultReplicas, type ReplicasBasis } from "../indices/allocation-forecast.js";
+import {
+  copyTakersCount,
+  defaultReplicas,
+  type ReplicasBasis,
+} from "../indices/allocation-forecast.js";
 import { limits } from "../limits.js";
 import type { ClusterState, IndexRecord, IndexSettings } from "../model/model.js";
 import { knownSetting } from "../opensearch/known-settings.js";

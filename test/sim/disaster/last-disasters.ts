@@ -253,7 +253,8 @@ export class LastDisasters {
     let backup: Backup | undefined;
     site.faultOfWrite = (master, kind) => {
       const state = master.member?.controlPlane.local().state;
-      const isHandedOver = master.side === "kubernetes" && state && backendOf(state) === "kubernetes";
+      const isHandedOver =
+        master.side === "kubernetes" && state && backendOf(state) === "kubernetes";
       if (backup === undefined && isHandedOver === true && site.belongsToCluster(master)) {
         backup = site.server.backup();
         site.world.after(0, () => {

@@ -2,7 +2,11 @@
 import type { Finding } from "../../../src/base/finding.js";
 import type { StateDelta } from "../../../src/state/changes.js";
 import { canWaitLonger } from "../../../src/state/nodes/mass-loss.js";
-import { type ClusterState, intentKey, type UnassignedCopy } from "../../../src/state/model/model.js";
+import {
+  type ClusterState,
+  intentKey,
+  type UnassignedCopy,
+} from "../../../src/state/model/model.js";
 import type { Machines } from "./machines.js";
 import type { World } from "./world.js";
 

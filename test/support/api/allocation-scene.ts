@@ -3,7 +3,12 @@ import { assertDefined } from "../../../src/base/assert.js";
 import type { Assignment } from "../../../src/state/commands/shard-assign.js";
 import type { Command } from "../../../src/state/commands.js";
 import type { NodeVerdict } from "../../../src/state/commands/nodes.js";
-import type { IndexSettings, ShardCopy, ShardRecord, ShardRef } from "../../../src/state/model/model.js";
+import type {
+  IndexSettings,
+  ShardCopy,
+  ShardRecord,
+  ShardRef,
+} from "../../../src/state/model/model.js";
 import { indexCreate, nodeRegister } from "../state/commands.js";
 import type { FakeControlPlane } from "../fake-control-plane.js";
 

@@ -13,7 +13,10 @@ import type {
   MemberAdmin,
   UpgradeAdmin,
 } from "../../../src/cluster/member.js";
-import type { ReportedStats, ReportedShardStats } from "../../../src/placement/view/leader-stats.js";
+import type {
+  ReportedStats,
+  ReportedShardStats,
+} from "../../../src/placement/view/leader-stats.js";
 import { Admission } from "../../../src/api/admission.js";
 import type { LogLevels, RaftStatus } from "../../../src/api/deps.js";
 import type { NodeAddress } from "../../../src/data-nodes/controller.js";

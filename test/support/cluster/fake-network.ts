@@ -59,11 +59,7 @@ export abstract class FakeNetwork<Host extends Endpoint<Host>> {
   abstract onSend(from: Host, messages: readonly Message[]): readonly Message[];
 
   /** Returns the messages that the receiver of a frame handles. */
-  abstract onReceive(
-    from: Host,
-    to: Host,
-    frame: readonly Message[],
-  ): readonly Message[];
+  abstract onReceive(from: Host, to: Host, frame: readonly Message[]): readonly Message[];
 
   abstract onForward(request: ForwardRequest): void;
 

@@ -70,7 +70,11 @@ export class FakeTransport implements Transport {
   constructor(
     options: GrpcTransportOptions,
     handlers: PeerHandlers,
-    deps: { readonly network: FakeNetwork<FakeTransport>; readonly loop: HostLoop; readonly place: number },
+    deps: {
+      readonly network: FakeNetwork<FakeTransport>;
+      readonly loop: HostLoop;
+      readonly place: number;
+    },
   ) {
     this.options = options;
     this.handlers = handlers;
@@ -153,7 +157,11 @@ export class FakeTransport implements Transport {
     return this.#encoded(result, resultThroughWire);
   }
 
-  async probe(address: string, timeoutMs: number, notice: ProbeNotice = {}): Promise<PeerProbeResponse> {
+  async probe(
+    address: string,
+    timeoutMs: number,
+    notice: ProbeNotice = {},
+  ): Promise<PeerProbeResponse> {
     const { other, answer } = await this.#network.call(this, {
       kind: "probe",
       address,

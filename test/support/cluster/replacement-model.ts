@@ -27,7 +27,11 @@ import {
 } from "../../../src/cluster/raft-backend/recovery/formation.js";
 import type { ProbedAddress } from "../../../src/cluster/raft-backend/recovery/probe-peers.js";
 import { steadyChecksMin } from "../../../src/cluster/limits.js";
-import type { BootstrapRecord, PeerAddress, PeerProbeResponse } from "../../../src/net/peers/types.js";
+import type {
+  BootstrapRecord,
+  PeerAddress,
+  PeerProbeResponse,
+} from "../../../src/net/peers/types.js";
 import { encodeMembershipChange } from "../../../src/raft/membership.js";
 import { majorityCount } from "../../../src/raft/quorum.js";
 import type { MembershipChange } from "../../../src/raft/types.js";

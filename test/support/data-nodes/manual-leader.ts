@@ -7,8 +7,16 @@ import type { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { assertDefined } from "../../../src/base/assert.js";
 import type { LogFields, Logger } from "../../../src/base/log.js";
 import type { Random } from "../../../src/base/random.js";
-import { NodeAgenda, type NodeTracker, Readiness } from "../../../src/data-nodes/health/node-tracker.js";
-import { ChangedStats, leaderStatsOf, ShardSizes } from "../../../src/data-nodes/health/leader-stats.js";
+import {
+  NodeAgenda,
+  type NodeTracker,
+  Readiness,
+} from "../../../src/data-nodes/health/node-tracker.js";
+import {
+  ChangedStats,
+  leaderStatsOf,
+  ShardSizes,
+} from "../../../src/data-nodes/health/leader-stats.js";
 import { WorkloadTracker } from "../../../src/data-nodes/health/workload-tracker.js";
 import type { DataNodeClient } from "../../../src/data-nodes/requests/data-node-calls.js";
 import { InitialScan } from "../../../src/data-nodes/allocation/initial-scan.js";

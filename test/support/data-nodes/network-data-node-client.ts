@@ -3,7 +3,10 @@
  * and its decoding of responses, without gRPC.
  */
 import type { Clock } from "../../../src/base/clock.js";
-import type { CallLimits, DataNodeClient } from "../../../src/data-nodes/requests/data-node-calls.js";
+import type {
+  CallLimits,
+  DataNodeClient,
+} from "../../../src/data-nodes/requests/data-node-calls.js";
 import type { DataNodeExchanges } from "../../../src/data-nodes/requests/data-node-wire.js";
 import { clientOver, failureOf } from "../../../src/data-nodes/requests/data-node-wire.js";
 import { answerOf } from "./wire-answer.js";

@@ -1,7 +1,13 @@
 /** Tables sort by every column. Unknown values are lowest, as in OpenSearch. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import { type Cell, Figure, listed, Quantity, tableBody } from "../../../src/api/opensearch/responses/cat-table.js";
+import {
+  type Cell,
+  Figure,
+  listed,
+  Quantity,
+  tableBody,
+} from "../../../src/api/opensearch/responses/cat-table.js";
 import type { PlainText, ReadRequest } from "../../../src/api/rest/route.js";
 import { Slicer } from "../../../src/api/slicer.js";
 import { HttpWrites } from "../../support/api/http-writes.js";

@@ -4,7 +4,11 @@ import { describe, expect, it } from "vitest";
 import { MasterError } from "../../../src/base/errors.js";
 import type { ReadView } from "../../../src/cluster/control-plane.js";
 import { Fragments, routingEntryBytes } from "../../../src/api/operations/encoded-records.js";
-import { pageAfterOf, StateResponses, type StateQuery } from "../../../src/api/operations/cluster-state.js";
+import {
+  pageAfterOf,
+  StateResponses,
+  type StateQuery,
+} from "../../../src/api/operations/cluster-state.js";
 import { answerBytesMax } from "../../../src/api/limits.js";
 import type { ClusterState, IndexRecord, ShardCopy } from "../../../src/state/model/model.js";
 import { messages } from "../../../src/net/protocol/load.js";

@@ -11,7 +11,11 @@ import { assert } from "../../../src/base/assert.js";
 import type { Clock } from "../../../src/base/clock.js";
 import { exitCode, FatalError } from "../../../src/base/errors.js";
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
-import { outputForms, type Command, type OutputForm } from "../../../src/cli/command-line/command.js";
+import {
+  outputForms,
+  type Command,
+  type OutputForm,
+} from "../../../src/cli/command-line/command.js";
 import { commands } from "../../../src/cli/command-line/commands.js";
 import { withOutputFormat } from "../../../src/cli/output/output-formats.js";
 import { runCommand, runCommandLine } from "../../../src/cli/run.js";

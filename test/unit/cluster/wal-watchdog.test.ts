@@ -4,7 +4,10 @@ import { describe, expect, it } from "vitest";
 import { exitCode, type FatalError } from "../../../src/base/errors.js";
 import type { LogFields, Logger } from "../../../src/base/log.js";
 import { syncSlowMs, syncStalledMs, syncWatchIntervalMs } from "../../../src/cluster/limits.js";
-import { WalWatchdog, type WatchedMember } from "../../../src/cluster/raft-backend/replica/disk-watch.js";
+import {
+  WalWatchdog,
+  type WatchedMember,
+} from "../../../src/cluster/raft-backend/replica/disk-watch.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { ProcessLoop } from "../../support/cluster/process-loop.js";
 

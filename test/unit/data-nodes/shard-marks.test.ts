@@ -7,7 +7,11 @@ import { createRandom, type Random } from "../../../src/base/random.js";
 import type { DataNodeClient } from "../../../src/data-nodes/requests/data-node-calls.js";
 import { limits as leaderLimits } from "../../../src/data-nodes/limits.js";
 import type { Assignment } from "../../../src/state/commands/shard-assign.js";
-import { type Capability, formerPrimaries, type NodeStatus } from "../../../src/state/model/model.js";
+import {
+  type Capability,
+  formerPrimaries,
+  type NodeStatus,
+} from "../../../src/state/model/model.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { FakeDataNode } from "../../support/data-nodes/fake-data-node.js";

@@ -6,7 +6,12 @@ import { describe, expect, it } from "vitest";
 import { decodeMembershipChange } from "../../../src/raft/membership.js";
 import type { Entry, MemberId, MembershipChange } from "../../../src/raft/types.js";
 import { RaftCoreCluster } from "../../support/raft/raft-core-cluster.js";
-import { ScriptedMember, appendTexts, changeOf, ofKind } from "../../support/raft/scripted-member.js";
+import {
+  ScriptedMember,
+  appendTexts,
+  changeOf,
+  ofKind,
+} from "../../support/raft/scripted-member.js";
 import type { ScriptedMemberOptions } from "../../support/raft/scripted-member.js";
 
 function settledLeader(options: ScriptedMemberOptions = {}): ScriptedMember {
@@ -16,7 +21,11 @@ function settledLeader(options: ScriptedMemberOptions = {}): ScriptedMember {
 }
 
 /** Proposes a change and lets all members acknowledge it. */
-function carryOut(solo: ScriptedMember, words: string, transition?: MembershipChange["transition"]): void {
+function carryOut(
+  solo: ScriptedMember,
+  words: string,
+  transition?: MembershipChange["transition"],
+): void {
   expect(solo.node.proposeMembership(changeOf(words, transition)).ok).toBe(true);
   solo.settle();
   solo.acknowledgeAll();

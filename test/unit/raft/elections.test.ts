@@ -123,7 +123,9 @@ describe("an election timeout (5.2)", () => {
     const roundCount = 300;
     for (let round = 0; round < roundCount; round += 1) {
       const ids = [1, 2, 3, 4, 5];
-      const solos = ids.map((id) => new ScriptedMember({ id, voters: ids, random: seeded(round * 10 + id) }));
+      const solos = ids.map(
+        (id) => new ScriptedMember({ id, voters: ids, random: seeded(round * 10 + id) }),
+      );
       let campaigns = 0;
       while (campaigns === 0) {
         for (const solo of solos) solo.tick();

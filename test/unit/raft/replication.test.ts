@@ -5,7 +5,12 @@
  */
 import { describe, expect, it } from "vitest";
 import type { Message } from "../../../src/raft/types.js";
-import { ScriptedMember, appendTexts, changeOf, ofKind } from "../../support/raft/scripted-member.js";
+import {
+  ScriptedMember,
+  appendTexts,
+  changeOf,
+  ofKind,
+} from "../../support/raft/scripted-member.js";
 import type { ScriptedMemberOptions } from "../../support/raft/scripted-member.js";
 
 /** A leader of three in term 1 whose first entry is committed everywhere. */
@@ -87,7 +92,10 @@ describe("a leader's proposal (5.3)", () => {
   });
 
   it("is rejected by all other members, and by a leader that a change removed", () => {
-    for (const solo of [new ScriptedMember(), new ScriptedMember({ voters: [2, 3], learners: [1] })]) {
+    for (const solo of [
+      new ScriptedMember(),
+      new ScriptedMember({ voters: [2, 3], learners: [1] }),
+    ]) {
       expect(solo.propose(1)).toEqual({ ok: false, reason: "noLeader" });
       solo.heartbeat(2, 0);
       solo.hear(2, "heartbeat", { term: 1, commit: 0, readRound: 0 });
@@ -300,7 +308,11 @@ describe("repairing a log (5.3)", () => {
   function repair(
     leaderTerms: readonly number[],
     followerTerms: readonly number[],
-  ): { readonly leader: ScriptedMember; readonly follower: ScriptedMember; readonly refusals: number } {
+  ): {
+    readonly leader: ScriptedMember;
+    readonly follower: ScriptedMember;
+    readonly refusals: number;
+  } {
     const leader = ScriptedMember.leader({ terms: leaderTerms, term: 7 });
     const follower = new ScriptedMember({ id: 2, terms: followerTerms, term: 7 });
     leader.propose(0);

@@ -5,7 +5,12 @@
 import { describe, expect, it } from "vitest";
 import type { MemberId } from "../../../src/raft/types.js";
 import { RaftCoreCluster } from "../../support/raft/raft-core-cluster.js";
-import { ScriptedMember, appendTexts, changeOf, ofKind } from "../../support/raft/scripted-member.js";
+import {
+  ScriptedMember,
+  appendTexts,
+  changeOf,
+  ofKind,
+} from "../../support/raft/scripted-member.js";
 import type { ScriptedMemberOptions } from "../../support/raft/scripted-member.js";
 
 function settledLeader(options: ScriptedMemberOptions = {}): ScriptedMember {

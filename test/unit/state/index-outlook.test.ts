@@ -10,7 +10,11 @@ import {
   replicaWarnings,
   requireNodeWithoutOldFiles,
 } from "../../../src/state/indices/allocation-forecast.js";
-import { hasCapability, type ClusterState, type Tombstone } from "../../../src/state/model/model.js";
+import {
+  hasCapability,
+  type ClusterState,
+  type Tombstone,
+} from "../../../src/state/model/model.js";
 import { PlannedCluster } from "../../support/placement/planned-cluster.js";
 import { indexSettings } from "../../support/state/commands.js";
 

@@ -3,7 +3,12 @@ import { describe, expect, it } from "vitest";
 import type { StateDelta } from "../../../src/state/changes.js";
 import { hashItems, hashState, updateHash } from "../../../src/state/encoding/hash.js";
 import { type FieldMapping, initialState } from "../../../src/state/model/model.js";
-import { type Item, itemDelta, itemsOf, stateFromItems } from "../../../src/state/encoding/items.js";
+import {
+  type Item,
+  itemDelta,
+  itemsOf,
+  stateFromItems,
+} from "../../../src/state/encoding/items.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import {
   aliasAdd,

@@ -1,7 +1,10 @@
 import fc from "fast-check";
 import { afterEach, expect, it, vi } from "vitest";
 
-import { mappingBytesMin, mappingBytesSteps } from "../../../src/api/operations/encoded-mappings.js";
+import {
+  mappingBytesMin,
+  mappingBytesSteps,
+} from "../../../src/api/operations/encoded-mappings.js";
 import { runToEnd } from "../../../src/base/steps.js";
 import { messages } from "../../../src/net/protocol/load.js";
 import { apply, type Command } from "../../../src/state/commands.js";
@@ -13,7 +16,11 @@ import {
   toFieldMappings,
   toMappingTree,
 } from "../../../src/state/mappings/mapping.js";
-import { aliasProblem, overlaid, parseMapping } from "../../../src/state/mappings/requested-mapping.js";
+import {
+  aliasProblem,
+  overlaid,
+  parseMapping,
+} from "../../../src/state/mappings/requested-mapping.js";
 import { countedSteps } from "../../support/counted-steps.js";
 import { indexCreate } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";

@@ -5,7 +5,11 @@ import { runToEnd } from "../../../src/base/steps.js";
 import { encodeItemLine, itemLines } from "../../../src/cluster/machine/machine-codec.js";
 import { itemsOf } from "../../../src/state/encoding/items.js";
 import { textSteps, tombstoneText } from "../../../src/state/encoding/long-texts.js";
-import { type ClusterState, type Tombstone, tombstoneCodec } from "../../../src/state/model/model.js";
+import {
+  type ClusterState,
+  type Tombstone,
+  tombstoneCodec,
+} from "../../../src/state/model/model.js";
 import { indexCreate } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 

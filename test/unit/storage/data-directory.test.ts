@@ -99,7 +99,9 @@ describe("the data directory", () => {
     const bytes = swapped.bytesOf(paths.identity).slice();
     writeBootstrapRecord(swapped, directory, formation);
     swapped.damage(paths.formation, () => bytes);
-    expect(refusal(() => readBootstrapRecord(swapped, directory)).message).toContain("another kind");
+    expect(refusal(() => readBootstrapRecord(swapped, directory)).message).toContain(
+      "another kind",
+    );
   });
 
   it("refuses data without an identity, and a log without a formation", () => {
@@ -113,7 +115,9 @@ describe("the data directory", () => {
     expect(refusal(() => readBootstrapRecord(unformed, directory)).exit).toBe(exitCode.dataRefused);
     const logless = formatted();
     logless.makeDirectory(paths.snapshots);
-    expect(refusal(() => readBootstrapRecord(logless, directory)).message).toContain(paths.snapshots);
+    expect(refusal(() => readBootstrapRecord(logless, directory)).message).toContain(
+      paths.snapshots,
+    );
   });
 
   it("may have a mount point where the log is to be", () => {

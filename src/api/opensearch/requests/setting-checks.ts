@@ -5,7 +5,10 @@
  */
 import { nearestWord } from "../../../base/edit-distance.js";
 import { globOf } from "../../../base/glob.js";
-import { isAcceptedSetting, requireSettingsSize } from "../../../state/settings/requested-settings.js";
+import {
+  isAcceptedSetting,
+  requireSettingsSize,
+} from "../../../state/settings/requested-settings.js";
 import { knownSetting, knownSettingsOf } from "../../../state/opensearch/known-settings.js";
 import { valueProblem, type ValueProblem } from "../../../state/opensearch/setting-kinds.js";
 import type { FlatSettings } from "../../../state/settings/setting-values.js";

@@ -11,7 +11,13 @@ import { rowsPerRunCount, sortedRowsMax } from "../../limits.js";
 import { RestError } from "../../rest/errors.js";
 import { LazyJson, TextRun, type Member } from "../../rest/lazy-json.js";
 import { flagOf, type Query } from "../../rest/parameters.js";
-import { PlainText, readRoute, type ApiRoute, type HttpDeps, type ReadRequest } from "../../rest/route.js";
+import {
+  PlainText,
+  readRoute,
+  type ApiRoute,
+  type HttpDeps,
+  type ReadRequest,
+} from "../../rest/route.js";
 import { described, listOf, mapOf, orNull, text, type ResponseBody } from "../../rest/schema.js";
 
 /** A cell that sorts by `value` and shows `text`, such as a percentage with two decimals. */

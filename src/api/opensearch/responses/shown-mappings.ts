@@ -7,7 +7,12 @@ import type { JsonObject } from "../../../base/canonical-json.js";
 import { entriesOf, objectSteps } from "../../../base/large-json.js";
 import type { Steps } from "../../../base/steps.js";
 import { withDefaults } from "../../../state/mappings/field-types.js";
-import { isGroup, type MappingTree, mappingTreeSteps, propertiesOf } from "../../../state/mappings/mapping.js";
+import {
+  isGroup,
+  type MappingTree,
+  mappingTreeSteps,
+  propertiesOf,
+} from "../../../state/mappings/mapping.js";
 import type { Mappings } from "../../../state/model/model.js";
 
 /** Matches the JSON text of every mapping from which `tidyMapping` would remove something. */

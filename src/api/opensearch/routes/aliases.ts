@@ -5,8 +5,18 @@ import { optionsOf } from "../../../state/commands/aliases.js";
 import type { IndexRecord } from "../../../state/model/model.js";
 import { writeOptions } from "../../operations/indices.js";
 import { resolveActions } from "../requests/alias-actions.js";
-import { actionsOf, addActionOf, type RequestedAction, shownAlias } from "../requests/alias-bodies.js";
-import { aliasConflictOf, aliasMatcher, aliasNamesIn, missingAliasNames } from "../requests/alias-checks.js";
+import {
+  actionsOf,
+  addActionOf,
+  type RequestedAction,
+  shownAlias,
+} from "../requests/alias-bodies.js";
+import {
+  aliasConflictOf,
+  aliasMatcher,
+  aliasNamesIn,
+  missingAliasNames,
+} from "../requests/alias-checks.js";
 import { selectionParameters } from "../requests/index-expressions.js";
 import { eachIndexInSteps, selectedIndices } from "../requests/index-selection.js";
 import { LazyJson, type Member, type Step } from "../../rest/lazy-json.js";
@@ -99,12 +109,7 @@ export const aliasRoutes: readonly ApiRoute[] = [
   changeRoute({
     ...addAliasRoute,
     methods: ["PUT", "POST"],
-    paths: [
-      "/:index/_alias/:name",
-      "/:index/_aliases/:name",
-      "/_alias/:name",
-      "/_aliases/:name",
-    ],
+    paths: ["/:index/_alias/:name", "/:index/_aliases/:name", "/_alias/:name", "/_aliases/:name"],
   }),
   changeRoute({
     ...addAliasRoute,

@@ -29,7 +29,16 @@ import {
   type ReadRequest,
   type RouteResponse,
 } from "../../rest/route.js";
-import { count, flag, listOf, object, open, optionalBody, responseBody, text } from "../../rest/schema.js";
+import {
+  count,
+  flag,
+  listOf,
+  object,
+  open,
+  optionalBody,
+  responseBody,
+  text,
+} from "../../rest/schema.js";
 import { missingIndex, missingShard } from "../responses/shard-errors.js";
 import { reasonNames } from "../responses/shard-routing.js";
 
@@ -105,9 +114,7 @@ async function explain(request: ReadRequest, deps: HttpDeps): Promise<RouteRespo
     });
   const copy = copyOf(explained, requested && { ...requested, node });
   const nodes = new Map(listed.map((one) => [one.id, one]));
-  const stats = flagOf(query, "include_disk_info")
-    ? await deps.figures.nodes(context)
-    : undefined;
+  const stats = flagOf(query, "include_disk_info") ? await deps.figures.nodes(context) : undefined;
   const withYes = flagOf(query, "include_yes_decisions");
   const explainContext = { state: view.state, explained, nodes, withYes };
   return {

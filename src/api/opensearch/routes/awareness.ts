@@ -10,7 +10,14 @@ import type { ClusterState } from "../../../state/model/model.js";
 import { parseError, shown } from "../../rest/body.js";
 import { RestError } from "../../rest/errors.js";
 import { changeRoute, readRoute, type ApiRoute, type RouteResponse } from "../../rest/route.js";
-import { acknowledged, mapOf, object, open, optionalBody, responseBody } from "../../rest/schema.js";
+import {
+  acknowledged,
+  mapOf,
+  object,
+  open,
+  optionalBody,
+  responseBody,
+} from "../../rest/schema.js";
 
 const weightsPath = "/_cluster/routing/awareness/:attribute/weights";
 const useExclusion =

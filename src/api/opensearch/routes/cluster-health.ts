@@ -42,7 +42,17 @@ import {
   type RouteRequest,
   type RouteResponse,
 } from "../../rest/route.js";
-import { all, count, figure, flag, healthStatus, mapOf, object, open, text } from "../../rest/schema.js";
+import {
+  all,
+  count,
+  figure,
+  flag,
+  healthStatus,
+  mapOf,
+  object,
+  open,
+  text,
+} from "../../rest/schema.js";
 import { awaitUpcomingMoves, coversUpcomingMoves } from "../requests/upcoming-moves.js";
 
 const waitParameters = [

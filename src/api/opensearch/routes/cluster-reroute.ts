@@ -16,7 +16,16 @@ import { LazyJson } from "../../rest/lazy-json.js";
 import { knownNodes, soleNode, type ListedNode } from "../responses/node-list.js";
 import { flagOf } from "../../rest/parameters.js";
 import { changeRoute, type ApiRoute, type ChangeRequest, type HttpDeps } from "../../rest/route.js";
-import { count, flag, listOf, object, open, optionalBody, responseBody, text } from "../../rest/schema.js";
+import {
+  count,
+  flag,
+  listOf,
+  object,
+  open,
+  optionalBody,
+  responseBody,
+  text,
+} from "../../rest/schema.js";
 import { missingIndex, missingShard } from "../responses/shard-errors.js";
 import { metricsOf, stateMembers } from "./cluster-state.js";
 

@@ -3,7 +3,10 @@
  * persistent ones. Unlike in OpenSearch, they also survive restarts.
  */
 import { isJsonObject } from "../../../base/canonical-json.js";
-import { clusterDefaults, clusterSettingProblem } from "../../../state/settings/allocation-settings.js";
+import {
+  clusterDefaults,
+  clusterSettingProblem,
+} from "../../../state/settings/allocation-settings.js";
 import { flatSettings } from "../../../state/settings/setting-values.js";
 import {
   layeredChanges,

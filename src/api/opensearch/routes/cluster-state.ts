@@ -26,7 +26,17 @@ import {
 import { attributesOf, listedNodes, type ListedNode } from "../responses/node-list.js";
 import { durationMsOf, flagOf, type Query } from "../../rest/parameters.js";
 import { readRoute, type ApiRoute, type HttpDeps, type ReadRequest } from "../../rest/route.js";
-import { count, flag, listOf, mapOf, object, open, orNull, responseBody, text } from "../../rest/schema.js";
+import {
+  count,
+  flag,
+  listOf,
+  mapOf,
+  object,
+  open,
+  orNull,
+  responseBody,
+  text,
+} from "../../rest/schema.js";
 import { openSearchSettingsOf, shownSettings } from "../responses/settings.js";
 import { shownMapping } from "../responses/shown-mappings.js";
 import { routingNodes, routingTable } from "../responses/shard-routing.js";

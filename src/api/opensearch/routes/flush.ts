@@ -7,7 +7,12 @@ import { RestError } from "../../rest/errors.js";
 import { selectionParameters } from "../requests/index-expressions.js";
 import { selectedIndices, withDefaultWildcards } from "../requests/index-selection.js";
 import { flagOf } from "../../rest/parameters.js";
-import { readRoute, type ApiRoute, type ReadRequest, type RouteResponse } from "../../rest/route.js";
+import {
+  readRoute,
+  type ApiRoute,
+  type ReadRequest,
+  type RouteResponse,
+} from "../../rest/route.js";
 import { object, outcomeCountsSchema, responseBody } from "../../rest/schema.js";
 import { invalidRequest } from "../requests/template-bodies.js";
 

@@ -4,12 +4,24 @@
  */
 import { compareStrings } from "../../../base/sorted.js";
 import type { IndexRecord } from "../../../state/model/model.js";
-import { tableBody, tableParameters, tableResponse, type Rows, type Table } from "../responses/cat-table.js";
+import {
+  tableBody,
+  tableParameters,
+  tableResponse,
+  type Rows,
+  type Table,
+} from "../responses/cat-table.js";
 import { RestError } from "../../rest/errors.js";
 import { selectedIndices } from "../requests/index-selection.js";
 import { LazyJson } from "../../rest/lazy-json.js";
 import { flagOf, type Query } from "../../rest/parameters.js";
-import { PlainText, readRoute, type ApiRoute, type HttpDeps, type ReadRequest } from "../../rest/route.js";
+import {
+  PlainText,
+  readRoute,
+  type ApiRoute,
+  type HttpDeps,
+  type ReadRequest,
+} from "../../rest/route.js";
 import { object, orNull, text, type ResponseBody } from "../../rest/schema.js";
 import { indexRows, indicesTable } from "./cat-indices.js";
 import { shardRows, shardsTable } from "./cat-shards.js";

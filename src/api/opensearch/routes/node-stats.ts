@@ -12,7 +12,12 @@ import { LazyJson, type Member, type Step } from "../../rest/lazy-json.js";
 import { measureMachine } from "../responses/machine-stats.js";
 import { selectMetrics } from "../requests/metric-selection.js";
 import { listedNodes, selectNodes } from "../responses/node-list.js";
-import { nodeMetrics, NodeStatistics, unknownNode, type NodeMeasures } from "../responses/node-statistics.js";
+import {
+  nodeMetrics,
+  NodeStatistics,
+  unknownNode,
+  type NodeMeasures,
+} from "../responses/node-statistics.js";
 import { measureProcess } from "../responses/process-stats.js";
 import {
   readRoute,

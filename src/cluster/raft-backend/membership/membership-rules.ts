@@ -18,7 +18,11 @@ import {
   type MembershipChange,
   type MembershipStep,
 } from "../../../raft/types.js";
-import type { MemberRequest, MembersDescription, PeerProbeResponse } from "../../../net/peers/types.js";
+import type {
+  MemberRequest,
+  MembersDescription,
+  PeerProbeResponse,
+} from "../../../net/peers/types.js";
 import {
   copyText,
   type Directory,

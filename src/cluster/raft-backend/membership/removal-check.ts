@@ -51,7 +51,8 @@ export class RemovalCheck {
       return;
     }
     const response = await this.#probe(from, fromAddress);
-    if (signal.aborted || response?.memberId !== from || !response.removed.includes(selfId())) return;
+    if (signal.aborted || response?.memberId !== from || !response.removed.includes(selfId()))
+      return;
     const voters = response.members.filter(({ suffrage }) => suffrage === "voter");
     const voterIds = voters.map(({ memberId }) => memberId);
     if (isVoteUnneeded(voterIds, this.#refusers)) {

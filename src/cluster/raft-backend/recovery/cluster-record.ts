@@ -8,7 +8,11 @@ import { exitCode, FatalError } from "../../../base/errors.js";
 import { areSameAddresses } from "../../../base/host-port.js";
 import type { Logger } from "../../../base/log.js";
 import type { Disk } from "../../../storage/disk.js";
-import { readBootstrapRecord, writeBootstrapRecord, type Identity } from "../../../storage/data-directory.js";
+import {
+  readBootstrapRecord,
+  writeBootstrapRecord,
+  type Identity,
+} from "../../../storage/data-directory.js";
 import type { BootstrapRecord } from "../../../net/peers/types.js";
 import { recordOf, type Directory } from "../../machine/member-directory.js";
 import type { MemberOptions } from "../member-options.js";

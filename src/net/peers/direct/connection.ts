@@ -8,7 +8,12 @@ import { crc32 } from "node:zlib";
 
 import { MasterError } from "../../../base/errors.js";
 import type { Message } from "../../../raft/types.js";
-import { frameFullBytes, frameMessagesMax, outboxBytesMax, directFrameBytesMax } from "../limits.js";
+import {
+  frameFullBytes,
+  frameMessagesMax,
+  outboxBytesMax,
+  directFrameBytesMax,
+} from "../limits.js";
 import { malformed } from "../message-codec.js";
 import {
   bytesOf,

@@ -2,7 +2,10 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { HttpWrites } from "../../../support/api/http-writes.js";
-import { settingLayers, settingsInEffect } from "../../../../src/state/settings/transient-settings.js";
+import {
+  settingLayers,
+  settingsInEffect,
+} from "../../../../src/state/settings/transient-settings.js";
 
 let http: HttpWrites;
 

@@ -2,7 +2,10 @@
 import { describe, expect, it } from "vitest";
 
 import { flatSettings, indexSettingsOf } from "../../../../src/state/settings/setting-values.js";
-import { changeableSettings, newSettings } from "../../../../src/api/opensearch/requests/setting-checks.js";
+import {
+  changeableSettings,
+  newSettings,
+} from "../../../../src/api/opensearch/requests/setting-checks.js";
 import { nestedSettings } from "../../../../src/api/opensearch/responses/settings.js";
 
 describe("settings of an index", () => {

@@ -4,7 +4,10 @@ import { afterEach, assert, beforeEach, expect, it } from "vitest";
 import { createRandom } from "../../../../src/base/random.js";
 import type { Command } from "../../../../src/state/commands.js";
 import { itemsOf, stateFromItems } from "../../../../src/state/encoding/items.js";
-import { needsWholeMapping, withMappingSource } from "../../../../src/state/mappings/mapping-source.js";
+import {
+  needsWholeMapping,
+  withMappingSource,
+} from "../../../../src/state/mappings/mapping-source.js";
 import { mappingPoolOf, stateBytes } from "../../../../src/state/encoding/state-size.js";
 import { featureVersions } from "../../../../src/state/versions.js";
 import { HttpWrites } from "../../../support/api/http-writes.js";

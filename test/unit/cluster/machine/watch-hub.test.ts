@@ -5,7 +5,11 @@ import { assertDefined } from "../../../../src/base/assert.js";
 import { historyVersionsMax } from "../../../../src/cluster/limits.js";
 import { WatchHub } from "../../../../src/cluster/machine/watch-hub.js";
 import type { StateDelta } from "../../../../src/state/changes.js";
-import { type ClusterState, type IndexRecord, initialState } from "../../../../src/state/model/model.js";
+import {
+  type ClusterState,
+  type IndexRecord,
+  initialState,
+} from "../../../../src/state/model/model.js";
 import { RecordingSink } from "../../../contract/control-plane.suite.js";
 import { apply, type Command } from "../../../../src/state/commands.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";

@@ -9,7 +9,10 @@ import {
 } from "../../../../src/cluster/machine/member-directory.js";
 import { consequencesOf } from "../../../support/api/master-consequences.js";
 import { ReplacementModel } from "../../../support/cluster/replacement-model.js";
-import { canStop, planReplace } from "../../../../src/cluster/raft-backend/membership/membership-rules.js";
+import {
+  canStop,
+  planReplace,
+} from "../../../../src/cluster/raft-backend/membership/membership-rules.js";
 
 /** Number of checks after which a member is lost. */
 const lost = 3;

@@ -57,7 +57,10 @@ function formationOf(...members: number[]): BootstrapRecord {
   };
 }
 
-function current(suffrage: "voter" | "learner", memberId = 1): PeerProbeResponse["members"][number] {
+function current(
+  suffrage: "voter" | "learner",
+  memberId = 1,
+): PeerProbeResponse["members"][number] {
   return { memberId, nodeId: "m1", address: "a:1", suffrage };
 }
 

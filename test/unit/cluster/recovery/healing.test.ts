@@ -2,7 +2,10 @@
 import { describe, expect, it } from "vitest";
 
 import { healingProbeIntervalMs } from "../../../../src/cluster/limits.js";
-import { awaitLeader, decideHealing } from "../../../../src/cluster/raft-backend/recovery/healing.js";
+import {
+  awaitLeader,
+  decideHealing,
+} from "../../../../src/cluster/raft-backend/recovery/healing.js";
 import type { ProbedAddress } from "../../../../src/cluster/raft-backend/recovery/probe-peers.js";
 import type { PeerProbeResponse } from "../../../../src/net/peers/types.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";

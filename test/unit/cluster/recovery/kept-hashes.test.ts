@@ -1,7 +1,10 @@
 /** The positions that members can still compare keep their changed values in memory. */
 import { expect, it } from "vitest";
 
-import { StateHashes, weightOfChanges } from "../../../../src/cluster/raft-backend/recovery/self-check.js";
+import {
+  StateHashes,
+  weightOfChanges,
+} from "../../../../src/cluster/raft-backend/recovery/self-check.js";
 
 it.each([
   { entryBytes: 500, reportedLogIndex: 1 },

@@ -2,7 +2,10 @@ import { describe, expect, it } from "vitest";
 
 import { createRandom } from "../../../../src/base/random.js";
 import { firstNumberOf } from "../../../../src/base/unused-numbers.js";
-import { isOlderLineage, lineageOf } from "../../../../src/cluster/raft-backend/recovery/lineage.js";
+import {
+  isOlderLineage,
+  lineageOf,
+} from "../../../../src/cluster/raft-backend/recovery/lineage.js";
 import type { Lineage } from "../../../../src/net/peers/types.js";
 
 const nowMs = 1_800_000_000_000;

@@ -6,7 +6,10 @@ import { describe, expect, it } from "vitest";
 import { exitCode, type FatalError } from "../../../../src/base/errors.js";
 import { createRandom } from "../../../../src/base/random.js";
 import { formationProbeIntervalMs } from "../../../../src/cluster/limits.js";
-import type { MemberOptions, OpenDeps } from "../../../../src/cluster/raft-backend/member-options.js";
+import type {
+  MemberOptions,
+  OpenDeps,
+} from "../../../../src/cluster/raft-backend/member-options.js";
 import { RaftMember } from "../../../../src/cluster/raft-backend/raft-member.js";
 import { SnapshotReceiver } from "../../../../src/cluster/raft-backend/persistence/snapshots.js";
 import type { SnapshotMessage } from "../../../../src/raft/types.js";

@@ -3,7 +3,10 @@ import { describe, expect, it } from "vitest";
 
 import { exitCode, type FatalError } from "../../../../src/base/errors.js";
 import { handOverWaitMs } from "../../../../src/cluster/limits.js";
-import { distrustText, Quarantine } from "../../../../src/cluster/raft-backend/recovery/data-trust.js";
+import {
+  distrustText,
+  Quarantine,
+} from "../../../../src/cluster/raft-backend/recovery/data-trust.js";
 import type { RaftView, Role } from "../../../../src/raft/types.js";
 import { prepareDataDirectory } from "../../../../src/storage/data-directory.js";
 import { readSuspicion, type Suspicion } from "../../../../src/storage/set-aside.js";

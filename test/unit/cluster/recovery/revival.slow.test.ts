@@ -10,8 +10,14 @@ import { revive as reviveDirectory } from "../../../../src/cli/cluster/revive.js
 import { foundingDirectory } from "../../../../src/cluster/machine/member-directory.js";
 import type { ProbedAddress } from "../../../../src/cluster/raft-backend/recovery/probe-peers.js";
 import { revivalGapCount } from "../../../../src/base/unused-numbers.js";
-import type { MemberOptions, OpenDeps } from "../../../../src/cluster/raft-backend/member-options.js";
-import { decideRevival, reviveCluster } from "../../../../src/cluster/raft-backend/recovery/revival.js";
+import type {
+  MemberOptions,
+  OpenDeps,
+} from "../../../../src/cluster/raft-backend/member-options.js";
+import {
+  decideRevival,
+  reviveCluster,
+} from "../../../../src/cluster/raft-backend/recovery/revival.js";
 import type { Entry } from "../../../../src/raft/types.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import {

@@ -2,7 +2,10 @@
 import { describe, expect, it } from "vitest";
 
 import { comparedChangesMax, comparedPositionsCount } from "../../../../src/cluster/limits.js";
-import { compareStates, StateHashes } from "../../../../src/cluster/raft-backend/recovery/self-check.js";
+import {
+  compareStates,
+  StateHashes,
+} from "../../../../src/cluster/raft-backend/recovery/self-check.js";
 
 const three = { voters: [1, 2, 3], votersOutgoing: [] };
 const five = { voters: [1, 2, 3, 4, 5], votersOutgoing: [] };

@@ -11,7 +11,10 @@ import {
 } from "../../../support/security/tls/certificate-maker.js";
 import { intermediateCa, rootCa } from "../../../support/security/tls/master-files.js";
 
-const material = parseTlsFiles({ ca: "ca.crt" }, { ca: rootCa.cert, cert: "", key: "", revoked: "" });
+const material = parseTlsFiles(
+  { ca: "ca.crt" },
+  { ca: rootCa.cert, cert: "", key: "", revoked: "" },
+);
 
 function client(traits: Partial<CertificateTraits> = {}): MadeCertificate {
   return newCertificate({

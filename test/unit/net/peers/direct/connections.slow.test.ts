@@ -356,7 +356,10 @@ describe("writes", () => {
     });
     const nothing = (): void => undefined;
     const events = { onAlive: nothing, onMessages: nothing, onForwardRecord: nothing };
-    return { connection: new DirectConnection(socket, ends, { ...events, onEnd: nothing }), writes };
+    return {
+      connection: new DirectConnection(socket, ends, { ...events, onEnd: nothing }),
+      writes,
+    };
   }
 
   const nextTick = (): Promise<void> =>
