@@ -1,7 +1,7 @@
 /**
- * A run of one kind of masters, with data nodes, clients and the reference model. It has two phases.
- * In the storm, the faults and requests of the plan happen, and safety must hold. In the calm, all
- * faults have ended, and the cluster must make progress within a bounded time.
+ * A run of one kind of masters, with data nodes, clients and the reference model. In its first
+ * phase, the storm, the faults and requests of the plan happen, and safety must hold. In the calm,
+ * all faults have ended, and the cluster must make progress within a bounded time.
  */
 import type { Random } from "../../src/base/random.js";
 import { CalmRequests } from "./calm-requests.js";

@@ -1,3 +1,4 @@
+/** The kinds of findings about the whole cluster. */
 import type { Section } from "./section.js";
 
 export type ClusterKind =

@@ -1,3 +1,4 @@
+/** The kinds of findings about shard copies. */
 import type { Section } from "./section.js";
 
 export type CopyKind =

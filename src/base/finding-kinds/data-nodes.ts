@@ -1,3 +1,4 @@
+/** The kinds of findings about data nodes. */
 import type { Section } from "./section.js";
 
 export type DataNodeKind =

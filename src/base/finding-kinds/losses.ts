@@ -1,3 +1,4 @@
+/** The kinds of findings about possible losses of nodes and zones. */
 import type { Section } from "./section.js";
 
 export type LossKind = "zone_loss_risk" | "node_loss_risk" | "loss_check_incomplete";

@@ -1,3 +1,4 @@
+/** The kinds of findings about masters. */
 import type { Section } from "./section.js";
 
 export type MasterKind =

@@ -21,7 +21,7 @@ import type { LeaderAdmin } from "./leader-admin.js";
 import { administerBudgetMs, administerRetryMs } from "../../limits.js";
 import { stoppingText } from "../replica/raft-control-plane.js";
 import type { Replica } from "../replica/replica.js";
-import { isGoalReached, subjectOf, type StateBefore } from "./membership-rules.js";
+import { isGoalReached, subjectOf, type StateBefore } from "./change-results.js";
 
 /** Parts that exist once the member has a cluster. */
 export interface AdminParts {

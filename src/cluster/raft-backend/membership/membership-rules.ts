@@ -10,19 +10,17 @@
 import { counted } from "../../../base/counted.js";
 import type { ErrorCode } from "../../../base/errors.js";
 import { comparableAddress, isLoopback } from "../../../base/host-port.js";
+import type { MemberRequest, PeerProbeResponse } from "../../../net/peers/types.js";
 import { changeMembership } from "../../../raft/membership.js";
 import { majorityCount, voteResult } from "../../../raft/quorum.js";
 import {
-  noMember,
   type MemberId,
   type MembershipChange,
   type MembershipStep,
+  noMember,
 } from "../../../raft/types.js";
-import type {
-  MemberRequest,
-  MembersDescription,
-  PeerProbeResponse,
-} from "../../../net/peers/types.js";
+import { isEnabled, upgradeNeeded } from "../../../state/versions.js";
+import { clusterMembersMax } from "../../limits.js";
 import {
   copyText,
   type Directory,
@@ -31,9 +29,7 @@ import {
   type MembershipNote,
   recordOf,
 } from "../../machine/member-directory.js";
-import { isEnabled, upgradeNeeded } from "../../../state/versions.js";
 import { followsRestart, isPlaceholderId } from "../../member.js";
-import { clusterMembersMax } from "../../limits.js";
 
 export type Plan =
   | {
@@ -354,86 +350,6 @@ function majorityProblem(
       ? "none is reachable"
       : `only ${names(reachable)} ${reachable.length === 1 ? "is" : "are"} reachable`;
   return `${names(voters)}: ${String(needed)} of ${String(voters.length)} are required, ${status}`;
-}
-
-export interface StateBefore {
-  /** Leader that received the operation. */
-  readonly firstLeader: MemberId;
-  /** IDs of the members before the operation. */
-  readonly before: ReadonlySet<MemberId>;
-}
-
-/** True if the members are as requested, which shows the outcome after a lost response. */
-export function isGoalReached(
-  request: MemberRequest,
-  after: MembersDescription,
-  { firstLeader, before }: StateBefore,
-): boolean {
-  const find = (memberId: MemberId): MembersDescription["members"][number] | undefined =>
-    after.members.find((member) => member.memberId === memberId);
-  switch (request.kind) {
-    case "list":
-      return true;
-    case "add":
-      return newcomersAt(request.peerAddress, after, before).length > 0;
-    case "promote":
-      return isPromoted(find(request.memberId));
-    case "remove":
-      return after.removed.includes(request.memberId);
-    case "replace":
-      return isReplaced(request, after, before);
-    case "update":
-      return find(request.memberId)?.peerAddress === request.peerAddress;
-    case "transfer":
-      return request.memberId === noMember
-        ? after.members.some((member) => member.isLeader && member.memberId !== firstLeader)
-        : find(request.memberId)?.isLeader === true;
-    case "rejoin":
-      return find(request.newMemberId) !== undefined;
-  }
-}
-
-function isPromoted(member: MembersDescription["members"][number] | undefined): boolean {
-  return member?.suffrage === "voter" || (member?.promotes === true && member.spare !== true);
-}
-
-function isReplaced(
-  { memberId, peerAddress }: Extract<MemberRequest, { kind: "replace" }>,
-  after: MembersDescription,
-  before: ReadonlySet<MemberId>,
-): boolean {
-  const there = newcomersAt(peerAddress, after, before);
-  const isPlanned = there.some((member) => member.replaces === memberId);
-  return isPlanned || (after.removed.includes(memberId) && there.length > 0);
-}
-
-function newcomersAt(
-  address: string,
-  { members }: MembersDescription,
-  before: ReadonlySet<MemberId>,
-): MembersDescription["members"] {
-  return members.filter((one) => one.peerAddress === address && !before.has(one.memberId));
-}
-
-/** The member that a finished operation has added or changed. */
-export function subjectOf(
-  request: MemberRequest,
-  after: MembersDescription,
-  { before }: StateBefore,
-): MemberId {
-  switch (request.kind) {
-    case "list":
-      return noMember;
-    case "rejoin":
-      return request.newMemberId;
-    case "add":
-    case "replace":
-      return newcomersAt(request.peerAddress, after, before).at(-1)?.memberId ?? noMember;
-    case "transfer":
-      return after.members.find((member) => member.isLeader)?.memberId ?? noMember;
-    default:
-      return request.memberId;
-  }
 }
 
 /** A member that lacks the cluster's feature version would exit at the first entry that uses it. */

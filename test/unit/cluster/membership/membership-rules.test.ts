@@ -9,6 +9,9 @@ import {
 } from "../../../../src/cluster/machine/member-directory.js";
 import {
   isGoalReached,
+  subjectOf,
+} from "../../../../src/cluster/raft-backend/membership/change-results.js";
+import {
   labelOf,
   canStop,
   planAdd,
@@ -19,7 +22,6 @@ import {
   planReplace,
   planUpdate,
   quorumProblem,
-  subjectOf,
   type Plan,
   type PlanView,
 } from "../../../../src/cluster/raft-backend/membership/membership-rules.js";
