@@ -33,7 +33,7 @@ export const longRequestBytes: number = 64 * 1024;
 export const pageTokenLengthMax = 1024;
 /**
  * Length of a slice: the time that all long tasks, such as the encoding of large responses, share
- * in one iteration of the event loop (see grpc/slicer.ts).
+ * in one iteration of the event loop (see slicer.ts).
  */
 export const encodeSliceMs: number = 2;
 /** Length of a slice while a write to the cluster state is pending. */

@@ -128,7 +128,7 @@ export const limits = {
   /** Maximum number of lists of nodes whose order is cached between allocator runs. */
   loadOrdersCountMax: 8,
   /**
-   * Maximum number of reservations on one node that `exchangePlaces` (placing/placement.ts) checks
+   * Maximum number of reservations on one node that `exchangePlaces` (assignment/placement.ts) checks
    * to find an unassigned copy that can reserve a better node instead.
    */
   exchangesCountMax: 16,

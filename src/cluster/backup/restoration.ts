@@ -1,7 +1,7 @@
 /**
  * Implements `backup restore`: writes a verified backup into an empty data directory, below
  * `set-aside/`, where a member keeps the data of its previous identities (member IDs). The next
- * start of the member restarts the cluster from it (raft/recovery/revival.ts). The identity file is
+ * start of the member restarts the cluster from it (recovery/revival.ts). The identity file is
  * written first, so that after an interrupted restore, the member fails to start instead of
  * treating the directory as empty. A backup can also be restored as a test copy, which has another
  * UUID, no other masters and no data nodes.

@@ -309,7 +309,7 @@ export class ApiLog {
 
   /**
    * `following` if a master in Kubernetes mode follows the log, at least up to `position`, and can
-   * lead at once. It cannot while the Lease of a master that was killed has not expired.
+   * lead at once. It cannot while a master from before this copy still has the Lease.
    */
   async readersOf(position: number): Promise<"following" | "damaged" | "none"> {
     const all = await this.#masters.refresh();

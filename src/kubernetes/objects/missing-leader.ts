@@ -51,7 +51,10 @@ export class MissingLeader {
     if (ledEpoch === 0) return;
     const message = `the leader ${this.#deps.nodeId} has stopped, and no other master has taken over`;
     // If several masters stop together, the last leader may not have reported yet.
-    await this.#mark(message, ({ epoch = 0 }) => epoch <= ledEpoch, limits.stopCallMs);
+    const isDue = ({ epoch = 0 }: Status): boolean => epoch <= ledEpoch;
+    // A last report that is still under way makes the first attempt fail.
+    const status = await this.#mark(message, isDue, limits.stopCallMs);
+    if (status === 409) await this.#mark(message, isDue, limits.stopCallMs);
   }
 
   #checkLater(): TimerHandle {
@@ -68,11 +71,12 @@ export class MissingLeader {
     });
   }
 
+  /** Returns the HTTP status of the write, or undefined if there was none. */
   async #mark(
     message: string,
     isDue: (status: Status) => boolean,
     timeoutMs: number,
-  ): Promise<void> {
+  ): Promise<number | undefined> {
     const { kube, clock, namespace, clusterName } = this.#deps;
     const path = customPath(namespace, "quidditchclusters");
     try {
@@ -81,7 +85,7 @@ export class MissingLeader {
       const status = (object?.status ?? {}) as Status;
       const ready = status.conditions?.find(({ type }) => type === "Ready");
       this.#isMarked = ready?.status === "Unknown";
-      if (ready === undefined || this.#isMarked || !isDue(status)) return;
+      if (ready === undefined || this.#isMarked || !isDue(status)) return undefined;
       const lastTransitionTime = timeText(clock.wallMs());
       const unknown = { status: "Unknown", reason: "NoLeader", message, lastTransitionTime };
       const conditions = status.conditions?.map((one) =>
@@ -92,10 +96,13 @@ export class MissingLeader {
         status: { conditions, health: null, leader: null },
       };
       const target = `${path}/${clusterName}/status?fieldManager=${fieldManager}`;
-      this.#isMarked = (await kube.call("PATCH", target, { body, timeoutMs })).status === 200;
+      const response = await kube.call("PATCH", target, { body, timeoutMs });
+      this.#isMarked = response.status === 200;
+      return response.status;
     } catch (thrown) {
       // While the API is down, kubectl cannot show an old status either.
       if (!(thrown instanceof MasterError)) throw thrown;
+      return undefined;
     }
   }
 }

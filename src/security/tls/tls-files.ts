@@ -1,6 +1,6 @@
 /**
  * Reads and parses the TLS files of a listener or client: CAs, certificate, key and revoked serial
- * numbers. The result is a {@link Material}. Errors say which file is wrong and how to repair it.
+ * numbers. The result is a {@link TlsFiles}. Errors say which file is wrong and how to repair it.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { open } from "node:fs/promises";

@@ -22,7 +22,7 @@ export class FakeLeaderQueries implements LeaderQueries {
   readonly figures: Map<string, ReportedNodeStats> = new Map<string, ReportedNodeStats>();
   /** Recovered bytes by node and shard, such as `n1 logs/0`. */
   readonly recovered: Map<string, number> = new Map<string, number>();
-  /** Reports of the responding nodes, by shard key. */
+  /** Reports of the responding nodes, by node ID and then shard key. */
   readonly shown: Map<string, Readonly<Record<string, readonly NodeReportedCopy[]>>> = new Map();
   /** Number of reads of the view. */
   looksCount = 0;

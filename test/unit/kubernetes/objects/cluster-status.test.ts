@@ -1,5 +1,5 @@
 /** The QuidditchCluster shows when its status is old, and keeps a second cluster from starting. */
-import { beforeEach, expect, it } from "vitest";
+import { beforeEach, expect, it, vi } from "vitest";
 
 import type { Finding } from "../../../../src/base/finding.js";
 import type { LeaderView } from "../../../../src/cluster/control-plane.js";
@@ -77,6 +77,16 @@ it.each([
   kubectl.leader.plane.lead(false);
   await resultOf(masterWith("me", leaderIds, epoch + laterEpochsCount).noteStop());
   expect(status()).toMatchObject(ready(expected));
+});
+
+it("is Unknown after a stop even if the first write meets a newer report", async () => {
+  const { client } = kubectl;
+  const call = client.call.bind(client);
+  kubectl.leader.plane.lead(false);
+  const conflict = { status: 409, body: {}, retryAfterMs: 0, dateMs: undefined };
+  vi.spyOn(client, "call").mockImplementationOnce(call).mockResolvedValueOnce(conflict);
+  await resultOf(masterWith("me", ["me", ""], 99).noteStop());
+  expect(status()).toMatchObject(ready("Unknown"));
 });
 
 it("has Events for a new leader and a lost node", async () => {
