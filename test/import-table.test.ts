@@ -36,7 +36,7 @@ describe("the import table", () => {
     ["src/placement/assignment/moves.ts", "src/placement/explain/explain.ts"],
     ["src/net/http2/server-connection.ts", "src/net/grpc/server-call.ts"],
     ["src/state/commands.ts", "src/raft/types.ts"],
-  ])("refuses %s -> %s", (from, to) => {
+  ])("forbids %s to import %s", (from, to) => {
     expect(isAllowed(from, to)).toBe(false);
   });
 
@@ -45,7 +45,7 @@ describe("the import table", () => {
     [`${raft}/running-member.ts`, `${raft}/recovery/self-check.ts`],
     [`${raft}/replica/replica.ts`, "src/cluster/machine/machine.ts"],
     ["src/net/grpc/server-call.ts", "src/net/http2/server-connection.ts"],
-  ])("allows %s -> %s", (from, to) => {
+  ])("allows %s to import %s", (from, to) => {
     expect(isAllowed(from, to)).toBe(true);
   });
 });

@@ -52,7 +52,7 @@ const gibibyte = 2 ** 30;
 /** Some scenarios are as large as the clusters that the complaints are about. */
 const patient = { timeout: minuteMs };
 
-describe("placement", patient, () => {
+describe("placement avoids this problem of other cluster managers:", patient, () => {
   it("a new, empty node gets every new shard (es#17213, es#45851, es#38629, es#90118)", async () => {
     const harness = await withDocs(4, 60);
     harness.recoveryMs = hourMs;
@@ -111,7 +111,7 @@ describe("placement", patient, () => {
   });
 });
 
-describe("maintenance", patient, () => {
+describe("maintenance avoids this problem of other cluster managers:", patient, () => {
   it("a rolling restart shuffles shards (es#8313, es#14387, es#10493, es#85052)", async () => {
     const harness = await withDocs(6, 60);
     const places = placesOf(harness);
@@ -191,7 +191,7 @@ describe("maintenance", patient, () => {
   });
 });
 
-describe("recoveries", patient, () => {
+describe("recoveries avoid this problem of other cluster managers:", patient, () => {
   it("a stalled recovery never ends (es#9344, es#9226, es#57708, es#22043)", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     harness.recoveryMs = Infinity;
@@ -250,7 +250,7 @@ describe("recoveries", patient, () => {
   });
 });
 
-describe("planning", patient, () => {
+describe("the planner avoids this problem of other cluster managers:", patient, () => {
   it("new nodes stay idle, the balancer never converges (es#128021, es#105832, pd#4990)", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(3);
@@ -309,7 +309,7 @@ describe("planning", patient, () => {
   });
 });
 
-describe("the masters", patient, () => {
+describe("the masters avoid this problem of other cluster managers:", patient, () => {
   let members: SimCluster | undefined;
 
   afterEach(async () => {
@@ -404,8 +404,8 @@ describe("the masters", patient, () => {
   });
 });
 
-describe("a large state", patient, () => {
-  it("makes small changes slow (os#22659, os#22660, os#14164)", () => {
+describe("unlike in other cluster managers, a large state", patient, () => {
+  it("does not make small changes slow (os#22659, os#22660, os#14164)", () => {
     const small = costOfChange(largeState({ indices: 10, shardsPerIndex: 10, nodes: 5 }));
     const large = costOfChange(largeState({ indices: 5_000, shardsPerIndex: 10, nodes: 5 }));
     expect(large.items).toBe(small.items);
@@ -414,7 +414,7 @@ describe("a large state", patient, () => {
     expect(large.cpuMicros).toBeLessThan(20 * small.cpuMicros);
   });
 
-  it("is read by monitors until the master falls over (os#494, es#9375, es#50241)", async () => {
+  it("does not let monitors overload the master (os#494, es#9375, es#50241)", async () => {
     const clock = new VirtualClock();
     const plane = new FakeControlPlane(clock);
     plane.state = largeState({ indices: 3_000, shardsPerIndex: 50, nodes: 100 });

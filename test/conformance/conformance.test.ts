@@ -27,7 +27,7 @@ function run(suite: Suite, ...blocks: readonly (readonly string[])[]): FileRepor
   return runFile(suite, "own.txt", text(...blocks));
 }
 
-describe("the format", () => {
+describe("the parser of conformance files", () => {
   it("parses comments, arguments, input and expected output", () => {
     const parsed = parseDirectives(
       "# why\n\nverb a=1 b=(2, 3) four c=()\nin put\n----\nout\n\n\nlast\n----\n",
@@ -55,7 +55,7 @@ describe("the format", () => {
     ["verb\nno separator\n\nnext\n----\nok\n", "line 1"],
     ["a\n----\nok\n\nverb x=(1\n----\nok\n", "not an argument"],
     ["verb\n----\n----\none\n", "no end"],
-  ])("rejects %j", (wrong, message) => {
+  ])("rejects the malformed text %j", (wrong, message) => {
     expect(() => {
       parseDirectives(wrong);
     }).toThrow(message);
@@ -83,7 +83,7 @@ describe("quorum files", () => {
         "error: mismatched input (explicit or _) for voters [1 2]: [4]",
       ],
     },
-  ])("of $name pass", ({ lines }) => {
+  ])("pass with the correct result for the case: $name", ({ lines }) => {
     expect(counts(run(quorumSuite, lines))).toEqual([1, 0]);
   });
 
@@ -97,12 +97,12 @@ describe("quorum files", () => {
     ["a member that is missing", [...chart.slice(0, 3), "3"]],
     ["another way to the result that differs", [...chart, "4 <-- via symmetry", "3"]],
     ["nothing", []],
-  ])("that expect %s fail", (_, expected) => {
+  ])("fail if they wrongly expect %s", (_, expected) => {
     const lines = ["committed cfg=(1,2,5) idx=(4,_,3)", "----", ...expected];
     expect(counts(run(quorumSuite, lines))).toEqual([0, 1]);
   });
 
-  it("with an unknown directive or value are rejected", () => {
+  it("are rejected if a directive or a value is unknown", () => {
     expect(() => run(quorumSuite, ["count cfg=(1) idx=(1)", "----"])).toThrow(FormatError);
     expect(() => run(quorumSuite, ["committed cfg=(x) idx=(1)", "----"])).toThrow(FormatError);
   });
@@ -149,11 +149,11 @@ describe("membership files", () => {
     ["another position", ["simple", "v1", "----", "voters=(1)", "1: StateProbe match=0 next=2"]],
     ["a refusal", ["simple", "v1", "----", "removed all voters"]],
     ["a success", ["enter-joint", "v1", "----", "voters=(1)"]],
-  ])("that wrongly expect %s fail", (_, lines) => {
+  ])("fail if they wrongly expect %s", (_, lines) => {
     expect(counts(run(membershipSuite, lines))).toEqual([0, 1]);
   });
 
-  it("with an unknown step are rejected", () => {
+  it("are rejected if a step is unknown", () => {
     expect(() => run(membershipSuite, ["simple", "x1", "----"])).toThrow("not a step");
   });
 });
@@ -235,7 +235,7 @@ describe("interaction files", () => {
     ['1/5 EntryNormal ""', '1/5 EntryNormal "x"'],
     ["> 1 handling Ready", "> 1 receiving messages"],
     ["Lead:1 State:StateLeader", "Lead:0 State:StateLeader"],
-  ])("with %j instead of %j fail", (was, is) => {
+  ])("fail if %j is changed to %j in the expected output of one member", (was, is) => {
     const blocks = alone.map((lines) => lines.map((line) => line.replace(was, is)));
     expect(run(interactionSuite, ...blocks).failures.length).toBeGreaterThan(0);
   });
@@ -248,12 +248,12 @@ describe("interaction files", () => {
     ["inflight=1", "inflight=2"],
     ["StateProbe match=4 next=5", "StateProbe match=4 next=6"],
     ["no messages", "ok"],
-  ])("with %j instead of %j fail too", (was, is) => {
+  ])("fail if %j is changed to %j in the expected output of two members", (was, is) => {
     const blocks = two.map((lines) => lines.map((line) => line.replace(was, is)));
     expect(run(interactionSuite, ...blocks).failures.length).toBeGreaterThan(0);
   });
 
-  it("that leave out a message or a Ready, or add one, fail", () => {
+  it("fail if the expected output lacks a line or has an extra message", () => {
     for (const line of ["> 1 handling Ready", "  Entries:"]) {
       const fewer = alone.map((lines) => {
         const at = lines.lastIndexOf(line);
@@ -283,7 +283,7 @@ describe("interaction files", () => {
     ]);
   });
 
-  it("print errors also while output is off", () => {
+  it("compare a dropped proposal's error even with log-level none", () => {
     const report = run(
       interactionSuite,
       ["log-level none", "----", "ok"],
@@ -294,7 +294,7 @@ describe("interaction files", () => {
     expect(report.failures.map(({ directive }) => directive.line)).toEqual([9]);
   });
 
-  it("count the directives that depend on a broken one as failed", () => {
+  it("count a directive that throws, and all later directives, as failed", () => {
     const broken: Suite = {
       name: "broken",
       leftOut: () => undefined,
@@ -308,7 +308,7 @@ describe("interaction files", () => {
     expect(describeReport(report).at(-1)).toContain("line 4 stopped with Error: no");
   });
 
-  it.each(leftOutFeatures)("that need $name are skipped with the reason", ({ name, reason }) => {
+  it.each(leftOutFeatures)("are skipped, with a reason, if they need $name", ({ name, reason }) => {
     const members = (setting: string): readonly string[] => {
       return [`add-nodes 1 voters=(1) ${setting}`, "----"];
     };
@@ -324,21 +324,21 @@ describe("interaction files", () => {
   });
 
   it.each(["explode 1", "add-nodes 1 voters=(1) index=4 colour=red", "campaign 3"])(
-    "with the invalid directive %j are rejected",
+    "are rejected if they contain the invalid directive %j",
     (line) => {
       expect(() => run(interactionSuite, [line, "----"])).toThrow(FormatError);
     },
   );
 });
 
-describe("the rules", () => {
+describe("the rules for comparing output", () => {
   it("leave out log lines and nothing else", () => {
     const kept = ["1->2 MsgApp Term:1 Log:0/0", "  HardState Term:1 Commit:2"];
     const logged = ["INFO 1 is here", "  DEBUG 2 is there", "WARN x", "ERROR y", "ok"];
     expect(comparable([...logged, ...kept])).toEqual(kept);
   });
 
-  it("ignore the sync of a Ready only if a snapshot alone required it", () => {
+  it("ignore MustSync=true only for a Ready that has a snapshot and no entries", () => {
     const ready = ["  Ready MustSync=true:", "  Snapshot Index:4 Term:1"];
     expect(comparable(["> 1 x", ...ready])[1]).toBe("  Ready MustSync=false:");
     const entries = [...ready, "  Entries:", '  1/5 EntryNormal ""'];
@@ -347,7 +347,7 @@ describe("the rules", () => {
     expect(comparable(other)[0]).toBe("  Ready MustSync=true:");
   });
 
-  it("are all explained", () => {
+  it("are all listed by explainRules, each with its reason", () => {
     const explained = explainRules().join("\n");
     for (const { name, reason } of [...memberRules, ...textRules, ...leftOutFeatures]) {
       expect(explained).toContain(`${name}: ${reason}`);
@@ -355,7 +355,7 @@ describe("the rules", () => {
   });
 });
 
-describe("a folder", () => {
+describe("a folder of conformance files", () => {
   it("is run file by file, and is rejected if it has no files or a file is invalid", () => {
     const folder = mkdtempSync(join(tmpdir(), "conformance-"));
     try {

@@ -90,7 +90,7 @@ describe("over gRPC", () => {
     ]);
   });
 
-  it("a data node can act only under its own identity", async () => {
+  it("a data node may unregister itself, but not another node", async () => {
     const client = (await startGrpc()).clientOf("node");
     expect(await codeOf(client, "UnregisterNode", { node_id: "node" })).toBe(status.OK);
     expect(await codeOf(client, "UnregisterNode", { node_id: "node-2" })).toBe(

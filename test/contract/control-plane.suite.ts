@@ -94,7 +94,7 @@ function describeCalls(start: () => Promise<ControlPlaneFixture>): void {
     expect(results.every(({ result }) => result.ok)).toBe(true);
   });
 
-  it("a proposal is applied on the member that received it, with its version", async () => {
+  it("a member has applied a proposal by the time propose returns", async () => {
     const fixture = await start();
     for (const [at, plane] of fixture.planes.entries()) {
       const proposed = await fixture.settle(plane.propose(create(`own-${at}`), caller));
@@ -147,7 +147,7 @@ function describeCalls(start: () => Promise<ControlPlaneFixture>): void {
     expect(view.stale).toBe(true);
   });
 
-  it("a cancelled call stops waiting", async () => {
+  it("a write or read with an aborted signal fails with no_leader", async () => {
     const fixture = await start();
     const gone = AbortSignal.abort();
     const plane = planeOf(fixture, 0);
@@ -194,7 +194,7 @@ function describeWatches(start: () => Promise<ControlPlaneFixture>): void {
     }
   });
 
-  it("a watch resumes after its version, starts with a snapshot at 0, or waits if ahead", async () => {
+  it("a watch resumes from a past or future version, and gets a snapshot for 0", async () => {
     const fixture = await start();
     const plane = planeOf(fixture, 0);
     const first = await write(fixture, 0, "a");
@@ -272,7 +272,7 @@ function describeLeadership(start: () => Promise<ControlPlaneFixture>): void {
     expect(seen).toEqual([]);
   });
 
-  it("a proposal for an epoch goes only to the leader of that epoch", async () => {
+  it("a proposal with an epoch fails with not_leader except on that epoch's leader", async () => {
     const fixture = await start();
     const leader = await leaderOf(fixture);
     const plane = planeOf(fixture, leader);
@@ -288,7 +288,7 @@ function describeLeadership(start: () => Promise<ControlPlaneFixture>): void {
     }
   });
 
-  it("only the leader completes commands before they enter the log", async () => {
+  it("only the leader's completeCommands hook changes a proposed command", async () => {
     const fixture = await start();
     const leader = await leaderOf(fixture);
     const plane = planeOf(fixture, leader);
@@ -311,7 +311,7 @@ function describeLeadership(start: () => Promise<ControlPlaneFixture>): void {
     expect(await aliasesOf(plane, "b")).toEqual([]);
   });
 
-  it("leadership is confirmed only to the leader, and only for its epoch", async () => {
+  it("confirmLeadership is true only on the leader, and only for the current epoch", async () => {
     const fixture = await start();
     const leader = await leaderOf(fixture);
     const { epoch } = planeOf(fixture, leader).leader();
@@ -345,7 +345,7 @@ function describeFailures(start: () => Promise<ControlPlaneFixture>): void {
     expect(view.state.indices.get("after")).toBeDefined();
   });
 
-  it("without a majority, a follower's write ends in time and reports its known outcome", async () => {
+  it("a write on an isolated follower fails with leader_lost, later with no_leader", async () => {
     const fixture = await start();
     const leader = await leaderOf(fixture);
     await write(fixture, leader, "before");

@@ -131,7 +131,7 @@ export function engineSuite(name: string, createEngine: () => Engine | Promise<E
       expect(await store.findRequests(["a"])).toEqual([]);
     });
 
-    it("keeps documents, markers, the log and the progress when it is reopened", async () => {
+    it("keeps documents, deletion markers, the log and the progress after reopening", async () => {
       const { store, reopen, documentOf } = await setUp();
       const documents = [{ ...documentOf("a", 2 ** 52), term: 2 ** 40 }, markerOf("b", 0)];
       const log = [recordOf(0), { ...recordOf(1), bytes: new Uint8Array() }];
@@ -145,7 +145,7 @@ export function engineSuite(name: string, createEngine: () => Engine | Promise<E
       expect(plain(await reopened.readLog(-1, everything))).toEqual(plain(log));
     });
 
-    it("keeps the last document of an ID in a batch, even if it is older", async () => {
+    it("keeps a batch's last write to an ID, even with a lower sequence number", async () => {
       const { store, documentOf } = await setUp();
       await store.apply(batchOf({ documents: [documentOf("a", 9)] }));
       const documents = [documentOf("a", 7), markerOf("a", 8), documentOf("a", 3)];
@@ -178,7 +178,7 @@ export function engineSuite(name: string, createEngine: () => Engine | Promise<E
       }
     });
 
-    it("ends a page when it has reached the target size", async () => {
+    it("stops read, scan and readLog once the result reaches the byte limit", async () => {
       const { store, documentOf } = await setUp();
       const positions = [0, 1, 2, 3, 4];
       const documents = positions.map((at) => documentOf(`${at}`, at, { text: "x".repeat(1000) }));

@@ -66,7 +66,7 @@ function describeLooks(start: () => Promise<MemberAdminFixture>): void {
     }
   });
 
-  it("each member reports a missing leader, and still returns its local view", async () => {
+  it("without a quorum, listing members fails, but the local view is available", async () => {
     const cluster = await start();
     const { members } = await look(cluster, 0);
     const leader = members.find(({ isLeader }) => isLeader)?.nodeId;
@@ -101,7 +101,7 @@ function describeChanges(start: () => Promise<MemberAdminFixture>): void {
     expect(await cluster.settle(codeOf(promoting))).toBe("node_not_found");
   });
 
-  it("replaces a member with a new one", async () => {
+  it("a replacement adds the new member, and the old member remains a voter for now", async () => {
     const cluster = await start();
     const follower = (await look(cluster, 0)).members.find((one) => !one.isLeader)?.memberId ?? 0;
     const peerAddress = await cluster.newcomer();

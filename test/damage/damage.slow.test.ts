@@ -22,7 +22,7 @@ afterAll(() => {
 });
 
 it(
-  "a flipped bit in any file loses nothing and serves nothing wrong",
+  "a flipped bit in any file causes no data loss and no wrong response",
   { timeout: 240_000 },
   async () => {
     const tally = new Tally();
@@ -45,7 +45,7 @@ it("a rebuilt state store does not count as the repair of a damaged log", () => 
   expect(judgeRunning([{ event: "reborn" }], logFlip)).toEqual({ outcome: "healed" });
 });
 
-it("a refusal must name the damaged file and a remedy", () => {
+it("a refusal to start passes only if it names the damaged file and a remedy", () => {
   const flip: Flip = { ...aFlip, kind: "small file", file: "formation" };
   const outcomeOf = (text: string): string => judgeExit(79, text, flip).outcome;
   expect(outcomeOf("file /data/formation is damaged: restore it from a copy")).toBe("refused");

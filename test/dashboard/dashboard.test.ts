@@ -45,7 +45,7 @@ async function shows(page: Page, section: string, text: string | RegExp): Promis
   await page.locator(`#${section}`).filter({ hasText: text }).waitFor();
 }
 
-it("shows the same data from each master, and contacts no other host", async (context) => {
+it("the dashboard shows the same data on each master, and loads no other host", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   for (const [position, { page }] of pages.entries()) {
     await shows(page, "health", "Every shard has all its copies.");
@@ -59,7 +59,7 @@ it("shows the same data from each master, and contacts no other host", async (co
   expect(pages.flatMap((one) => one.strayRequests)).toEqual([]);
 });
 
-it("has a name for every control, and a heading for every part", async (context) => {
+it("every control has an accessible name, and Tab focuses the skip link", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const [first] = pages;
   if (first === undefined) throw new Error("no page is open");
@@ -78,7 +78,7 @@ it("has a name for every control, and a heading for every part", async (context)
   expect(await focused.textContent()).toContain("Skip to health");
 });
 
-it("fits a phone, even with a long message in its bar", async (context) => {
+it("the top bar fits a 360 px screen, even with a long status message", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const viewport = { width: 360, height: 740 };
   const { page } = await openDashboard(browser, scene.cluster.place(0).httpPort, { viewport });
@@ -96,7 +96,7 @@ it("fits a phone, even with a long message in its bar", async (context) => {
   await page.close();
 });
 
-it("does not wait for a change of the overview after a failed request", async (context) => {
+it("after a failed request, the page fetches the overview without a long poll", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const page = await browser.newPage();
   const isLongPoll: boolean[] = [];
@@ -111,7 +111,7 @@ it("does not wait for a change of the overview after a failed request", async (c
   await page.close();
 }, 120_000);
 
-it("asks for a token where one is needed, and keeps it for the tab", async (context) => {
+it("the page asks for a token after a 401, and keeps it across a reload", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const page = await browser.newPage();
   // Simulates a master that requires authentication, in front of the one that does not.
@@ -136,7 +136,7 @@ it("asks for a token where one is needed, and keeps it for the tab", async (cont
   await page.close();
 }, 120_000);
 
-it("keeps updating through a drain, a lost node and leader changes without a reload", async (context) => {
+it("open pages keep updating through a drain, a lost node and a lost leader", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const { cluster, admin } = scene;
   await admin.drain("n1", "new disk");

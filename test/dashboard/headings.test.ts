@@ -186,7 +186,7 @@ async function headingOfMetric(httpPort: number): Promise<string> {
   return countOf("warning") > 0 ? "attention" : "ok";
 }
 
-it.for(rows)("is the same everywhere for $name", async ({ states, heading }, context) => {
+it.for(rows)("status, metrics and page agree on $name", async ({ states, heading }, context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const { port, httpPort } = await arrange(states);
   const status = await runStatus(port);
@@ -201,7 +201,7 @@ it.for(rows)("is the same everywhere for $name", async ({ states, heading }, con
   await page.close();
 });
 
-it("fits 320 pixels, with the setting after the reason", async (context) => {
+it("a finding fits 320 px, and names its setting outside the headline", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const setting = "cluster.routing.allocation.total_shards_per_node";
   const full: State = {
@@ -230,7 +230,7 @@ it("fits 320 pixels, with the setting after the reason", async (context) => {
   await page.close();
 });
 
-it("shows the buttons of long commands on one line of a narrow page", async (context) => {
+it("the button of a long command does not wrap on a 320 px page", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const changes = { "cluster.routing.allocation.enable": "none" };
   const change: Change = ({ scene }) => {

@@ -164,7 +164,7 @@ async function settled(asked: MasterClient): Promise<void> {
 
 // Faster: unit/data-nodes/allocator, unit/placement/histories, e2e/rollout
 describe.runIf(runsSlowScenarios)("data nodes that restart", () => {
-  it("one by one, inside the delay, move no copy and lose no document", async () => {
+  it("one at a time, within the allocation delay, cause no move and no data loss", async () => {
     const started = await start([[], [], [], []]);
     const { asked, admin } = started;
     await asked.createIndex("docs", { shards: 10, replicas: 1 });
@@ -238,7 +238,7 @@ async function sampleDrain(
 
 // Faster: unit/placement/explain/drain-progress, dashboard/dashboard, e2e/cli
 describe.runIf(runsSlowScenarios)("a drain", () => {
-  it("empties one of six nodes in order of risk, reports progress, and outlives its client", async () => {
+  it("moves unreplicated shards first, reports progress, and outlives its watcher", async () => {
     const args = ["--recovery-ms", "1200", "--copy-bytes", "1mb"];
     const started = await start(Array.from({ length: 6 }, () => args));
     const { asked, admin } = started;
@@ -297,7 +297,7 @@ describe.runIf(runsSlowScenarios)("a drain", () => {
   }, 90_000);
 });
 
-describe("a zone of three, with forced awareness", () => {
+describe("one of three zones, with forced awareness", () => {
   it("fails and returns without a lost shard or an extra copy in the other zones", async () => {
     const zones = ["a", "b", "c", "a", "b", "c"];
     const started = await start(zones.map((zone) => ["--zone", zone]));
@@ -340,7 +340,7 @@ describe("a zone of three, with forced awareness", () => {
 });
 
 describe("a fleet of 200 data nodes", () => {
-  it("registers, gets shards, is emptied and killed in groups, and loses nothing", async () => {
+  it("returns to green after 10 nodes are drained and 20 are killed and restarted", async () => {
     const started = await start([]);
     const { asked, admin, cluster } = started;
     const fleet = await Fleet.start(

@@ -192,7 +192,7 @@ describe(page, { timeout: 120_000 }, () => {
     await expect(restore("damaged.backup")).rejects.toThrow(/damaged\.backup.* \d+/);
   });
 
-  it("restores every document after all masters are lost, and creates a copy", async () => {
+  it("restores the state after all masters are lost, and clones the cluster", async () => {
     for (const at of [1, 2]) {
       await cluster.master(at).kill();
       rmSync(cluster.place(at).dataDir, { recursive: true });
@@ -215,7 +215,7 @@ describe(page, { timeout: 120_000 }, () => {
     }
   });
 
-  it("uses a copy whose node came back late, or deletes it", async () => {
+  it("makes a late node's dangling copy the primary, and discards its other copy", async () => {
     const late = join(cluster.directory, "data-3");
     cpSync(join(cluster.directory, "n1"), late, { recursive: true });
     for (const folder of readdirSync(join(late, "shards"))) {

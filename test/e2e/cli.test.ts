@@ -130,7 +130,7 @@ afterAll(async () => {
   await cluster.close();
 }, patienceMs);
 
-describe("each command", () => {
+describe("each quidditch-admin command", () => {
   it("reports its result as text and as JSON", { timeout: 2 * patienceMs }, async () => {
     for (const { line, says, exit = exitCode.clean, json = line } of liveCommands) {
       const told = await run(line);
@@ -140,7 +140,7 @@ describe("each command", () => {
     }
   });
 
-  it("prints the other variants of its JSON", async () => {
+  it("supports -o name, yaml, wide and json, as member list shows", async () => {
     expect((await run("member list", ["-o", "name"])).stdout).toMatch(/^(m\d\n){4}m\d$/);
     expect((await run("member list", ["-o", "yaml"])).stdout).toMatch(/^---\nmembers:/);
     expect((await run("member list", ["-o", "wide"])).stdout).toMatch(/^MEMBER_ID +NODE_ID/);
@@ -148,8 +148,8 @@ describe("each command", () => {
   });
 });
 
-describe("the pages", () => {
-  it("have commands that work: placement", { timeout: 2 * patienceMs }, async () => {
+describe("the commands in the documentation", () => {
+  it("work as shown in docs/placement.md", { timeout: 2 * patienceMs }, async () => {
     const variables = { QUIDDITCH_ADMIN_ENDPOINT: values["grpc"] ?? "" };
     // Copies stay where the first block leaves them: on n1 and n2.
     await run("settings set cluster.routing.rebalance.enable=none");
@@ -166,7 +166,7 @@ describe("the pages", () => {
     expect(plan.stdout).toMatch(/^plan \w+ from version/);
   });
 
-  it("have commands that work: troubleshooting", { timeout: patienceMs }, async () => {
+  it("work as shown in docs/troubleshooting.md", { timeout: patienceMs }, async () => {
     const { stdout } = await runBlock("docs/troubleshooting.md", "debug log-level", {
       replaced: {
         "master-1:9301": cluster.grpcAddress(0),
@@ -190,7 +190,7 @@ async function interrupted(line: string): Promise<{ code: number | null; stderr:
 
 describe("a command that waits", () => {
   it(
-    "reports at Ctrl-C which operation continues without it",
+    "exits with status 130 on Ctrl-C, and says which operation continues in the cluster",
     { timeout: 2 * patienceMs },
     async () => {
       // A copy on each node: none can leave.
@@ -221,7 +221,7 @@ describe("a command that waits", () => {
   );
 
   it(
-    "shows the time and colours at a terminal, and nowhere else",
+    "prints the elapsed time and colours only if the output is a terminal",
     { timeout: patienceMs },
     async () => {
       const silent = createServer(() => undefined);
@@ -246,7 +246,7 @@ describe("a command that waits", () => {
   );
 });
 
-it("reports that its output cannot be written, unless the reader has gone", async () => {
+it("quidditch-admin reports a write error on a full disk, but not on a closed pipe", async () => {
   const into = (place: string): Promise<unknown> =>
     promisify(execFile)("bash", [
       "-c",
@@ -269,7 +269,7 @@ async function atTerminal(line: string, variables: Record<string, string> = {}):
 }
 
 describe("an error", () => {
-  it.each(unknownNames)("is reported with a remedy: %s", async (line, says) => {
+  it.each(unknownNames)("for an unknown name says what is missing: %s", async (line, says) => {
     const { exit, text } = await run(line);
     expect({ exit, text }).toEqual({
       exit: refusedExit,
@@ -277,7 +277,7 @@ describe("an error", () => {
     });
   });
 
-  it("for an extra argument or flag is one line that names the help command", async () => {
+  it("for an unknown flag is one line that points to --help", async () => {
     for (const { group, name } of commands) {
       const call = `${group} ${name}`.trim();
       const { exit, text } = await run(`${call} --no-such-flag`);
@@ -359,7 +359,7 @@ describe("an error", () => {
   );
 
   it(
-    "that destroys most masters' data has a remedy in docs/members.md",
+    "that destroys most masters' data is handled by cluster revive, as in docs/members.md",
     { timeout: patienceMs },
     async () => {
       const { stdout } = await runBlock("docs/members.md", "cluster revive", {

@@ -119,7 +119,7 @@ describe("a data directory", () => {
       /not this member's log.*nothing was changed/,
     ],
   ] as const)(
-    "%s is refused with words",
+    "%s makes the master exit with status 79 and one explanatory log line",
     async (_, spoil, words) => {
       const before = cluster.master(0).log().length;
       putBack();

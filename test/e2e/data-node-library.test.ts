@@ -66,7 +66,7 @@ function creations(from: number, count: number, text = "word"): Operation[] {
   }));
 }
 
-it("loses and repeats no write while a disk is erased and a master is killed", async () => {
+it("no write is lost or repeated when a node's disk is erased and a master is killed", async () => {
   const cluster = await startMasters(3);
   const { documents } = await startNode(cluster, "n1");
   const erased = await startNode(cluster, "n2");
@@ -100,7 +100,7 @@ it("loses and repeats no write while a disk is erased and a master is killed", a
   expect(found.filter((one) => one.result !== "found" || one.version !== 1)).toEqual([]);
 }, 150_000);
 
-it("follows an index that is closed, deleted and created again, with large documents", async () => {
+it("a node stores 4 MiB documents, and notices a closed, deleted or recreated index", async () => {
   const cluster = await startMasters(1);
   const { documents } = await startNode(cluster, "n1");
   await startNode(cluster, "n2");
@@ -131,7 +131,7 @@ it("follows an index that is closed, deleted and created again, with large docum
   expect(await documents.write("books", creations(0, 1))).toMatchObject([{ version: 1 }]);
 }, 90_000);
 
-it("runs the program of the manual with the built package, and exports its types", async () => {
+it("the manual's example runs with the built package, whose types catch a bad call", async () => {
   const cluster = await startMasters(1);
   const cwd = createManualProject();
   onTestFinished(() => {
@@ -156,7 +156,7 @@ it("runs the program of the manual with the built package, and exports its types
   expect(stdout).toContain("engine");
 }, 90_000);
 
-it("a stopping node keeps its port open after it has unregistered, while it lingers", async () => {
+it("a stopping node unregisters first, and keeps its port open during linger", async () => {
   const cluster = await startMasters(1);
   const masters = [cluster.grpcAddress(0)];
   const dataDir = join(cluster.directory, "n1");

@@ -143,7 +143,7 @@ async function writeDocuments(
 }
 
 describe("reference data nodes", () => {
-  it("spread 20 copies, promote at once, recover elsewhere, and balance again", async () => {
+  it("keep all documents when a node is killed, and rebalance when it returns", async () => {
     const made = await start(4);
     const { asked } = made;
     await asked.createIndex("docs", { shards: 10, replicas: 1, delayedTimeoutMs: 2000 });
@@ -180,7 +180,7 @@ describe("reference data nodes", () => {
 });
 
 describe("nodes like the existing Go data node", () => {
-  it("leave their shards RED and waiting, and make them GREEN when they return", async () => {
+  it("make the cluster RED when a node is killed, and GREEN when it returns", async () => {
     const made = await start(4, ["--mode", "go"]);
     const { asked } = made;
     await asked.createIndex("docs", { shards: 10, replicas: 0, delayedTimeoutMs: 1000 });
@@ -245,7 +245,7 @@ describe("nodes like the existing Go data node", () => {
     );
   }, 60_000);
 
-  it("keep shards unknown to a new cluster, which lists them and sends no orders", async () => {
+  it("keep their shards when they join a new cluster, which lists them as dangling", async () => {
     const first = await start(1, ["--mode", "go"]);
     await first.asked.createIndex("old", { shards: 3, replicas: 0 });
     await reached(first.asked, "GREEN");

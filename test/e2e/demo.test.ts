@@ -88,7 +88,7 @@ describe("the demo", () => {
   );
 
   it(
-    "keeps running quidditch-devnode with the plan of an earlier release",
+    "still starts quidditch-devnode if an earlier release created the demo directory",
     async () => {
       const plan = await planWithFreePorts(1, 1);
       const nodes = plan.nodes.map(({ id, grpcPort }) => ({ id, grpcPort }));

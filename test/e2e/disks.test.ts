@@ -137,7 +137,7 @@ describe("a full disk", () => {
     });
   }, 120_000);
 
-  it("on one member still lets its clients reach the leader", async (context) => {
+  it("on one member makes that member forward reads and writes to the leader", async (context) => {
     const disk = smallDisk(400);
     if (disk === undefined) return skipOptional(context, "needs a user who may mount a tmpfs");
     const made = await ProcessCluster.create(3, disk);
@@ -224,8 +224,8 @@ describe("a member whose log ends in damage that a power cut cannot cause", () =
 });
 
 // Faster: unit/cluster/recovery/revival, e2e/cli
-describe.runIf(runsSlowScenarios)("a cluster in which most logs end in such damage", () => {
-  it("restarts from the member that an operator names, and all members rejoin", async () => {
+describe.runIf(runsSlowScenarios)("a cluster in which most logs have a damaged tail", () => {
+  it("restarts after cluster revive on the intact member, and all members rejoin", async () => {
     const made = await ProcessCluster.create(3);
     cluster = made;
     made.startAll();
@@ -297,7 +297,7 @@ describe("a data directory", () => {
     expect(statSync(file).mtimeMs).toBe(before);
   }, 60_000);
 
-  it("starts with a torn tail, and has everything that was acknowledged", async () => {
+  it("with a torn write at the end of its log opens, and loses no acknowledged write", async () => {
     const { made, asked } = await withIndices(20);
     await made.master(0).kill();
     tearTail(dataPaths(made.place(0).dataDir));

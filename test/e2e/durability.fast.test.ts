@@ -11,8 +11,8 @@ async function indexNames(i: number): Promise<string[]> {
   return state.indices.map((index) => index.index_name).sort();
 }
 
-describe("acknowledged means durable", () => {
-  it("keeps every acknowledged index once when the leader is killed under load", async () => {
+describe("a cluster of three masters", () => {
+  it("loses no acknowledged index when the leader is killed under load", async () => {
     const made = await prepare();
     made.startAll();
     const leader = await leaderOf(made);

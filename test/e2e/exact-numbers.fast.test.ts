@@ -51,7 +51,7 @@ async function expectNumbers(): Promise<void> {
   }
 }
 
-it("keep every digit in the log, a snapshot and a backup", async () => {
+it("JSON numbers keep every digit through the log, a snapshot and a backup", async () => {
   const filter = `{"terms":{"id":${numbers}}}`;
   const part = `{"mappings":{"_meta":{"n":${numbers}}},"aliases":{"t":{"filter":${filter}}}}`;
   await start();

@@ -151,7 +151,7 @@ it("Key/lease information leak: a master reveals no secret for any request", asy
 }, 120_000);
 
 it.each(["optional", "required"] as const)(
-  "is administered on its local socket when every certificate has expired, with TLS %s",
+  "a master with expired certificates accepts commands on its local socket, with TLS %s",
   async (mode) => {
     const directory = join(scratchDirectory(), "tls");
     const dayMs = 86_400_000;
@@ -172,7 +172,7 @@ it.each(["optional", "required"] as const)(
   120_000,
 );
 
-it("rejects changes with a reason while its required audit log is on a full disk", async () => {
+it("a master rejects changes while its required audit log is on a full disk", async () => {
   const path = join(scratchDirectory(), "audit.log");
   symlinkSync("/dev/full", path);
   const { admin } = await serving(`audit: {file: ${path}, required: true}\n`);

@@ -36,7 +36,7 @@ interface Report {
 }
 
 it(
-  "the data nodes of a Go master keep running with all documents under our masters",
+  "after an import from a Go master, all documents on its data nodes are still found",
   { timeout: 600_000 },
   async () => {
     const cluster = await ProcessCluster.create(goNodes === undefined ? 1 : 3);

@@ -41,7 +41,7 @@ function copy(more: Readonly<Record<string, string>> = {}): Promise<BlockOutput>
   return runBlock("docs/backup.md", "python3 copy-index.py export", { directory, replaced });
 }
 
-it("copies the mapping, the settings and each document with all its digits", async () => {
+it("copy-index.py copies the mapping, settings and documents, with exact numbers", async () => {
   const node = cluster.node();
   await send(node, "PUT /books/_settings", { "index.blocks.write": true });
   const { stdout } = await copy();
@@ -61,13 +61,13 @@ it("copies the mapping, the settings and each document with all its digits", asy
   expect(await response.text()).toContain(`"_source":${exact}`);
 });
 
-it("does not import into an index that exists", async () => {
+it("copy-index.py fails if the target index already exists", async () => {
   await expect(copy({ "/books-copy": "/books" })).rejects.toThrow(
     "resource_already_exists_exception",
   );
 });
 
-it("writes no file if a search fails", async () => {
+it("copy-index.py writes no export file if a search fails", async () => {
   await cluster.createIndex("narrow", {
     settings: { number_of_replicas: 0, max_result_window: 5 },
   });

@@ -68,7 +68,7 @@ function describeDaemons(): void {
     expect(existsSync(join(directory, "m1"))).toBe(false);
   }, 180_000);
 
-  it("a cluster survives the loss of its leader and its log", async () => {
+  it("a cluster survives a killed leader, and cluster rewrite restores a deleted log", async () => {
     const server = await RealServer.start();
     onTestFinished(() => server.close());
     const cluster = await startedOn(server);

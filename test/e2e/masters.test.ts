@@ -30,7 +30,7 @@ function codeOf(call: Promise<unknown>): Promise<number> {
   );
 }
 
-describe("a graceful stop", () => {
+describe("a graceful stop of the leader", () => {
   it("transfers leadership without an error for clients of other members", async () => {
     const made = await prepare();
     made.startAll();
@@ -65,8 +65,8 @@ describe("a graceful stop", () => {
   }, 60_000);
 });
 
-describe("forming a cluster", () => {
-  it("forms one cluster of masters that start one after the other", async () => {
+describe("cluster formation", () => {
+  it("gives a single cluster if the masters start one after the other", async () => {
     const made = await prepare();
     made.master(0).start();
     const listening = await eventually("the first listens", () =>
@@ -92,7 +92,7 @@ describe("forming a cluster", () => {
     });
   }, 60_000);
 
-  it("exits cleanly if it is stopped before a cluster has formed", async () => {
+  it("can be interrupted: a master that waits for its peers stops with status 0", async () => {
     const made = await prepare();
     const waiting = [made.master(0), made.master(1)];
     for (const master of waiting) {
@@ -109,7 +109,7 @@ describe("forming a cluster", () => {
 
   // Faster: unit/cluster/recovery/formation, npm run chaos
   it.runIf(runsSlowScenarios)(
-    "lets no member with a wiped disk vote or join if lost masters are not replaced",
+    "rejects a member with a wiped disk if cluster.masters.replace_lost_after is 0",
     async () => {
       const made = await prepare();
       made.startAll();
@@ -141,7 +141,7 @@ describe("forming a cluster", () => {
 
   // Faster: unit/cluster/recovery/existing-cluster
   it.runIf(runsSlowScenarios)(
-    "does not form a second cluster of two wiped members",
+    "does not create a second cluster if two of three members restart with wiped disks",
     async () => {
       const made = await prepare();
       made.startAll();
@@ -197,7 +197,7 @@ describe("without a quorum", () => {
     expect(await says("ready\n")).toBe(0);
   }, 60_000);
 
-  it("old clients get only the last state, marked stale", async () => {
+  it("a default read returns the last state as stale; other reads and writes fail", async () => {
     const made = await prepare();
     made.startAll();
     const leader = await leaderOf(made);

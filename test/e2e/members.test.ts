@@ -158,8 +158,8 @@ async function expectHeld(place: MasterPlace, names: readonly string[]): Promise
   expect(names.filter((name) => !held.has(name))).toEqual([]);
 }
 
-describe("a cluster grows and shrinks", () => {
-  it("adds a fourth member via a follower, transfers leadership cleanly, loses its leader", async () => {
+describe("quidditch-admin member", () => {
+  it("adds a voter, transfers leadership under load, and removes the leader", async () => {
     const { made, leader, followers } = await started();
     const follower = made.place(followers[0]);
     const place = await newcomer(made, "m4");
@@ -199,7 +199,7 @@ describe("a cluster grows and shrinks", () => {
     await expectHeld(place, load.acknowledged);
   }, 60_000);
 
-  it("refuses to remove a member that the others need, and says why", async () => {
+  it("refuses to remove a member that is needed for the quorum, and says why", async () => {
     const { made, leader, followers } = await started();
     const [one, other] = followers;
     const lastContactMs = async (): Promise<number | undefined> => {
@@ -224,7 +224,7 @@ describe("a cluster grows and shrinks", () => {
 });
 
 describe("a master that waits to be added", () => {
-  it("has only a warning, which names the leader", async () => {
+  it("gets the heading attention from status, which also names the cluster's leader", async () => {
     const { made, leader } = await started();
     const place = await newcomer(made, "m4");
     const shown = await eventually("it has reached the leader", async () => {
@@ -237,8 +237,8 @@ describe("a master that waits to be added", () => {
 });
 
 // Faster: unit/cluster/replica/members, npm run chaos
-describe.runIf(runsSlowScenarios)("a member is replaced", () => {
-  it("under load with no failed write although it is the leader, and cannot rejoin", async () => {
+describe.runIf(runsSlowScenarios)("member replace", () => {
+  it("replaces the leader without a failed write, and the old member cannot rejoin", async () => {
     const { made, leader, followers } = await started();
     const stay = followers.map((i) => made.place(i));
     const load = new IndexLoad(stay, 4);
@@ -278,7 +278,7 @@ function fileIn(folder: string, suffix: string): string {
 }
 
 describe("the admin program", () => {
-  it("names the remedy if it cannot act", async () => {
+  it("explains usage errors and an unreachable master, and prints its version", async () => {
     expect(await runAdmin()).toMatchObject({ code: exitCode.usage, stdout: "" });
     const wrong = await runAdmin("member", "remove");
     expect(wrong.code).toBe(exitCode.usage);
@@ -292,7 +292,7 @@ describe("the admin program", () => {
     expect(version.stdout).toMatch(/^quidditch-admin \d+\.\d+\.\d+ \(node v\d+/);
   });
 
-  it("inspects a data directory while the daemon runs and when it is damaged", async () => {
+  it("verifies the log of a running master, and detects a damaged or missing segment", async () => {
     const { made, followers } = await started();
     const [at] = followers;
     const { dataDir } = made.place(at);
@@ -324,7 +324,7 @@ describe("the admin program", () => {
 });
 
 describe("without a leader", () => {
-  it("an operator sees a member's local view, and that there is no leader", async () => {
+  it("member list prints the member's local view, and exits with status 75", async () => {
     cluster = await ProcessCluster.create(3);
     const made = cluster;
     made.startAll();

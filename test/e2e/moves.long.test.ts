@@ -99,7 +99,7 @@ it("masters that swap addresses reconnect and lose nothing", async () => {
   client.close();
 }, 120_000);
 
-it("a master that was started without peers joins those that list it, in the same process", async () => {
+it("a master started without peers joins the masters that list it, without a restart", async () => {
   const all = await places();
   const ports = await freePorts(3);
   const [first, ...others] = all;

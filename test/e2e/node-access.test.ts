@@ -115,7 +115,7 @@ describe("with TLS", () => {
 
   afterAll(() => secured.cluster.close());
 
-  it("each route needs its role", async () => {
+  it("each HTTP route allows exactly the documented roles", async () => {
     for (const client of clients) {
       const expected = lines.filter(having(client.role, rolesOfRoute));
       expect(await allowedRoutes(client, node), client.name).toEqual(expected);
@@ -123,7 +123,7 @@ describe("with TLS", () => {
     }
   });
 
-  it("each method needs its role, and tokens count only for documents", async () => {
+  it("each gRPC method checks the role, and only document methods accept tokens", async () => {
     for (const client of clients) {
       const names = methods.map(nameOf).filter(having(client.role, rolesOfMethod));
       const expected = names.filter((name) => client.hasCertificate || name in documentRoles);
@@ -131,7 +131,7 @@ describe("with TLS", () => {
     }
   });
 
-  it("a client has its own rights at the master, unless it is a master or a node", async () => {
+  it("requests are forwarded with the client's rights, but not for masters or nodes", async () => {
     const master = secured.cluster.master();
     for (const client of clients) {
       const isPassedOn = !client.hasCertificate || !["master", "node"].includes(client.role ?? "");
@@ -142,7 +142,7 @@ describe("with TLS", () => {
     }
   });
 
-  it("a client cannot name another caller in its headers", async () => {
+  it("a client cannot impersonate an admin with forged quidditch-client headers", async () => {
     const admin = secured.issue("admin", "victim");
     const chain = readFileSync(admin.cert, "utf8").replaceAll(/-----[^-]+-----|\s/g, "");
     const headers = { "quidditch-client": "1.2.3.4:5", "quidditch-client-certificates": chain };
@@ -152,7 +152,7 @@ describe("with TLS", () => {
     }
   });
 
-  it("the audit log names the client that creates an index by its first write", async () => {
+  it("the audit log names the client whose write creates an index automatically", async () => {
     const token = secured.tokenClients(true).find(({ role }) => role === "operator");
     for (const client of [secured.client("ann", true, "coordination"), token ?? expect.fail()]) {
       expect((await ask(client, node, `PUT /of-${client.name}/_doc/1`, {})).status).toBe(201);
@@ -164,7 +164,7 @@ describe("with TLS", () => {
     }
   });
 
-  it("a master rejects a certificate that only its own list revokes", async () => {
+  it("a forwarded request gets 401 if only the master has revoked the certificate", async () => {
     const client = secured.client("leaver", true, "admin");
     expect((await ask(client, node, "GET /_cat/indices")).status).toBe(200);
     secured.revoke("leaver");
@@ -209,7 +209,7 @@ describe("while the masters also accept plain text", () => {
   };
 
   it.each(Object.entries(cases))(
-    "a node with TLS and the plain roles %s serves only their calls",
+    "a TLS node with --plain-text-roles %s allows only that role's calls in plain text",
     async (role, expected) => {
       const flags = role === "none" ? [] : ["--plain-text-roles", role];
       const node = await secured.addNode(`for-${role}`, true, flags);
@@ -238,7 +238,7 @@ describe("without TLS", () => {
 
   afterAll(() => secured.cluster.close());
 
-  it("an anonymous client can do everything, and a token limits it for documents", async () => {
+  it("an anonymous client may do everything, but a token limits document access", async () => {
     const anonymous = { ...secured.client("anonymous", false), role: "admin" } as const;
     for (const client of [anonymous, ...secured.tokenClients(false)]) {
       const expected = lines.filter(having(client.role, rolesOfRoute));
@@ -252,7 +252,7 @@ describe("without TLS", () => {
   const remoteHeaders = [{ "x-forwarded-for": "192.0.2.1" }, { host: "search.example.org" }];
 
   it.each(remoteHeaders)(
-    "a client with %o does not become local to the master",
+    "a client with the headers %o gets 403 for creating an index, also through a node",
     async (headers) => {
       const client = { agent: undefined, headers };
       expect((await ask(client, secured.cluster.master(), "PUT /remote")).status).toBe(403);
@@ -266,7 +266,7 @@ describe("without TLS", () => {
     },
   );
 
-  it("a web page of another origin reaches no route", async () => {
+  it("a request with a foreign Origin header gets 403 on every route", async () => {
     const client = { agent: undefined, headers: { origin: "https://example.org" } };
     for (const line of [...lines, ...forwardedLines]) {
       expect((await ask(client, node, line)).status, line).toBe(403);

@@ -116,7 +116,7 @@ async function crashDuring(node: StartedNode, step: number, work: Promise<unknow
 
 describe("kill -9", patience, () => {
   it.each(isLongRun ? [1, 2, 3, 4, 5, 6, 7, 8] : [2])(
-    "at change %i of the files in a creation, a write, a recovery and a deletion loses nothing",
+    "at file change %i of an index creation, write, recovery or deletion loses no document",
     async (step) => {
       const index = `crash-${step}`;
       const [steady, crashing] = [cluster.node(0), cluster.node(1)];
@@ -148,7 +148,7 @@ describe("kill -9", patience, () => {
 });
 
 describe("a flipped bit", patience, () => {
-  it("in a write-ahead log or a record is repaired from the other copy", async () => {
+  it("in a write-ahead log or in shard.json is repaired from the other copy", async () => {
     for (const index of ["wal", "record"]) await create(index, 1).then(() => fill(index));
     const node = await holderOf(cluster, "wal", "p");
     // Without a master, the copies keep their roles and stay in-sync.
@@ -210,7 +210,7 @@ describe("a flipped bit", patience, () => {
     await send(cluster.master(), "DELETE /lone");
   });
 
-  it("in a record of the node stops its start with the name of the file", async () => {
+  it("in data-node.json or fence.json makes the node exit and name the file", async () => {
     const { process, dataDir } = cluster.node(1);
     await process.stop();
     for (const name of ["data-node.json", "fence.json"]) {
@@ -265,7 +265,7 @@ describe("a full disk", patience, () => {
   });
 });
 
-it("has left two equal and intact copies of each index", patience, async () => {
+it("after all these faults, each index has two identical, intact copies", patience, async () => {
   await untilGreen(cluster, "*");
   await cluster.masters.master(0).kill();
   await Promise.all(cluster.nodes.map(({ process }) => process.stop()));

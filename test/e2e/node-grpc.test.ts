@@ -41,7 +41,7 @@ function queryOf(query: object): Buffer {
   return Buffer.from(JSON.stringify(query));
 }
 
-it("stores, replaces, reads and deletes a document through each node", async () => {
+it("a document can be stored, replaced, read and deleted over gRPC through any node", async () => {
   const source = { flags: [true, false, null], nested: { empty: "", zero: 0 }, title: "Zoë" };
   const document = structOfSource(JSON.stringify(source));
   expect(await call("GetNodeStats", {})).not.toHaveProperty("coordination_call_age_ms");
@@ -59,7 +59,7 @@ it("stores, replaces, reads and deletes a document through each node", async () 
   expect(await call("GetDocument", placeOf("a"))).toMatchObject({ found: false });
 });
 
-it("rejects only those items of a bulk call that belong to another shard", async () => {
+it("BulkIndex rejects only the items that belong to another shard", async () => {
   const ids = ["b", "c", "d", "e"];
   const items = ids.map((id) => ({ doc_id: id, document: structOfSource(`{"n":"${id}"}`) }));
   const response = await call("BulkIndex", { index_name: "books", shard_id: 0, items });
@@ -80,7 +80,7 @@ it("rejects only those items of a bulk call that belong to another shard", async
   });
 });
 
-it("returns as many hits as a client accepts, with the exact total", async () => {
+it("Search returns only the hits that fit a gRPC message, but the exact total", async () => {
   await cluster.createIndex("large", { mappings: { dynamic: false } });
   const source = { numbers: Array.from({ length: 20_000 }, () => 1) };
   const lines = Array.from({ length: 30 }, () => [{ index: {} }, source]).flat();
@@ -90,7 +90,7 @@ it("returns as many hits as a client accepts, with the exact total", async () =>
   expect([hits.total.value, hits.hits.length]).toEqual([30, 19]);
 });
 
-it("never uses the words with which a coordination node reports a missing document", async () => {
+it("a query error avoids the words 'not found', which mean a missing document to Go", async () => {
   const query = queryOf({ "not found": {} });
   await expect(call("Search", { index_name: "books", query })).rejects.toMatchObject({
     code: status.INVALID_ARGUMENT,
@@ -101,7 +101,7 @@ it("never uses the words with which a coordination node reports a missing docume
 it.each([
   ["objects", '{"a":', "}"],
   ["arrays", "[", "]"],
-])("returns a document with 100 levels of %s, the deep ones as text", async (name, open, close) => {
+])("100 nested %s are returned with the deep levels as text", async (name, open, close) => {
   const nested = (count: number): string => `${open.repeat(count)}1${close.repeat(count)}`;
   await cluster.createIndex(name, {});
   expect((await send(cluster.node(), `PUT /${name}/_doc/1`, `{"a":${nested(99)}}`)).status).toBe(

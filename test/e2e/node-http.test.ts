@@ -28,7 +28,7 @@ async function idsOf(line: string, body?: object): Promise<string[]> {
 }
 
 describe("a document", () => {
-  it("creates its index from a template, and is visible on each node at once", async () => {
+  it("creates a missing index from a template, and is visible on each node at once", async () => {
     const template = { settings: { number_of_shards: 3 } };
     await send(cluster.node(), "PUT /_index_template/t", { index_patterns: ["auto*"], template });
     const writes = cluster.nodes.map((node, at) => send(node, `PUT /auto/_doc/${at}`, { at }));
@@ -41,7 +41,7 @@ describe("a document", () => {
     }
   });
 
-  it("keeps its exact text", async () => {
+  it("is returned with its original JSON text, including spaces and digits", async () => {
     const source = '{ "big": 12345678901234567890, "one": 1.0 }';
     await send(cluster.node(), "PUT /exact/_doc/a%2Fb", source);
     const response = await fetch(`${cluster.node(1).url}/exact/_doc/a%2Fb`);
@@ -49,7 +49,7 @@ describe("a document", () => {
     expect(await (await fetch(`${cluster.node(1).url}/exact/_search`)).text()).toContain(source);
   });
 
-  it("is indexed with a mapping that another node has just forwarded", async () => {
+  it("is indexed with a mapping that was just changed through another node", async () => {
     await cluster.createIndex("mapped", { settings: { number_of_shards: 3 } });
     for (let round = 0; round < 10; round += 1) {
       const field = `f${round}`;
@@ -61,12 +61,12 @@ describe("a document", () => {
     }
   });
 
-  it.each([[["other"]], [{ name: "other" }]])("is not read from the index %j", async (name) => {
+  it.each([[["other"]], [{ name: "other" }]])("in _mget gets 400 for _index %j", async (name) => {
     const docs = [{ _index: name, _id: "1" }];
     expect((await send(cluster.node(), "POST /exact/_mget", { docs })).status).toBe(400);
   });
 
-  it("is rejected during a block, and accepted right after it", async () => {
+  it("is rejected while index.blocks.write is set, and accepted once it is cleared", async () => {
     await cluster.createIndex("blocked", {});
     for (const isBlocked of [true, false, true, false]) {
       await send(cluster.node(0), "PUT /blocked/_settings", { "index.blocks.write": isBlocked });
@@ -103,7 +103,7 @@ describe("a bulk request", () => {
       "identity",
       [Buffer.from(`\ufeff${text.replace("ë", "\ud800")}`, "utf16le")],
     ],
-  ])("is rejected if it has %s, which would be lost", async (_, coding, parts) => {
+  ])("gets 400 instead of losing data if its body has %s", async (_, coding, parts) => {
     const headers = { "content-encoding": coding };
     const response = await send(cluster.node(), "POST /lossy/_bulk", Buffer.concat(parts), headers);
     expect(response).toMatchObject({ status: 400, body: { error: { type: "parse_exception" } } });
@@ -140,12 +140,12 @@ describe("a search", () => {
     expect(await idsOf("POST /numbers-*/_search", { sort, search_after: [2] })).toEqual(["1", "0"]);
   });
 
-  it("applies the filter of an alias, except to an index that it also names", async () => {
+  it("applies an alias filter, except to an index that the request also names", async () => {
     expect(await idsOf("GET /small/_search?sort=n")).toEqual(["0", "1", "2", "3"]);
     expect(await idsOf("GET /small,numbers-odd/_search?sort=n")).toEqual("0 1 2 3 5 7".split(" "));
   });
 
-  it("matches no hidden name with a pattern when it selects the filters", async () => {
+  it("matches hidden alias and index names to a wildcard only with expand_wildcards", async () => {
     const aliases = {
       logs: { filter: { term: { n: 1 } } },
       "logs-secret": { filter: { term: { n: 2 } }, is_hidden: true },
@@ -160,7 +160,7 @@ describe("a search", () => {
   });
 });
 
-describe("a feature that is missing", () => {
+describe("an unsupported feature", () => {
   const requests: readonly (readonly [string, object | undefined, number, string])[] = [
     ["POST /_search", { aggs: {} }, 400, "[aggs] is not supported"],
     ["POST /_search?scroll=1m", undefined, 400, "search_after"],
@@ -190,7 +190,7 @@ describe("a feature that is missing", () => {
     "index.default_pipeline": { settings: { default_pipeline: "p" } },
   };
 
-  it.each(Object.entries(indices))("is not ignored if an index has %s", async (key, body) => {
+  it.each(Object.entries(indices))("causes status 400 if an index has %s", async (key, body) => {
     const name = `has${key}`;
     await cluster.createIndex(name, body);
     const written = await send(cluster.node(), `PUT /${name}/_doc/1`, { t: "word" });
@@ -204,7 +204,7 @@ describe("a feature that is missing", () => {
   });
 });
 
-it("forwards other requests to a master, and serves its own metrics", async () => {
+it("a node forwards cluster requests to a master, and serves its own metrics", async () => {
   expect((await send(cluster.node(), "GET /_cluster/health")).body).toMatchObject({
     number_of_data_nodes: 3,
   });
@@ -212,7 +212,7 @@ it("forwards other requests to a master, and serves its own metrics", async () =
   expect((await send(cluster.node(), "GET /metrics")).body).toContain("quidditch_node_ready 1");
 });
 
-it("runs the example of the manual, and has the metrics that the manual lists", async () => {
+it("the example in docs/documents.md works, and the page lists the node's metrics", async () => {
   const example = blockText("docs/documents.md", "curl -X PUT");
   const script = example.replaceAll("localhost:9200", cluster.node().url);
   const { stdout } = await promisify(execFile)("bash", ["-ec", script]);
@@ -224,7 +224,7 @@ it("runs the example of the manual, and has the metrics that the manual lists", 
   expect(served.sort()).toEqual(listed.sort());
 });
 
-it("serves documents while the masters are down, also to its first client", async () => {
+it("all nodes serve documents while the master is down, even a node not used before", async () => {
   await untilReady(await cluster.launch("unused"));
   await cluster.createIndex("alone", { settings: { number_of_shards: 3 } });
   // Each node fetches the mappings of its copies once a second.

@@ -19,7 +19,7 @@ const match = (options: object): object => ({
 });
 const fields = (count: number): string[] => Array.from({ length: count }, (_, at) => `f${at}`);
 
-describe("a request gets status 400 and a reason", () => {
+describe("an unsupported or oversized request", () => {
   const requests: readonly (readonly [words: string, line: string, body: unknown])[] = [
     ["_shards:0", "GET /a/_search?preference=_shards:0", undefined],
     ["_only_local", "GET /a/_doc/1?preference=_only_local", undefined],
@@ -47,7 +47,7 @@ describe("a request gets status 400 and a reason", () => {
     ],
   ];
 
-  it.each(requests)("with %s", async (words, line, body) => {
+  it.each(requests)("gets status 400 with %s in the reason", async (words, line, body) => {
     const response = await send(cluster.node(), line, body);
     expect([response.status, JSON.stringify(response.body)]).toEqual([
       400,
@@ -56,7 +56,7 @@ describe("a request gets status 400 and a reason", () => {
   });
 });
 
-it("rejects only the invalid updates and IDs of a bulk request", async () => {
+it("a bulk request fails only for its invalid updates and overlong IDs", async () => {
   const large = JSON.stringify({ doc: {}, more: "x".repeat(9 * 2 ** 20) });
   const updates = ["{no", "{}", '{"script":""}', large].map(
     (one) => `{"update":{"_id":"1"}}\n${one}\n`,
@@ -77,7 +77,7 @@ it("rejects only the invalid updates and IDs of a bulk request", async () => {
   });
 });
 
-it("searches a field whose name has a million parts", async () => {
+it("a query on a field name with a million dotted parts returns a count of 0", async () => {
   const query = { term: { [`${"a.".repeat(1_000_000)}a`]: 1 } };
   expect((await send(cluster.node(), "POST /a/_count", { query })).body).toMatchObject({
     count: 0,

@@ -90,7 +90,7 @@ async function untilCopiesOn(nodeId: string, count: number): Promise<void> {
 }
 
 it(
-  "fails no write and omits no hit during a drain and the rebalancing after it",
+  "no write fails and no search misses a document during a drain and the rebalancing after it",
   () =>
     underLoad(async () => {
       for (const { nodeId } of cluster.nodes.slice(0, casesCount({ all: 1, long: 3 }))) {
@@ -104,7 +104,7 @@ it(
 );
 
 it(
-  "fails no write and omits no hit during a rollout",
+  "no write fails and no search misses a document during a rolling restart",
   async () => {
     const exits: unknown[] = [];
     const manager = createServer(({ url }, response) => {
@@ -134,7 +134,7 @@ it(
 );
 
 it(
-  "names the shards that a search lacks after a crash",
+  "after a node crashes, a search returns partial results and lists the unavailable shards",
   async () => {
     await cluster.createIndex("lone", { settings: { number_of_shards: 3, number_of_replicas: 0 } });
     const sources = idsFrom(0, 30).map((id) => [id, {}] as const);

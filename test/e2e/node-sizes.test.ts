@@ -87,7 +87,7 @@ async function recoverWithCrash(
 
 // The full sizes mostly wait for the log to be trimmed.
 describe("a shard", { concurrent: isLongRun, timeout: patienceMs }, () => {
-  it("sends a returning node about the 100 writes that it has missed", async (context) => {
+  it("sends a returning replica little more than the 100 missed writes", async (context) => {
     const count = casesCount({ all: 10_000, long: 1_000_000 });
     const cluster = await startCluster(context, 2);
     await createBooks(cluster, 1);
@@ -111,7 +111,7 @@ describe("a shard", { concurrent: isLongRun, timeout: patienceMs }, () => {
     expect(await metricOf(replica, "documents")).toBe(count);
   });
 
-  it("is copied within the speed limit, and not from the start after a crash", async (context) => {
+  it("recovers within the speed limit, and resumes its recovery after a crash", async (context) => {
     const count = casesCount({ all: 12, long: 512 }) * 4;
     const cluster = await startCluster(context, 1);
     await createBooks(cluster, 0);
@@ -125,7 +125,7 @@ describe("a shard", { concurrent: isLongRun, timeout: patienceMs }, () => {
     await recoverWithCrash(context, cluster, { count, bytesPerSec });
   });
 
-  it("works under a memory limit, and is not read again after a restart", async (context) => {
+  it("works within 256 MiB of memory, and is not fully read at a restart", async (context) => {
     if (process.getuid?.() !== 0) return skipOptional(context, "needs root for a cgroup");
     const limitMib = 256;
     const count = casesCount({ all: 24, long: 10 * limitMib }) * 4;
@@ -158,7 +158,7 @@ describe("a shard", { concurrent: isLongRun, timeout: patienceMs }, () => {
     expect(readBytes).toBeLessThan(casesCount({ all: 6, long: 64 }) * mebibyte);
   });
 
-  it("keeps no replaced or deleted documents outside its log", async (context) => {
+  it("frees the space of replaced and deleted documents, except in its log", async (context) => {
     const roundsCount = casesCount({ all: 12, long: 128 });
     const cluster = await startCluster(context, 2);
     await createBooks(cluster, 1);

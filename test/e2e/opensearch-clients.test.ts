@@ -159,7 +159,7 @@ async function outcomeOf(client: Client, [name, parameters = {}]: Call): Promise
 }
 
 it.each(Object.entries(dashboardCalls))(
-  "%s finds the fields that it reads",
+  "the responses have every field that %s reads",
   async (_name, calls) => {
     const problems: string[] = [];
     for (const [position, call] of calls.entries()) {
@@ -169,11 +169,11 @@ it.each(Object.entries(dashboardCalls))(
   },
 );
 
-describe("the exporter", () => {
+describe("the Prometheus exporter for Elasticsearch", () => {
   const program = "prometheus-elasticsearch-exporter";
   const help = helpOf(program);
 
-  it("understands every response", async (context) => {
+  it("exports health and shard metrics without logging an error", async (context) => {
     if (help === undefined) context.skip(`needs Debian's package ${program}`);
     const [port = 0] = await freePorts(1);
     const known = [
@@ -214,7 +214,7 @@ function lines(text: string, start: string): string[] {
   return text.split("\n").filter((line) => line.startsWith(start));
 }
 
-it("a client moves a shard, and works after the loss of the leader", async () => {
+it("the JavaScript client moves a shard, and still works after the leader is killed", async () => {
   const client = new Client({ nodes: [...urls], maxRetries: 10 });
   await client.indices.create({ index: "moved", body: { settings: { number_of_replicas: 0 } } });
   const nodeOf = async (): Promise<string | undefined> => {

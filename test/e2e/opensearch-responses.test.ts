@@ -42,7 +42,7 @@ describe("requests about", () => {
   );
 });
 
-it("the page about the REST API lists every difference, and there are few", () => {
+it("docs/rest.md lists every difference from OpenSearch, and there are at most 15", () => {
   const page = readFileSync(new URL("../../docs/rest.md", import.meta.url), "utf8");
   const reasons = topics().flatMap((topic) =>
     requestsOf(topic).flatMap(({ differs }) => differs ?? []),
@@ -51,7 +51,7 @@ it("the page about the REST API lists every difference, and there are few", () =
   expect(reasons.length).toBeLessThanOrEqual(differencesCountMax);
 });
 
-it("the requests cover every route that OpenSearch has", async () => {
+it("the recorded requests cover every route that a master shares with OpenSearch", async () => {
   const response = await fetch(`${cluster.url}/_openapi.json`);
   const { paths } = (await response.json()) as { readonly paths: Record<string, object> };
   const requests = topics().flatMap(requestsOf);

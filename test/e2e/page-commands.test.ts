@@ -34,13 +34,13 @@ afterAll(async () => {
 });
 
 describe("docs/rest.md", () => {
-  it("changes a cluster", async () => {
+  it("has curl commands for changes that are all acknowledged", async () => {
     const { stdout } = await runBlock("docs/rest.md", "curl -X PUT localhost:9400/logs ", curl);
     expect(stdout.match(/"acknowledged":true/g)).toHaveLength(4);
     expect(stdout).not.toContain('"error"');
   });
 
-  it("reads it", async () => {
+  it("has curl commands that show indices, health and an allocation explanation", async () => {
     const endpoint = cluster.grpcAddress(0);
     await runAdmin("index", "create", "logs", "--replicas", "1", "--endpoint", endpoint);
     const { stdout } = await runBlock("docs/rest.md", "localhost:9400/_cat/indices?v", curl);
@@ -51,7 +51,7 @@ describe("docs/rest.md", () => {
 });
 
 describe("docs/settings.md", () => {
-  it("sets and resets settings", async () => {
+  it("has working commands that set and reset settings", async () => {
     const { stdout } = await runBlock("docs/settings.md", "settings unset", admin);
     expect(stdout).not.toBe("");
     const { body } = await fetchJson(`/logs/_settings?flat_settings=true`);
@@ -60,7 +60,7 @@ describe("docs/settings.md", () => {
 });
 
 describe("docs/undo.md", () => {
-  it("restores and protects an index, and lets a setting expire", async () => {
+  it("has commands that restore and protect an index, and set an expiring setting", async () => {
     await runAdmin("index", "delete", "logs", "--endpoint", cluster.grpcAddress(0));
     const { stdout } = await runPage("docs/undo.md", admin);
     expect(stdout).toMatch(/^restored index logs.*blocks\.delete +true.*EXPIRES.*VERSION/ms);
@@ -68,7 +68,7 @@ describe("docs/undo.md", () => {
 });
 
 describe("docs/install.md", () => {
-  it("names the masters once for all commands", async () => {
+  it("shows how QUIDDITCH_ADMIN_ENDPOINT gives the masters' addresses to commands", async () => {
     const replaced = { "master-1:9301,master-2:9301,master-3:9301": cluster.grpcAddress(0) };
     const { stdout } = await runBlock("docs/install.md", "QUIDDITCH_ADMIN_ENDPOINT", { replaced });
     expect(stdout).toMatch(/, 1 voter, leader: /);

@@ -64,14 +64,14 @@ async function lostLines(made: ProcessCluster): Promise<number> {
 }
 
 describe("a master acknowledges writes", () => {
-  it("while its log is on a full disk, and counts the lost lines", async () => {
+  it("while stderr is on a full disk, and counts the dropped log lines", async () => {
     const made = await serving(opened("/dev/full", "w"));
     await client?.createIndex("a");
     expect(await lostLines(made)).toBeGreaterThan(0);
     expect(await made.master(0).stop()).toEqual({ code: 0, signal: null });
   }, 30_000);
 
-  it("after the reader of its log has gone, and counts the lost lines", async () => {
+  it("after the reader of stderr has exited, and counts the dropped log lines", async () => {
     const made = await serving();
     made.master(0).leaveLog();
     const operator = new AllocationClient(made.grpcAddress(0));
@@ -84,7 +84,7 @@ describe("a master acknowledges writes", () => {
     expect(await made.master(0).stop()).toEqual({ code: 0, signal: null });
   }, 30_000);
 
-  it("while the pipe of its log is full and unread, and counts the lost lines", async () => {
+  it("while stderr is a full pipe, and counts the dropped log lines", async () => {
     const path = join(scratchDirectory(), "pipe");
     expect(spawnSync("mkfifo", [path]).status).toBe(0);
     // Opened for reading and writing, so the pipe has a reader that reads nothing.
@@ -103,7 +103,7 @@ describe("a master acknowledges writes", () => {
 });
 
 describe("a master keeps running", () => {
-  it("when its terminal closes or it receives a reload signal", async () => {
+  it("after SIGHUP with a valid or invalid configuration, and after SIGUSR1 or 2", async () => {
     const config = join(scratchDirectory(), "master.yml");
     writeFileSync(config, "disk_low_bytes: 256MB\n");
     const made = await serving("pipe", ["--config", config]);

@@ -23,7 +23,7 @@ afterEach(async () => {
 });
 
 describe("a Python client", () => {
-  it("registers, creates, watches, routes and reflects through a follower", async (context) => {
+  it("can register a node, create an index, watch and reflect via a follower", async (context) => {
     await needPythonGrpc(context);
     const made = await ProcessCluster.create();
     cluster = made;

@@ -112,7 +112,7 @@ async function contents({ copy, node }: Place): Promise<string> {
 }
 
 describe("a data node written from the documentation", () => {
-  it("keeps documents when processes are killed, and refuses an earlier epoch", async (context) => {
+  it("keeps documents after kill -9, and rejects an order from an old epoch", async (context) => {
     await needPythonGrpc(context);
     cluster = await ProcessCluster.create(1);
     const stubs = await makePythonStubs(cluster.directory, ["data.proto", "master.proto"]);

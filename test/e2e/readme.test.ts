@@ -142,7 +142,7 @@ describe("the README, on a fresh clone", () => {
   );
 
   it(
-    "runs tests",
+    "has an npm test command that passes and prints the output shown",
     async () => {
       const command = blockText("README.md", "npm test").trim();
       const session = new TerminalSession(`${command} -- test/unit/base/random.test.ts`);

@@ -104,7 +104,7 @@ afterAll(async () => {
 
 // Faster: unit/cli/rollout
 it.runIf(runsSlowScenarios)(
-  "continues after the loss of the leader, Ctrl-C and SIGKILL, and restarts each node once",
+  "a rollout continues after a lost leader, Ctrl-C and SIGKILL, and restarts each node once",
   async () => {
     const before = await movesOf();
     const line = ["node", "rollout", "--json", "--take-over", "--", restart, "{node}"];
@@ -171,7 +171,7 @@ it.runIf(runsSlowScenarios)(
 );
 
 it(
-  "reports commands that do not exist, fail or hang",
+  "a rollout exits with status 1 if the restart command is missing, fails or hangs",
   async () => {
     const rollout = ["node", "rollout", "--limit", "1", "--take-over"];
     const missing = await admin(...rollout, "--", join(cluster.directory, "none"), "{node}");
@@ -199,7 +199,7 @@ it(
 );
 
 it(
-  "runs the commands of docs/rollout.md",
+  "the commands in docs/rollout.md restart every node once, zone by zone",
   async () => {
     const all = [0, 1, 2].map((at) => cluster.grpcAddress(at)).join(",");
     const how = { variables: { QUIDDITCH_ADMIN_ENDPOINT: all }, timeoutMs: patienceMs / 2 };

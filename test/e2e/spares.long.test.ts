@@ -33,7 +33,7 @@ async function indicesOf({ grpcPort }: MasterPlace): Promise<Set<string>> {
   }
 }
 
-it("survives three of five masters, and stays one cluster when they return empty", async () => {
+it("a cluster survives losing three of five masters in turn, and they rejoin empty", async () => {
   masters = await LostMasters.create();
   const running = masters;
   await running.start();

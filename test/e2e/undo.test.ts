@@ -60,7 +60,7 @@ function put(nodes: readonly DocumentClient[], shard: number, id: string): Promi
 }
 
 describe("a deleted index", () => {
-  it("returns with its documents, aliases and settings after a restart of all masters", async () => {
+  it("can be restored with its documents and settings after all masters restart", async () => {
     const { cluster, nodes } = await start(["--disk-bytes", "100gb"], ["--disk-bytes", "100gb"]);
     await http(cluster, "PUT /logs?wait_for_active_shards=all", {
       settings: { number_of_shards: 2, refresh_interval: "7s", "blocks.delete": true },
@@ -98,7 +98,7 @@ describe("a deleted index", () => {
 
   // Faster: unit/data-nodes/deleted-indices
   it.runIf(runsSlowScenarios)(
-    "frees a nearly full disk",
+    "is purged early if a node's disk is nearly full, and then cannot be restored",
     async () => {
       const disk = ["--disk-bytes", "100gb", "--ballast-bytes", "70gb", "--copy-bytes", "18gb"];
       const { cluster, nodes } = await start(disk);
@@ -119,7 +119,7 @@ describe("a deleted index", () => {
 
 // Faster: unit/data-nodes/expiry
 describe.runIf(runsSlowScenarios)("a setting", () => {
-  it("expires although the leader is lost, and a revert gives the same settings", async () => {
+  it("expires even if the leader is killed, and settings revert undoes a change", async () => {
     const { cluster } = await start();
     const enable = "cluster.routing.allocation.enable";
     await admin(cluster, `settings set ${enable}=primaries`);

@@ -67,7 +67,7 @@ function ssh(): string {
   ].join("\n");
 }
 
-it("upgrades all masters with the documented loop, the leader last", async () => {
+it("the documented loop restarts all masters, the leader last, and no call fails", async () => {
   const client = new MasterClient(cluster.grpcAddress(0));
   const last = await client.leaderId(3000);
   client.close();
@@ -82,7 +82,7 @@ it("upgrades all masters with the documented loop, the leader last", async () =>
   expect(load?.failures).toEqual([]);
 }, 180_000);
 
-it("does the same with Docker Compose, and finishes the upgrade", async () => {
+it("the documented Compose loop runs for each master, and upgrade finish works", async () => {
   const before = `${admin()}\ndocker() { echo "docker $*"; }`;
   const { stdout } = await runBlock("docs/upgrade.md", "docker compose", { before, timeoutMs });
   expect(stdout.match(/^docker compose up --detach --no-deps m[123]$/gm)).toHaveLength(3);

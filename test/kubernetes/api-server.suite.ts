@@ -53,7 +53,7 @@ type Call = (method: KubeMethod, path: string, body?: unknown) => Promise<KubeRe
 type StatusOf = (method: KubeMethod, path: string, body?: unknown) => Promise<number>;
 
 function describeWrites(call: Call, statusOf: StatusOf): void {
-  it("creates an object once, and gives it a version", async () => {
+  it("gives a new object a resourceVersion, and rejects a second POST with 409", async () => {
     const created = await call("POST", logs, log("create", 1));
     expect(created.status).toBe(201);
     expect(created.body).toMatchObject({ metadata: { generation: 1, name: "create" } });
@@ -98,7 +98,7 @@ function describeWrites(call: Call, statusOf: StatusOf): void {
     expect(await put({ position: 6, data: "y" })).toBe(200);
   });
 
-  it("accepts an index unchanged, and keeps its number of shards", async () => {
+  it("accepts an unchanged QuidditchIndex, but rejects a new number of shards", async () => {
     const created = await call("POST", indices, index("unchanged"));
     const path = `${indices}/unchanged`;
     expect((await call("PUT", path, created.body)).status).toBe(200);
@@ -106,7 +106,7 @@ function describeWrites(call: Call, statusOf: StatusOf): void {
     expect(await statusOf("PUT", path, index("unchanged", metadata, { shards: 2 }))).toBe(422);
   });
 
-  it("does not find an object that was never created, but creates a Lease on any write", async () => {
+  it("returns 404 for a missing log object, but creates a missing Lease on PUT", async () => {
     expect(await statusOf("GET", `${logs}/absent`)).toBe(404);
     expect(await statusOf("PUT", `${logs}/absent`, log("absent", 1, "7"))).toBe(404);
     expect(await statusOf("PATCH", `${logs}/absent`, { spec: { position: 1 } })).toBe(404);
@@ -138,7 +138,7 @@ function describeWrites(call: Call, statusOf: StatusOf): void {
     expect(await statusOf("POST", logs, sized(1_400_000))).toBe(201);
   });
 
-  it("reports the time in whole seconds", async () => {
+  it("sends a Date header in whole seconds", async () => {
     const { dateMs = Number.NaN } = await call("GET", `${logs}/absent`);
     expect(dateMs % 1000).toBe(0);
   });
@@ -218,7 +218,7 @@ function describeDeletions(call: Call, statusOf: StatusOf): void {
 }
 
 function describeLists(call: Call): void {
-  it("lists in pages that all have the same version", async () => {
+  it("returns all pages of a list from the same resourceVersion", async () => {
     for (const at of [1, 2, 3, 4, 5]) await call("POST", leases, lease(`page-${String(at)}`));
     const names: (string | undefined)[] = [];
     const versions = new Set<string | undefined>();

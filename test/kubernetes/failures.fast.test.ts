@@ -173,7 +173,7 @@ describe("in Kubernetes mode no acknowledged write is lost, and none is applied 
 });
 
 describe("a master in Kubernetes mode", () => {
-  it("that was deposed cannot decide anything, because its epoch has ended", async () => {
+  it("cannot commit a proposal for its old epoch after it has lost leadership", async () => {
     const masters = await start();
     const old = await masters.leader();
     const { epoch } = masters.plane(old).leader();
@@ -191,7 +191,7 @@ describe("a master in Kubernetes mode", () => {
     expect(next.local().state.indices.has("late")).toBe(false);
   });
 
-  it("that gives up reports that nothing was written only if that is true", async () => {
+  it("fails a timed-out write with no_leader only if the write was not applied", async () => {
     const masters = await start();
     await masters.leader();
     const refused: string[] = [];
@@ -211,7 +211,7 @@ describe("a master in Kubernetes mode", () => {
     expect(refused.filter((name) => state.indices.has(name))).toEqual([]);
   });
 
-  it("waits as long as the server requests before it retries", async () => {
+  it("waits for the Retry-After time before it retries a throttled write", async () => {
     const masters = await start();
     await masters.leader();
     const { server, clock } = masters.world;

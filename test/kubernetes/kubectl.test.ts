@@ -117,7 +117,7 @@ function describeKubectl(): void {
       spec: { shards: 3, replicas: 1 },
     });
 
-    it("is created, and shown", async () => {
+    it("is created by kubectl apply, and listed as green by kubectl get", async () => {
       const created = await kubectl("apply -f -", file);
       expect(created).toBe("quidditchindex.quidditch.io/products created\n");
       const ready = await kubectl("wait --for=condition=Ready --timeout=30s qidx/products");
@@ -132,7 +132,7 @@ function describeKubectl(): void {
       expect(await kubectl("diff -f -", file)).toBe("");
     });
 
-    it("gets a different number of replicas", async () => {
+    it("changes its number of replicas with kubectl scale", async () => {
       const scaled = await kubectl("scale qidx/products --replicas=0");
       expect(scaled).toBe("quidditchindex.quidditch.io/products scaled\n");
       await until("active", "3/3");
@@ -141,7 +141,7 @@ function describeKubectl(): void {
       );
     });
 
-    it("says why a change is refused", async () => {
+    it("rejects a new shard count or a misspelled setting, and shows the reason", async () => {
       const shards = await kubectl(`patch qidx products --type=merge -p {"spec":{"shards":4}}`);
       // Some versions of the API server also name the type of the value.
       expect(shards.replace('Invalid value: "object":', "Invalid value:")).toBe(
@@ -171,7 +171,7 @@ function describeKubectl(): void {
       ]);
     });
 
-    it("is deleted", async () => {
+    it("is removed by kubectl delete", async () => {
       expect(await kubectl("get qcluster --no-headers")).toMatch(
         /^quidditch {2}green {2}m1 {2}2 {2}1/,
       );

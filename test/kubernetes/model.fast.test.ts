@@ -60,7 +60,7 @@ function create(client: ModelClient, name: string): Promise<number | string> {
   );
 }
 
-describe("a connection to the model", () => {
+describe("a connection to the simulated API server", () => {
   it("holds requests during a partition, and delivers them when it heals, however late", async () => {
     const { time, server, client } = open();
     client.cut();
@@ -114,7 +114,7 @@ describe("a connection to the model", () => {
     expect(server.version).toBe(101);
   });
 
-  it("receives status 429 with the time to wait", async () => {
+  it("receives status 429 with Retry-After when the server throttles requests", async () => {
     const { time, server, client } = open();
     server.throttledCount = 1;
     const answer = client.call("GET", path, { timeoutMs: 1000 });
@@ -136,7 +136,7 @@ describe("a connection to the model", () => {
 });
 
 describe("the model of the API server", () => {
-  it("continues from a backup, and reuses versions unless they are raised", () => {
+  it("restores a backup with its old resourceVersion, unless an increment is given", () => {
     const { server } = open();
     const lease = (name: string): string =>
       JSON.stringify({ apiVersion: "coordination.k8s.io/v1", kind: "Lease", metadata: { name } });
@@ -151,7 +151,7 @@ describe("the model of the API server", () => {
     expect(server.version).toBe(backup.version + 1_000_000);
   });
 
-  it("has no objects of a deleted kind or namespace", () => {
+  it("returns 404 after a CustomResourceDefinition or a namespace is deleted", () => {
     const { server } = open();
     const logs = "/apis/quidditch.io/v1/namespaces/default/quidditchlogs";
     server.removeDefinition("quidditchlogs");

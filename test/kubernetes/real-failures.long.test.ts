@@ -67,7 +67,7 @@ function describeFailures(): void {
   };
 
   describe("with a real API server no acknowledged write is lost, and none is applied twice,", () => {
-    it("when it is killed and started again", async () => {
+    it("when the API server is killed and restarted", async () => {
       const writers = await begun();
       await server.kill("api");
       await server.restart("api");

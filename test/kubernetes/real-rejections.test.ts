@@ -49,7 +49,7 @@ function describeRejections(): void {
 
   describe("one request of the leader that is rejected with Retry-After: 5", () => {
     it.concurrent.each(["PUT leases", "POST quidditchlogs"])(
-      "waits for 5 s, while the leader keeps its Lease and all others continue: %s",
+      "is retried after 5 s, while the leader keeps its Lease and sends other requests: %s",
       async (kind) => {
         const world = new ProxiedWorld(server);
         const masters = await KubernetesCluster.start(world, { size: 2 });

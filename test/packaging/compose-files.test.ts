@@ -83,7 +83,7 @@ describe.each([
   };
 
   it.each([[[]], [["data-node.json", "shards"]]])(
-    "runs quidditch-node on the volume %j",
+    "runs quidditch-node if its volume contains %j",
     async (names) => {
       const { calls } = await start(service, names);
       expect(calls.map(([program]) => program)).toEqual(["quidditch-node", "quidditch-node"]);
@@ -102,7 +102,7 @@ describe.each([
     },
   );
 
-  it("keeps running quidditch-devnode on a volume of that program", async () => {
+  it("still runs quidditch-devnode if that program created its volume", async () => {
     const { calls, output } = await start(service, ["fence.json", "shards"]);
     expect(calls.map(([program]) => program)).toEqual(["quidditch-devnode"]);
     expect(parseCommandLine(calls[0]?.slice(1) ?? [])).toMatchObject({ options: expected });
@@ -110,13 +110,13 @@ describe.each([
   });
 });
 
-describe("the cluster of Compose", () => {
-  it("publishes the documents only to this host", () => {
+describe("the Docker Compose cluster", () => {
+  it("publishes the data nodes' HTTP ports only on 127.0.0.1", () => {
     const ports = [1, 2, 3].flatMap((at) => serviceIn("docker-compose.yml", `data-${at}`).ports);
     expect(ports).toEqual([9200, 9201, 9202].map((port) => `127.0.0.1:${port}:9200`));
   });
 
-  it("lets the masters accept the changes that nodes forward", () => {
+  it("starts the masters with --http-writes, so that nodes can forward changes", () => {
     for (const at of [1, 2, 3]) {
       expect(serviceIn("docker-compose.yml", `master-${at}`).command).toContain("--http-writes");
     }

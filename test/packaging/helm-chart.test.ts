@@ -36,7 +36,7 @@ function render(release: string, ...values: readonly string[]): readonly Manifes
   return manifestsOf(stdout);
 }
 
-it("renders the manifests that are in the repository", () => {
+it("the manifests in the repository match what the chart renders", () => {
   const folder = mkdtempSync(join(tmpdir(), "quidditch-chart-"));
   onTestFinished(() => {
     rmSync(folder, { recursive: true });
@@ -49,14 +49,14 @@ it("renders the manifests that are in the repository", () => {
 });
 
 describe("controlPlane.mode", () => {
-  it("means the same with auto as with k8s", () => {
+  it("renders the same manifests by default (auto) as with k8s", () => {
     expect(render("q")).toEqual(render("q", "controlPlane.mode=k8s"));
   });
 
   it.each([
     ["raft", "k8s", { Deployment: 0, StatefulSet: 3 }],
     ["k8s", "raft", { Deployment: 3, StatefulSet: 1 }],
-  ])("%s prepares a move to %s behind the same Service", (from, to, replicas) => {
+  ])("%s with %s also enabled renders both workloads behind one Service", (from, to, replicas) => {
     const both = render("q", `controlPlane.mode=${from}`, `controlPlane.${to}.enabled=true`);
     const names = both.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
     expect(new Set(names).size).toBe(names.length);
@@ -69,7 +69,7 @@ describe("controlPlane.mode", () => {
     }
   });
 
-  it("gives Raft masters no rights on the log of the other mode", () => {
+  it("grants rights on quidditchlogs in mode k8s, but not in mode raft", () => {
     const rights = (mode: string): readonly string[] =>
       render("q", `controlPlane.mode=${mode}`)
         .flatMap(({ rules }) => rules ?? [])
@@ -79,7 +79,7 @@ describe("controlPlane.mode", () => {
   });
 });
 
-describe("the Jobs for the masters", () => {
+describe("the hook Jobs of a Helm upgrade", () => {
   const commandsOf = (...values: string[]): (readonly string[])[] => {
     const args = ["template", "q", chartFolder, "--kube-version", "1.33.0", "--is-upgrade"];
     const text = execFileSync(helm, [...args, "--set", values.join()], { encoding: "utf8" });
@@ -87,7 +87,7 @@ describe("the Jobs for the masters", () => {
     return jobs.map((job) => job.spec?.template?.spec.containers[0].command ?? []);
   };
 
-  it.each(["k8s", "raft"])("get the masters of mode %s as Helm applies them", (mode) => {
+  it.each(["k8s", "raft"])("receive the masters' rendered manifests in mode %s", (mode) => {
     const values = [`controlPlane.mode=${mode}`, "env[0].name=A", "env[0].value=$$(B) $(C)"];
     const [command] = commandsOf(...values);
     const options = command?.at(-1)?.replaceAll("$$", "$") ?? "";
@@ -98,28 +98,28 @@ describe("the Jobs for the masters", () => {
     );
   });
 
-  it("with an image that lacks the hooks pass, but finish no upgrade", () => {
+  it("succeed if the image lacks quidditch-hooks, except the finish-upgrade Job", () => {
     const statuses = commandsOf(`controlPlane.finishUpgrade=${programVersion()}`).map(
       ([shell = "", ...words]) => spawnSync(shell, words.with(3, "/missing/hooks")).status,
     );
     expect(statuses).toEqual([0, 1]);
   });
 
-  it("finish no upgrade of an image with another release than the value", () => {
+  it("do not finish the upgrade if finishUpgrade differs from the image's version", () => {
     const options = commandsOf(`controlPlane.finishUpgrade=${programVersion()}`)[1]?.at(-1) ?? "";
     const words = ["finish-upgrade", options.replace(programVersion(), "0.5.0")];
     const output = execFileSync(projectPath("dist/quidditch-hooks"), words, { encoding: "utf8" });
     expect(output).toContain("nothing to finish");
   });
 
-  it("finish no upgrade because of a value from an earlier release", () => {
+  it("omit the finish-upgrade Job if finishUpgrade names an earlier release", () => {
     expect(commandsOf("controlPlane.finishUpgrade=0.5.0")).toHaveLength(1);
   });
 });
 
-describe("names", () => {
+describe("object names", () => {
   it.each(["quidditch-cluster", "books", "my-quidditch-cluster"])(
-    "allow the Lease that masters of cluster %s use",
+    "in the Role match the Lease name of the cluster %s",
     (clusterName) => {
       const rules = render("q", `clusterName=${clusterName}`).flatMap((one) => one.rules ?? []);
       const named = rules.filter(({ resourceNames }) => resourceNames !== undefined);
@@ -129,7 +129,7 @@ describe("names", () => {
     },
   );
 
-  it("of long releases stay within what Kubernetes allows", () => {
+  it("have at most 52 characters, even if the release name has 53", () => {
     const release = "a-release-whose-name-has-fifty-three-characters-xxxxx";
     for (const mode of ["k8s", "raft"]) {
       for (const { metadata } of render(release, `controlPlane.mode=${mode}`)) {
@@ -139,8 +139,8 @@ describe("names", () => {
   });
 });
 
-describe("values", () => {
-  it("reach the masters", () => {
+describe("chart values", () => {
+  it("image.tag and env are applied to the masters' container", () => {
     const { container } = mastersOf(
       render("q", "image.tag=v7", "env[0].name=QUIDDITCH_BIND_ADDR", "env[0].value=::"),
     );
@@ -208,7 +208,7 @@ describe("values", () => {
     });
   });
 
-  it("of controlPlane.operator prepare no move", () => {
+  it("under controlPlane.operator add no second workload in mode raft", () => {
     const raft = "controlPlane.mode=raft";
     expect(render("q", raft, "controlPlane.operator.enabled=true")).toEqual(render("q", raft));
   });
@@ -231,7 +231,7 @@ describe("values", () => {
     expect(stdout.includes("QUIDDITCH_HTTP_WRITES")).toBe(accepts);
   });
 
-  it("without the defaults of this release work until a newer one is set", () => {
+  it("from an older release render, but a new feature needs --reset-then-reuse-values", () => {
     const without = ["evictions=null", "backup=null", "networkPolicy=null", "tls.issue=null"];
     expect(render("q", ...without, "dataNodes=null")).toEqual(render("q"));
     const { stderr } = helmTemplate("q", ...without, "dataNodes.replicas=3");
@@ -249,7 +249,7 @@ describe("values", () => {
     ["clusterName=Books", "/clusterName"],
     ["tls.mode=off", "/tls/mode"],
     ["controlPlain.mode=raft", "controlPlain"],
-  ])("that are invalid are rejected by name: %s", (value, place) => {
+  ])("that are invalid cause an error that names the key: %s", (value, place) => {
     const { status, stderr } = helmTemplate("q", value);
     expect(status).not.toBe(0);
     expect(stderr).toContain(place);

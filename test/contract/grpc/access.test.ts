@@ -70,7 +70,7 @@ describe("the server", () => {
     expect(denied[0]?.peer).toMatch(/127\.0\.0\.1:\d+$/);
   });
 
-  it("accepts calls marked as forwarded only from a master without TLS", async () => {
+  it("without TLS, trusts the quidditch-forwarded header only from a known master", async () => {
     const marked = new Metadata();
     marked.set("quidditch-forwarded", "10.0.0.9:1234");
     const roles: readonly AccessRole[] = ["node"];

@@ -127,7 +127,7 @@ describe("ListMembers", () => {
     await expect(refused).rejects.toMatchObject({ code: status.FAILED_PRECONDITION });
   });
 
-  it("omits the last contact if there was none, and shows one of zero milliseconds", async () => {
+  it("omits last_contact_ms if there was no contact, but includes a value of 0", async () => {
     admin.edit(102, { lastContactMs: 0 });
     const { members } = await call("ListMembers", {});
     expect(members?.members[1]).toMatchObject({ last_contact_ms: 0 });
@@ -140,7 +140,7 @@ describe("ListMembers", () => {
     expect(members?.members[1]).toMatchObject({ last_contact_ms: 41 });
   });
 
-  it("carries an id of 48 bits exactly", async () => {
+  it("returns a 48-bit member ID without loss of precision", async () => {
     const memberId = 2 ** 48 - 1;
     admin.edit(103, { memberId, replaces: memberId - 1 });
     const { members } = await call("ListMembers", {});
@@ -157,7 +157,7 @@ describe("ListMembers", () => {
   });
 });
 
-describe("a change", () => {
+describe("a membership change", () => {
   it.each([
     [
       "AddMember",
@@ -187,7 +187,7 @@ describe("a change", () => {
     ],
     ["TransferLeadership", { member_id: 103 }, { kind: "transfer", memberId: 103 }, 103],
     ["TransferLeadership", {}, { kind: "transfer", memberId: 0 }, 102],
-  ] as const)("%s with %j is passed on and answered", async (method, request, expected, id) => {
+  ] as const)("%s with %j is executed and logged", async (method, request, expected, id) => {
     const response = await call(method, request);
     expect(admin.operations).toEqual([expected]);
     expect(response.member_id).toBe(id);
@@ -224,7 +224,7 @@ describe("a change", () => {
     ["ReplaceMember", { member_id: 103 }],
     ["UpdateMember", { member_id: 103 }],
     ["TransferLeadership", { member_id: "9007199254740993" }],
-  ] as const)("%s with %j is refused before it is passed on", async (method, request) => {
+  ] as const)("%s with %j fails with INVALID_ARGUMENT", async (method, request) => {
     expect(await refused(method, request)).toMatchObject({
       code: status.INVALID_ARGUMENT,
       text: expect.stringMatching(/member_id|peer_address/) as string,
@@ -240,7 +240,7 @@ describe("a change", () => {
     ["leader_lost", status.UNAVAILABLE],
     ["deadline", status.DEADLINE_EXCEEDED],
     ["overloaded", status.RESOURCE_EXHAUSTED],
-  ] as const)("that fails with %s is answered and written down so", async (code, grpc) => {
+  ] as const)("returns and logs the error %s", async (code, grpc) => {
     const text = "removing m3 leaves the voters m1, m2: 2 of 2 are required, only m1 is reachable";
     admin.failures.push(new MasterError(code, text));
     expect(await refused("RemoveMember", { member_id: 103 })).toEqual({
@@ -269,7 +269,7 @@ describe("a change", () => {
   });
 });
 
-describe("without the capability", () => {
+describe("on a control plane that does not manage members", () => {
   beforeEach(async () => {
     client.close();
     await harness.stop();
@@ -279,7 +279,7 @@ describe("without the capability", () => {
   it.each([
     ["ListMembers", {}],
     ["RemoveMember", { member_id: 103 }],
-  ] as const)("%s says that it is not offered", async (method, request) => {
+  ] as const)("%s fails with UNIMPLEMENTED", async (method, request) => {
     expect(await refused(method, request)).toEqual({
       code: status.UNIMPLEMENTED,
       errorCode: "unimplemented",

@@ -29,7 +29,7 @@ async function drain(nodeId: string): Promise<void> {
 }
 
 describe("the progress of a drain", () => {
-  it("is shown with its intent", async () => {
+  it("is returned by ListNodeIntents, with the remaining copies and bytes", async () => {
     scene.nodes("n1", "n2", "n3");
     scene.startedIndex("a", ["n1"]);
     scene.startedIndex("b", ["n1", "n2"]);
@@ -43,7 +43,7 @@ describe("the progress of a drain", () => {
     expect(intents[0]?.progress?.next.map((copy) => copy.index_name)).toEqual(["a", "b"]);
   });
 
-  it("reports the rate once copies have left since the leader recorded their count", async () => {
+  it("includes the fraction done and an ETA after the first copy has moved", async () => {
     scene.nodes("n1", "n2");
     for (const name of ["a", "b", "c", "d"]) scene.startedIndex(name, ["n1"]);
     await drain("n1");
@@ -71,7 +71,7 @@ describe("the progress of a drain", () => {
   });
 });
 
-describe("a watched drain", () => {
+describe("WatchDrain", () => {
   it("reports changes, and ends when the node is empty", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("a", ["n1"]);
@@ -123,7 +123,7 @@ describe("a watched drain", () => {
     await watched.ended;
   });
 
-  it("changes nothing when the watch ends", async () => {
+  it("leaves the drain in place when the client cancels the watch", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("a", ["n1"]);
     await drain("n1");
@@ -142,7 +142,7 @@ describe("a watched drain", () => {
     expect((await client.watchDrain("").ended)?.code).toBe(status.INVALID_ARGUMENT);
   });
 
-  it("ends when its member stops", async () => {
+  it("ends with UNAVAILABLE when the server stops", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("a", ["n1"]);
     await drain("n1");
@@ -153,8 +153,8 @@ describe("a watched drain", () => {
   });
 });
 
-describe("an explanation", () => {
-  it("has the decision of every rule for every node, and advice", async () => {
+describe("ExplainShard", () => {
+  it("returns the decision of every allocation rule for every node, and advice", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     const answer = await client.ok("ExplainShard", { index_name: "logs" });
@@ -174,7 +174,7 @@ describe("an explanation", () => {
     expect(answer.advice?.kind).toBe("KIND_WILL_BE_ASSIGNED");
   });
 
-  it("advises a change that helps, as a command where there is one", async () => {
+  it("suggests the command node include if an exclusion blocks a replica", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     const exclude = { node_id: "n2", kind: "NODE_INTENT_KIND_EXCLUDE", owner: "eve" } as const;
@@ -191,7 +191,7 @@ describe("an explanation", () => {
     ]);
   });
 
-  it("describes the first unassigned copy if none is named", async () => {
+  it("describes the first shard with an unassigned copy if no index is named", async () => {
     scene.nodes("n1");
     scene.startedIndex("b", ["n1"]);
     const none = await client.refused("ExplainShard", {});
@@ -201,7 +201,7 @@ describe("an explanation", () => {
     expect((await client.ok("ExplainShard", {})).index_name).toBe("a");
   });
 
-  it("describes one copy if its slot is named, and lists the requested number of nodes", async () => {
+  it("describes only the copy in the given slot, on at most nodes_max nodes", async () => {
     scene.nodes("n1", "n2", "n3");
     scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     const asked = { index_name: "logs", slot: 1, nodes_max: 1 };
@@ -216,8 +216,8 @@ describe("an explanation", () => {
   });
 });
 
-describe("a restart", () => {
-  it("is safe for nodes whose shards keep a copy elsewhere", async () => {
+describe("SafeToRestart", () => {
+  it("reports a node as safe only if each of its shards has a copy elsewhere", async () => {
     scene.nodes("n1", "n2", "n3");
     scene.startedIndex("a", ["n1", "n2"]);
     scene.startedIndex("b", ["n3"]);
@@ -254,12 +254,12 @@ describe("the owner of a move", () => {
   it.each([
     ["letters", "e".repeat(128), "e".repeat(119)],
     ["surrogate pairs", "🦉".repeat(64), "🦉".repeat(59)],
-  ])("is shortened in the history if a plan has one of many %s", async (_, owner, shown) => {
+  ])("is truncated in the history if ApplyPlan gets a long name of %s", async (_, owner, shown) => {
     await client.ok("ApplyPlan", { plan_id: await planDrain(), owner });
     expect(await lastOrigin()).toBe(`operator ${shown}`);
   });
 
-  it("is shortened in the history of a reroute", async () => {
+  it("is truncated in the history if Reroute gets a long name", async () => {
     await planDrain();
     const move = { index_name: "logs", shard_id: 0, from_node: "n1", to_node: "n2" };
     await client.ok("Reroute", { commands: [{ move }], owner: "e".repeat(1_024) });
@@ -269,7 +269,7 @@ describe("the owner of a move", () => {
   it.each([
     ["too long", "e".repeat(129)],
     ["not printable", "e\nve"],
-  ])("is rejected before a plan changes anything if it is %s", async (_, owner) => {
+  ])("is rejected by ApplyPlan, without any change, if the name is %s", async (_, owner) => {
     const request = { plan_id: await planDrain(), owner };
     const { version } = harness.controlPlane.state;
     expect((await client.refused("ApplyPlan", request)).code).toBe(status.INVALID_ARGUMENT);
@@ -277,8 +277,8 @@ describe("the owner of a move", () => {
   });
 });
 
-describe("a plan", () => {
-  it("is shown, stored, and applied if its shards are unchanged", async () => {
+describe("an allocation plan", () => {
+  it("changes nothing until ApplyPlan, and cannot be applied twice", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
     const before = harness.controlPlane.state.version;
@@ -302,7 +302,7 @@ describe("a plan", () => {
     expect(again.text).toContain("[logs][0]");
   });
 
-  it("applies the settings that it assumed", async () => {
+  it("sets its hypothetical cluster settings when it is applied", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
     const key = "cluster.routing.allocation.enable";

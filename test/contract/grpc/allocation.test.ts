@@ -27,7 +27,7 @@ function proposedKinds(): string[] {
   return harness.controlPlane.proposals.map(({ command }) => command.kind);
 }
 
-describe("intents", () => {
+describe("node intents", () => {
   it("are set with owner, reason and expiry, listed, and cancelled", async () => {
     scene.nodes("n1");
     const set = await client.ok("SetNodeIntent", {
@@ -58,7 +58,7 @@ describe("intents", () => {
     expect(again.cleared).toEqual([]);
   });
 
-  it("can refer to an absent node", async () => {
+  it("can be set for a node that is not registered", async () => {
     const intent = { node_id: "n9", kind: "NODE_INTENT_KIND_EXCLUDE", owner: "eve" } as const;
     expect((await client.ok("SetNodeIntent", intent)).is_registered).toBe(false);
     const listed = await client.ok("ListNodeIntents", { node_id: "n9" });
@@ -66,7 +66,7 @@ describe("intents", () => {
     expect((await client.ok("ListNodeIntents", { node_id: "n1" })).intents).toEqual([]);
   });
 
-  it("are cancelled only for one kind if the kind is named", async () => {
+  it("of other kinds remain if ClearNodeIntent names one kind", async () => {
     for (const kind of ["NODE_INTENT_KIND_DRAIN", "NODE_INTENT_KIND_EXCLUDE"] as const) {
       await client.ok("SetNodeIntent", { node_id: "n1", kind, owner: "eve", reason: "old" });
     }
@@ -90,7 +90,7 @@ describe("intents", () => {
   });
 });
 
-describe("settings", () => {
+describe("cluster settings", () => {
   it("list every known key with its default, and any other keys that are set", async () => {
     const before = await client.ok("GetClusterSettings", {});
     const keys = before.settings.map((one) => one.key);
@@ -127,7 +127,7 @@ describe("settings", () => {
     expect(harness.controlPlane.state.settings[key]).toBeUndefined();
   });
 
-  it("are rejected as a whole, naming the key, the value and the allowed values", async () => {
+  it("all stay unchanged if one value is invalid, and the error lists valid values", async () => {
     const changes = [
       { key: "cluster.routing.rebalance.enable", value: "none" },
       { key: "cluster.routing.allocation.enable", value: "sometimes" },
@@ -147,7 +147,7 @@ describe("settings", () => {
 });
 
 describe("indices", () => {
-  it("close and open, keeping their copies", async () => {
+  it("can be closed and reopened, and keep their copies while closed", async () => {
     scene.nodes("n1");
     scene.startedIndex("logs", ["n1"]);
     const closed = await client.ok("CloseIndex", { index_name: "logs" });
@@ -158,7 +158,7 @@ describe("indices", () => {
     expect(harness.controlPlane.state.indices.get("logs")?.state).toBe("open");
   });
 
-  it("are not changed if they are not the expected indices", async () => {
+  it("are not closed if the name is unknown or expected_index_uuid does not match", async () => {
     scene.commit(indexCreate("logs"));
     const unknown = await client.refused("CloseIndex", { index_name: "nope" });
     expect(unknown).toMatchObject({ code: status.NOT_FOUND, text: "index not found: nope" });
@@ -168,7 +168,7 @@ describe("indices", () => {
   });
 });
 
-describe("history", () => {
+describe("ListMoves", () => {
   it("lists the events of a shard, newest first", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1", "n2"]);
@@ -187,7 +187,7 @@ describe("history", () => {
     expect(short.is_truncated).toBe(true);
   });
 
-  it("lists the events since a version, page by page", async () => {
+  it("lists the events of all indices page by page, and rejects a bad token or shard", async () => {
     scene.nodes("n1");
     for (const name of ["a", "b", "c"]) scene.startedIndex(name, ["n1"]);
     const seen: string[] = [];
@@ -235,7 +235,7 @@ function descending(a: number, b: number): number {
 }
 
 describe("data nodes", () => {
-  it("are listed with data from the state and from the leader", async () => {
+  it("are listed with their copy counts, intents, disk usage and reachability", async () => {
     scene.nodes("n1", "n2");
     scene.commit({ ...nodeRegister("c1"), nodeType: "coordination" });
     scene.startedIndex("logs", ["n1", "n2"]);
@@ -287,8 +287,8 @@ describe("data nodes", () => {
   });
 });
 
-describe("a node that is gone", () => {
-  it("can be forgotten, unless it is alive or has the only copy of a shard", async () => {
+describe("RemoveNode", () => {
+  it("removes an offline node, unless it responds or has the only copy of a shard", async () => {
     scene.nodes("n1", "n2", "n3");
     scene.startedIndex("logs", ["n1", "n2"]);
     scene.startedIndex("books", ["n1"]);
@@ -315,7 +315,7 @@ describe("a node that is gone", () => {
     expect([...harness.controlPlane.state.nodes.keys()].sort()).toEqual(["n2", "n3"]);
   });
 
-  it("is kept if it registers again at the same moment", async () => {
+  it("fails with ABORTED if the node registers again during the call", async () => {
     harness.controlPlane.state = { ...harness.controlPlane.state, featureVersion: 6 };
     scene.nodes("n1");
     scene.lose("n1");
@@ -331,7 +331,7 @@ describe("a node that is gone", () => {
   });
 });
 
-describe("orders about copies", () => {
+describe("Reroute commands", () => {
   it("move a copy, and return the decisions of the rules", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
@@ -375,7 +375,7 @@ describe("orders about copies", () => {
     expect(proposedKinds()).toEqual([]);
   });
 
-  it("are rejected with the rule that forbids them", async () => {
+  it("are rejected with the same_shard rule if the target already has a copy", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1", "n2"]);
     const move = { index_name: "logs", from_node: "n1", to_node: "n2" };
@@ -397,7 +397,7 @@ describe("orders about copies", () => {
     expect(answers[1]?.text).toContain("another order in this request is for the same shard");
   });
 
-  it("cancel a move by its source or its target", async () => {
+  it("cancel a move if they name its source node or its target node", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
     for (const node_id of ["n1", "n2"]) {
@@ -413,7 +413,7 @@ describe("orders about copies", () => {
     expect(answers[0]?.text).toContain("there is nothing to cancel");
   });
 
-  it("immediately place a replica that is waiting after failures", async () => {
+  it("assign a failed replica immediately with allocate_replica", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     scene.assign("logs", 1, "n2");
@@ -439,7 +439,7 @@ describe("orders about copies", () => {
   });
 
   it.each(["allocate_stale_primary", "allocate_empty_primary"] as const)(
-    "%s only for a lost primary and only with the loss accepted",
+    "accept %s only for a lost primary and only with accept_data_loss",
     async (kind) => {
       scene.nodes("n1", "n2");
       scene.startedIndex("logs", ["n1"]);
@@ -462,7 +462,7 @@ describe("orders about copies", () => {
     },
   );
 
-  it("are checked for valid form first", async () => {
+  it("are rejected if missing, malformed or too many, or if the owner is too long", async () => {
     const none = await client.refused("Reroute", {});
     expect(none.text).toContain("commands is empty");
     const odd = await client.refused("Reroute", { commands: [{}] });
@@ -479,7 +479,7 @@ describe("orders about copies", () => {
   });
 });
 
-describe("retrying", () => {
+describe("RetryFailed", () => {
   function failing(name: string): void {
     scene.startedIndex(name, ["n1"], { numberOfReplicas: 1 });
     scene.assign(name, 1, "n2");

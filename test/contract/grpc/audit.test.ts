@@ -52,7 +52,7 @@ async function started(
 const node = { node_id: "n1", node_type: "NODE_TYPE_DATA", grpc_port: 9 } as const;
 const index = { index_name: "logs", settings: { number_of_shards: 1 } };
 
-describe("the server", () => {
+describe("the audit log of the gRPC server", () => {
   it("records each successful, failed or denied change, and no reads", async () => {
     const { harness, audit } = await started(["coordination"]);
     const { version } = await harness.ok("CreateIndex", index);
@@ -73,14 +73,14 @@ describe("the server", () => {
     });
   });
 
-  it("records nodes that join and leave, but not their routine reports", async () => {
+  it("records a node's registration, but not its heartbeats", async () => {
     const { harness, audit } = await started(["node"]);
     const { cluster_version: version } = await harness.ok("RegisterNode", node);
     await harness.ok("NodeHeartbeat", { node_id: "n1" });
     expect(audit.short).toEqual([`RegisterNode allowed ${String(version)}`]);
   });
 
-  it("rejects only those changes that must be recorded but cannot be", async () => {
+  it("blocks CreateIndex while it is unwritable, but not reads or RegisterNode", async () => {
     const { harness, audit } = await started(["admin"]);
     audit.refusal = new MasterError("overloaded", "the audit log cannot be written");
     const refused = await harness.refused("CreateIndex", index);
@@ -92,7 +92,7 @@ describe("the server", () => {
   });
 });
 
-it("treats a repeated MoveCluster as a poll only after a recorded success", async () => {
+it("repeated MoveCluster calls are audited only until the first one succeeds", async () => {
   const audit = new FakeAudit();
   let callsCount = 0;
   const handler = (): Promise<void> => {
@@ -122,7 +122,7 @@ it("treats a repeated MoveCluster as a poll only after a recorded success", asyn
   expect(audit.short.slice(3)).toEqual(["MoveCluster failed no_leader", "MoveCluster allowed"]);
 });
 
-it("writes one line for a call that another master forwarded", async () => {
+it("a forwarded call is audited once, by the leader", async () => {
   const [leader, follower] = [await started(["admin"]), await started(["admin"])];
   leader.harness.controlPlane.accept(nodeRegister("n1"));
   follower.harness.controlPlane.setLeader({
@@ -140,7 +140,7 @@ it("writes one line for a call that another master forwarded", async () => {
   expect(leader.audit.entries[0]?.onBehalfOf).toMatch(/127\.0\.0\.1:\d+/);
 });
 
-it("records denied HTTP requests", async () => {
+it("the audit log records denied HTTP requests", async () => {
   const { harness, audit } = await started(["metrics"]);
   const http = createHttpServer({ host: "127.0.0.1", port: 0 }, harness.deps);
   const port = await http.bind();
@@ -152,7 +152,7 @@ it("records denied HTTP requests", async () => {
   expect(audit.short).toEqual(["GET /_cat/nodes denied permission_denied"]);
 });
 
-it("records changes that come over HTTP", async () => {
+it("changes over HTTP are audited, and get 429 while the audit log is unwritable", async () => {
   const { harness, audit } = await started(["admin"]);
   const http = createHttpServer({ host: "127.0.0.1", port: 0 }, harness.deps);
   const port = await http.bind();

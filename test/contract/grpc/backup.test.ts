@@ -69,7 +69,7 @@ describe("ReadBackup", () => {
     expect(backups.heldCount).toBe(0);
   });
 
-  it("produces pieces only as they are read, and drops a caller that reads nothing", async () => {
+  it("limits concurrent backups, and pauses and then drops callers that do not read", async () => {
     const backups = new CountedBackups();
     const asked = await started(backups);
     const streams = Array.from({ length: backupsMax }, () => asked.ReadBackup({}));

@@ -65,7 +65,7 @@ const fullList = Array.from({ length: limits.danglingShardsPerNodeMax }, (_, sha
 }));
 
 describe("AdoptIndex", () => {
-  it("creates an index from the copies with the latest terms, and waits for their nodes", async () => {
+  it("creates an index from the dangling copies with the highest primary terms", async () => {
     show("n1", { "books/0": copy({ allocationId: "old", docsCount: 9 }) });
     show("n2", { "books/0": copy({ allocationId: "new", primaryTerm: 2 }), "books/1": copy() });
     const request = {
@@ -92,14 +92,14 @@ describe("AdoptIndex", () => {
     expect(scene.copiesOf("books")).toEqual(["primary UNASSIGNED n2", "replica UNASSIGNED "]);
   });
 
-  it.each([0, 2])("takes one node for each shard if number_of_shards is %i", async (count) => {
+  it.each([0, 2])("accepts one node ID per shard if number_of_shards is %i", async (count) => {
     show("n1", { "books/0": copy(), "books/1": copy() });
     const settings = { number_of_shards: count };
     const request = { index_name: "books", node_ids: ["n1", "n1"], settings };
     expect((await client.ok("AdoptIndex", request)).shards).toHaveLength(2);
   });
 
-  it("finds shards that exceed the limit of the list in the state", async () => {
+  it("finds shards that are missing from a node's full dangling list in the state", async () => {
     scene.commit(nodeRegister("g1", { capabilities: [] }));
     const nameless = copy({ indexUuid: "", allocationId: "", primaryTerm: 0 });
     show("g1", { "books/0": nameless, "books/2": nameless }, fullList);
@@ -108,7 +108,7 @@ describe("AdoptIndex", () => {
     expect(answer.shards.map((one) => one.node_id)).toEqual(["g1", "n1", "g1"]);
   });
 
-  it("waits for a node that may have a later copy, unless documents may be missing", async () => {
+  it("fails if a node with a copy does not respond, unless accept_data_loss is set", async () => {
     show("n1", { "books/0": copy() });
     show("n2", { "books/0": copy({ primaryTerm: 2 }) });
     harness.deps.leaderQueries.shown.delete("n2");
@@ -189,7 +189,7 @@ describe("DiscardIndex", () => {
     expect(holders).toEqual({ n1: [0], n2: [1] });
   });
 
-  it("discards a late copy of an index, which ExplainShard reports until then", async () => {
+  it("discards a dangling copy of an existing index, and keeps the index", async () => {
     scene.startedIndex("books", ["n1"]);
     const indexUuid = harness.controlPlane.state.indices.get("books")?.uuid ?? "";
     const held = { "books/0": copy({ indexUuid, docsCount: 4 }) };
@@ -234,8 +234,8 @@ describe("DiscardIndex", () => {
   });
 });
 
-describe("a copy that came back late", () => {
-  it("replaces the copies in use on request", async () => {
+describe("a dangling copy of a shard that already has started copies", () => {
+  it("becomes the primary only if allocate_stale_primary sets replaces_active", async () => {
     scene.startedIndex("books", ["n1", "n2"]);
     const indexUuid = harness.controlPlane.state.indices.get("books")?.uuid ?? "";
     const stale = { index_name: "books", shard_id: 0, node_id: "n3", accept_data_loss: true };

@@ -30,7 +30,7 @@ afterEach(async () => {
 });
 
 describe("docs/data-nodes.md", () => {
-  it("starts with a node that registers and responds", async () => {
+  it("has a runnable example of a node that registers and answers GetNodeStats", async () => {
     const code = assertDefined(/```js\n(.*?)```/s.exec(page)?.[1], "the page has an example");
     const args = ["--input-type=module", "-", `127.0.0.1:${String(harness.port)}`, "mine"];
     const example = spawn(process.execPath, args, { cwd: root });
@@ -48,7 +48,7 @@ describe("docs/data-nodes.md", () => {
     expect(answer).toMatchObject({ ok: true, value: { nodeId: "mine" } });
   });
 
-  it("recommends a name with an address for each master, which survives the loss of one", async () => {
+  it("recommends dns:///, and a client with two addresses survives a master's stop", async () => {
     expect(page).toContain("dns:///");
     const first = new GrpcHarness();
     await first.start();
@@ -70,7 +70,7 @@ describe("docs/data-nodes.md", () => {
     expect(answers[1]).toBe(true);
   });
 
-  it("names every order, and how often one is repeated", () => {
+  it("names CreateShard, UpdateShard and DeleteShard, and the number of attempts", () => {
     const orders = Object.keys(wire.DataService.service).filter((name) =>
       /^(Create|Update|Delete)Shard$/.test(name),
     );

@@ -49,7 +49,7 @@ function call(streamId: number): Buffer {
 it.each([
   ["small", 10],
   ["large", 20_000],
-])("all get a response that is %s", async (size, indicesCount) => {
+])("identical concurrent reads all get the same %s response", async (size, indicesCount) => {
   harness.controlPlane.state = largeState({ indices: indicesCount, shardsPerIndex: 1, nodes: 3 });
   const ids = Array.from({ length: callsCount }, (_, n) => 2 * n + 1);
   client.send(...ids.map(call));

@@ -61,7 +61,7 @@ describe("a member that is not the leader", () => {
     expect(line?.fields["origin"]).toMatch(/^127\.0\.0\.1:\d+ by 127\.0\.0\.1:\d+$/);
   });
 
-  it("forwards an order once, and returns a rejection with its code and message", async () => {
+  it("forwards Reroute, and returns the leader's errors with their code and message", async () => {
     leader.controlPlane.accept(indexCreate("logs"));
     const cancel = { index_name: "logs", node_id: "n1" };
     const answer = await client.ok("Reroute", { commands: [{ cancel }] });
@@ -76,7 +76,7 @@ describe("a member that is not the leader", () => {
     expect(form).toMatchObject({ code: status.INVALID_ARGUMENT, errorCode: "invalid_argument" });
   });
 
-  it("lets the leader place a copy, using data that only the leader has", async () => {
+  it("forwards AllocateShard, so that the leader chooses a node that is ready", async () => {
     leader.controlPlane.accept(nodeRegister("n2"));
     leader.controlPlane.accept(indexCreate("logs"));
     leader.deps.leaderQueries.facts = { isReady: (nodeId) => nodeId === "n2" };
@@ -95,13 +95,13 @@ describe("a member that is not the leader", () => {
     expect(leader.deps.leaderQueries.looksCount).toBe(0);
   });
 
-  it("ends the call in time if two members each consider the other the leader", async () => {
+  it("fails with no_leader if two members each consider the other the leader", async () => {
     follow(leader, addressOf(follower));
     const refused = await client.refused("ListDataNodes", {}, { deadlineMs: 900 });
     expect(refused).toMatchObject({ code: status.FAILED_PRECONDITION, errorCode: "no_leader" });
   });
 
-  it("waits for a leader", async () => {
+  it("holds a call until a leader is known, and then forwards the call", async () => {
     follow(follower, "");
     const answer = client.ok("ListDataNodes", {});
     setImmediate(() => {
@@ -110,7 +110,7 @@ describe("a member that is not the leader", () => {
     expect((await answer).nodes).toHaveLength(1);
   });
 
-  it("tries the next leader if the known one is gone", async () => {
+  it("retries a read at the new leader if the old leader is unreachable", async () => {
     const [port] = await freePorts(1);
     follow(follower, `127.0.0.1:${String(port)}`);
     const answer = client.ok("ListDataNodes", {});
@@ -131,7 +131,7 @@ describe("a member that is not the leader", () => {
     expect(leader.deps.leaderQueries.looksCount).toBe(0);
   });
 
-  it("reports an unknown outcome for an order if the leader does not respond", async () => {
+  it("fails Reroute with leader_lost if the leader is unreachable", async () => {
     const [port] = await freePorts(1);
     follow(follower, `127.0.0.1:${String(port)}`);
     const cancel = { index_name: "logs", node_id: "n1" };
@@ -191,7 +191,7 @@ describe("a member whose disk accepts no more entries", () => {
     expect(unknown).toMatchObject({ code: status.NOT_FOUND, text: "index not found: nope" });
   });
 
-  it("forwards writes to the leader, and keeps a node's own address", async () => {
+  it("forwards writes, and resolves a node's wildcard address before forwarding", async () => {
     const index = { index_name: "logs", settings: {}, wait_for_active_shards: 0 };
     await follower.ok("CreateIndex", index);
     expect(leader.controlPlane.state.indices.has("logs")).toBe(true);
@@ -223,7 +223,7 @@ describe("a member whose disk accepts no more entries", () => {
 });
 
 describe("the leader", () => {
-  it("waits for its own leadership session after an election", async () => {
+  it("retries a query until its leader services have started after an election", async () => {
     leader.deps.leaderQueries.absentCount = 2;
     const { nodes } = await client.ok("ListDataNodes", {});
     expect(nodes).toHaveLength(1);
@@ -242,7 +242,7 @@ describe("the leader", () => {
     expect([status.DEADLINE_EXCEEDED, status.FAILED_PRECONDITION]).toContain((await answer).code);
   });
 
-  it("returns the failed proposal of an order unchanged", async () => {
+  it("returns leader_lost from a Reroute proposal to the caller, without a retry", async () => {
     const text = "another leader, outcome unknown";
     leader.controlPlane.failures.push(new MasterError("leader_lost", text));
     leader.controlPlane.accept(nodeRegister("n2", { bindAddr: "10.0.0.2" }));

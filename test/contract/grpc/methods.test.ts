@@ -41,7 +41,7 @@ async function startedIndex(name: string, shards = 1): Promise<void> {
 }
 
 describe("CreateIndex", () => {
-  it("creates no replicas without a number, unless the caller requests the default", async () => {
+  it("uses number_of_replicas (0 if omitted), or 1 if default_replicas is set", async () => {
     const requests = [
       { settings: {} },
       { settings: { number_of_replicas: 2 } },
@@ -58,7 +58,7 @@ describe("CreateIndex", () => {
     expect(counts).toEqual([0, 2, 1, 1]);
   });
 
-  it("commits and returns the committed version if there is nothing to wait for", async () => {
+  it("returns the committed version at once if wait_for_active_shards is 0", async () => {
     const response = await harness.ok("CreateIndex", {
       index_name: "logs",
       settings: { number_of_shards: 3, number_of_replicas: 1 },
@@ -124,7 +124,7 @@ describe("CreateIndex", () => {
     ["cluster.routing.allocation.enable", "none", 1],
     ["cluster.routing.allocation.enable", "new_primaries", 2],
     ["index.routing.allocation.enable", "none", 1],
-  ])("does not wait when %s=%s holds back %i copies", async (key, value, copies) => {
+  ])("does not wait if %s=%s prevents %i active copies", async (key, value, copies) => {
     harness.controlPlane.accept(nodeRegister("n1"));
     const isOfIndex = key.startsWith("index.");
     if (!isOfIndex) {
@@ -162,7 +162,7 @@ describe("CreateIndex", () => {
     watch.cancel();
   });
 
-  it("still responds if the shards start late", async () => {
+  it("returns shards_acknowledged=false if the shards do not start within 5 s", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     const created = harness.ok("CreateIndex", { index_name: "logs", settings: {} });
     const watch = harness.watch({ from_version: 0 });
@@ -205,7 +205,7 @@ describe("CreateIndex", () => {
 });
 
 describe("DeleteIndex", () => {
-  it("deletes, and refuses an unknown index and a wrong expectation", async () => {
+  it("deletes an index, but rejects an unknown name or a wrong version or UUID", async () => {
     harness.controlPlane.accept(indexCreate("logs"));
     const wrong = { index_name: "logs", expected_version: 99 };
     expect(await harness.refused("DeleteIndex", wrong)).toMatchObject({ code: status.ABORTED });
@@ -243,7 +243,7 @@ describe("UpdateIndexSettings", () => {
     expect(harness.controlPlane.state.indices.get("logs")?.settings.numberOfReplicas).toBe(2);
   });
 
-  it("rejects a different number of shards, empty settings and a wrong expectation", async () => {
+  it("rejects a new shard count, empty settings and a wrong expected_version", async () => {
     harness.controlPlane.accept(indexCreate("logs"));
     const refused = (request: object): Promise<{ code: number }> =>
       harness.refused("UpdateIndexSettings", { index_name: "logs", ...request });
@@ -259,7 +259,7 @@ describe("UpdateIndexSettings", () => {
 });
 
 describe("AllocateShard", () => {
-  it("uses the preferred node, and then returns the location of the copy", async () => {
+  it("assigns the copy to the preferred node, and a repeated call returns that node", async () => {
     for (const id of ["n1", "n2"]) harness.controlPlane.accept(nodeRegister(id));
     harness.controlPlane.accept(indexCreate("logs"));
     const request = { index_name: "logs", shard_id: 0, is_primary: true, preferred_node_id: "n2" };
@@ -331,12 +331,12 @@ describe("RebalanceShards", () => {
   });
 });
 
-describe("a failure", () => {
+describe("an index-not-found error", () => {
   it.each([
     ["in another script", "索".repeat(1000)],
     ["of many escapes", "%".repeat(1000)],
     ["as long as a request allows", "x".repeat(1_000_000)],
-  ])("about a name %s fits the size limit of clients", async (_what, name) => {
+  ])("for a name %s fits the 8 KiB metadata limit of clients", async (_what, name) => {
     const other = new GrpcHarness();
     await other.start();
     const { error, trailer } = await other.call("GetIndexMetadata", { index_name: name });
@@ -375,7 +375,7 @@ describe("ReportShardStarted and ReportShardFailed", () => {
     expect(stale.code).not.toBe(status.OK);
   });
 
-  it("fail an initializing copy", async () => {
+  it("unassign an initializing copy that is reported as failed", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     harness.controlPlane.accept(indexCreate("logs"));
     await harness.ok("AllocateShard", { index_name: "logs", is_primary: true });
@@ -402,7 +402,7 @@ describe("RegisterNode", () => {
     capabilities: ["fencing", "peer_recovery", "of_tomorrow"],
   } as const;
 
-  it("stores the peer's address for a wildcard, and capabilities that are known", async () => {
+  it("replaces 0.0.0.0 with the caller's address, and drops unknown capabilities", async () => {
     const response = await harness.ok("RegisterNode", {
       ...request,
       capabilities: [...request.capabilities],
@@ -470,7 +470,7 @@ describe("RegisterNode", () => {
     expect(warnings[0]).toContain("capability [peer-recovery] is unknown to this master");
   });
 
-  it("accepts a node with TLS once every master supports such nodes", async () => {
+  it("accepts a node with the tls capability only from feature version 6", async () => {
     const { state } = harness.controlPlane;
     const secured = { ...request, capabilities: ["tls"] };
     harness.controlPlane.state = { ...state, featureVersion: 1 };
@@ -499,7 +499,7 @@ describe("RegisterNode", () => {
 });
 
 describe("UnregisterNode", () => {
-  it("removes a node, acknowledges an unknown one, and needs an id", async () => {
+  it("removes a node, succeeds for an unknown node, and requires node_id", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     expect(await harness.ok("UnregisterNode", { node_id: "n1" })).toEqual({ acknowledged: true });
     expect(harness.controlPlane.state.nodes.size).toBe(0);
@@ -508,7 +508,7 @@ describe("UnregisterNode", () => {
     expect(unnamed.code).toBe(status.INVALID_ARGUMENT);
   });
 
-  it("does not remove a node that another process has taken over", async () => {
+  it("keeps the node if process_uuid is not that of the registered process", async () => {
     harness.controlPlane.accept(nodeRegister("n1", { processUuid: "second" }));
     const old = { node_id: "n1", process_uuid: "first" };
     expect(await harness.ok("UnregisterNode", old)).toEqual({ acknowledged: true });
@@ -538,7 +538,7 @@ describe("NodeHeartbeat", () => {
     expect(unnamed.code).toBe(status.INVALID_ARGUMENT);
   });
 
-  it("does not request a new registration while there is no leader", async () => {
+  it("fails with no_leader, instead of acknowledged=false, if there is no leader", async () => {
     harness.controlPlane.hasLeader = false;
     const asked = harness.refused("NodeHeartbeat", { node_id: "n1" });
     await harness.controlPlane.someoneWaits();
@@ -588,7 +588,7 @@ describe("errors", () => {
     ["shard_not_found", status.NOT_FOUND],
     ["unimplemented", status.UNIMPLEMENTED],
     ["corrupt", status.DATA_LOSS],
-  ] as const)("%s is status %i", async (code, expected) => {
+  ] as const)("maps the error code %s to gRPC status %i", async (code, expected) => {
     harness.controlPlane.failures.push(new MasterError(code, "said why", { shard: 7 }));
     const { error, trailer } = await harness.call("DeleteIndex", { index_name: "logs" });
     expect(error).toMatchObject({ code: expected, details: "said why" });
@@ -606,7 +606,7 @@ describe("errors", () => {
     expect(harness.deps.log.lines.filter((line) => line.level === "error")).toHaveLength(1);
   });
 
-  it("handles messages that are invalid in a header", async () => {
+  it("delivers a long error text with a newline, non-ASCII and a lone surrogate", async () => {
     const text = `lone \ud800 surrogate, \n newline, ü and ${"x".repeat(10_000)}`;
     harness.controlPlane.failures.push(new MasterError("wrong_state", text, { name: "ü\n" }));
     const { error, trailer } = await harness.call("DeleteIndex", { index_name: "logs" });
@@ -623,8 +623,8 @@ describe("errors", () => {
   });
 });
 
-describe("the time budget", () => {
-  it("is the caller's deadline, or 8 s without one", async () => {
+describe("the time limit of a call", () => {
+  it("follows the caller's deadline up to 60 s, and is 8 s without a deadline", async () => {
     await harness.call("DeleteIndex", { index_name: "logs" });
     await harness.call("DeleteIndex", { index_name: "logs" }, { deadlineMs: 3_000 });
     await harness.call("DeleteIndex", { index_name: "logs" }, { deadlineMs: 3_600_000 });
@@ -634,7 +634,7 @@ describe("the time budget", () => {
     expect(budgets[2]).toBe(60_000);
   });
 
-  it("ends when the caller cancels", async () => {
+  it("ends the wait for a leader when the caller's deadline expires", async () => {
     harness.controlPlane.hasLeader = false;
     const { error } = await harness.call(
       "DeleteIndex",

@@ -27,13 +27,13 @@ const registration: RegisterNodeRequest = {
   process_uuid: "first",
 };
 
-describe("a process", () => {
-  it("is registered under the name that it gives itself", async () => {
+describe("a data node process", () => {
+  it("is registered with the process_uuid that it sends", async () => {
     await harness.ok("RegisterNode", registration);
     expect(harness.controlPlane.state.nodes.get("n1")?.processUuid).toBe("first");
   });
 
-  it("with an engine is registered only after the upgrade", async () => {
+  it("can register with engine_kind only after the feature version is raised", async () => {
     const request = { ...registration, grpc_port: 0, engine_kind: "a-1", engine_grpc_port: 9303 };
     await expect(harness.ok("RegisterNode", request)).rejects.toThrow("upgrade finish");
     harness.controlPlane.accept({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
@@ -42,7 +42,7 @@ describe("a process", () => {
     expect(nodes).toMatchObject([{ engine_kind: "a-1", grpc_port: 9303 }]);
   });
 
-  it("registers again once the cluster has the feature version for its capabilities", async () => {
+  it("is asked to register again when an upgrade enables one of its capabilities", async () => {
     const able = { ...registration, capabilities: ["empty_replicas", "fencing", "index_uuids"] };
     const capabilities = (): unknown => harness.controlPlane.state.nodes.get("n1")?.capabilities;
     const heartbeat = { node_id: "n1", process_uuid: "first" };
@@ -67,7 +67,7 @@ describe("a process", () => {
     expect(await isAcknowledged()).toBe(true);
   });
 
-  it("has its heartbeats accepted while registered, and must stop once replaced", async () => {
+  it("gets ABORTED for a heartbeat after another process has taken its node ID", async () => {
     harness.controlPlane.accept(nodeRegister("n1", { processUuid: "second" }));
     const stats = { disk_total_bytes: 100, disk_used_bytes: 40 };
     for (const process of [{ process_uuid: "second" }, {}]) {
@@ -83,7 +83,7 @@ describe("a process", () => {
     expect(heartbeats[0]?.stats.disk).toEqual({ totalBytes: 100, usedBytes: 40 });
   });
 
-  it("has no disk usage if it reports invalid figures", async () => {
+  it("has its disk figures ignored if they are invalid or incomplete", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     for (const stats of [
       { disk_total_bytes: 0, disk_used_bytes: 0 },
@@ -97,7 +97,7 @@ describe("a process", () => {
     }
   });
 
-  it("reports copies only while it is the registered one", async () => {
+  it("cannot report on shards after another process has taken its node ID", async () => {
     harness.controlPlane.accept(nodeRegister("n1", { processUuid: "second" }));
     harness.controlPlane.accept(indexCreate("logs", { numberOfShards: 1 }));
     await harness.ok("AllocateShard", { index_name: "logs", shard_id: 0, is_primary: true });

@@ -86,7 +86,7 @@ describe("GetClusterState", () => {
     expect(response.status).toBe("CLUSTER_STATUS_GREEN");
   });
 
-  it("leaves mappings to GetIndexMetadata", async () => {
+  it("omits mappings, which only GetIndexMetadata returns", async () => {
     const text = { type: "text", index: true, store: false, analyzer: "", properties: {} };
     harness.controlPlane.accept(indexCreate("logs", {}, { mappings: { title: text } }));
     const list = await harness.ok("GetClusterState", { include_indices: true });
@@ -97,7 +97,7 @@ describe("GetClusterState", () => {
     expect(one.cluster_version).toBe(harness.controlPlane.state.version);
   });
 
-  it("shows every copy on request, and the source during a move", async () => {
+  it("lists all copies with include_copies, and routes to the source during a move", async () => {
     for (const id of ["n1", "n2"]) harness.controlPlane.accept(nodeRegister(id));
     harness.controlPlane.accept(indexCreate("logs"));
     const placed = { index_name: "logs", is_primary: true, preferred_node_id: "n1" };
@@ -142,7 +142,7 @@ describe("GetClusterState", () => {
     expect(shown).toMatchObject({ allocation, copies: [] });
   });
 
-  it("returns the new version after a write, including leader and last_seen changes", async () => {
+  it("shows a new last_seen and a new leader even if the version is unchanged", async () => {
     await harness.ok("GetClusterState", everything);
     harness.controlPlane.accept(nodeRegister("n1"));
     const first = await harness.ok("GetClusterState", everything);
@@ -184,7 +184,7 @@ describe("GetClusterState", () => {
 });
 
 describe("GetIndexMetadata", () => {
-  it("reports a missing index with the words that clients match", async () => {
+  it("reports a missing index with the exact text that existing clients match", async () => {
     const refused = await harness.refused("GetIndexMetadata", { index_name: "nothing" });
     expect(refused).toEqual({
       code: status.NOT_FOUND,
@@ -196,7 +196,7 @@ describe("GetIndexMetadata", () => {
   });
 });
 
-describe("consistency", () => {
+describe("read consistency", () => {
   beforeEach(() => {
     harness.controlPlane.accept(indexCreate("logs"));
   });
@@ -215,7 +215,7 @@ describe("consistency", () => {
     expect(harness.controlPlane.waiting).toBe(0);
   });
 
-  it("waits only briefly while there is still no leader, and is exact once there is one", async () => {
+  it("waits only 100 ms after a stale read, and 2 s again once a leader was seen", async () => {
     harness.controlPlane.hasLeader = false;
     const first = harness.call("GetIndexMetadata", { index_name: "logs" });
     await harness.controlPlane.someoneWaits();
@@ -248,13 +248,13 @@ describe("consistency", () => {
     expect(error?.code).toBe(status.DEADLINE_EXCEEDED);
   });
 
-  it("serves a local read immediately, without marking it", async () => {
+  it("serves a CONSISTENCY_LOCAL read even if there is no leader", async () => {
     harness.controlPlane.hasLeader = false;
     const response = await harness.ok("GetClusterState", { consistency: "CONSISTENCY_LOCAL" });
     expect(response.cluster_uuid).toBe("cluster-uuid");
   });
 
-  it("does not show the state of a member without a cluster", async () => {
+  it("fails a default read after 8 s if the member has not joined a cluster", async () => {
     harness.controlPlane.hasLeader = false;
     harness.controlPlane.state = { ...harness.controlPlane.state, clusterUuid: "" };
     const read = harness.call("GetClusterState", {});

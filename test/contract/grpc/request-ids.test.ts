@@ -91,7 +91,7 @@ describe("the server", () => {
   });
 });
 
-it("is the same on a follower and on the leader that it forwards the call to", async () => {
+it("a forwarded call has the same request ID on the follower and on the leader", async () => {
   const [leader, follower] = [await started(), await started()];
   leader.harness.controlPlane.accept(nodeRegister("n1"));
   follower.harness.controlPlane.setLeader({
@@ -114,7 +114,7 @@ it("is the same on a follower and on the leader that it forwards the call to", a
   expect(leader.entries).toEqual([expect.objectContaining({ requestId: id })]);
 });
 
-it("is in every HTTP response, also in the header that OpenSearch clients use", async () => {
+it("every HTTP response has x-request-id, and a caller's x-opaque-id is echoed", async () => {
   const { harness, entries } = await started();
   const http = createHttpServer({ host: "127.0.0.1", port: 0 }, harness.deps);
   const port = await http.bind();

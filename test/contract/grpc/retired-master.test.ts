@@ -81,7 +81,7 @@ describe.each(["raft", "kubernetes"] as const)("after a move to %s", (to) => {
     text: movedError(to).message,
   };
 
-  it("a closed master rejects changes as unavailable, and serves stale reads", async () => {
+  it("an old master rejects changes but serves stale reads until the move finishes", async () => {
     move(to, "closed");
     passChecks();
     old.controlPlane.failures.push(movedError(to));
@@ -114,7 +114,7 @@ describe.each(["raft", "kubernetes"] as const)("after a move to %s", (to) => {
     }
   });
 
-  it("a connected client reaches the new master, also if it first returns to the old one", async () => {
+  it("a client behind a load balancer reconnects until it reaches the new master", async () => {
     const successor = await startSuccessor();
     successor.controlPlane.accept(indexCreate("newer"));
     const ports = [old.port, old.port, old.port];
@@ -145,12 +145,12 @@ describe.each(["raft", "kubernetes"] as const)("after a move to %s", (to) => {
   });
 });
 
-it("returns a rejection by the state machine as unavailable", async () => {
+it("a change that the state machine rejects during a move fails with UNAVAILABLE", async () => {
   move("kubernetes", "closed");
   expect((await old.refused("CreateIndex", creation)).code).toBe(status.UNAVAILABLE);
 });
 
-it("sends GOAWAY on an idle connection", async () => {
+it("a retired master sends GOAWAY on an idle connection", async () => {
   const session = connectHttp2(`http://127.0.0.1:${String(old.port)}`);
   onTestFinished(() => {
     session.destroy();
@@ -165,7 +165,7 @@ it("sends GOAWAY on an idle connection", async () => {
   expect(code).toBe(0);
 });
 
-it("lets quidditch-admin follow the move, and send a change to another master", async () => {
+it("quidditch-admin polls the move on a retired master, but sends changes elsewhere", async () => {
   const successor = await startSuccessor();
   const endpoints = [old, successor].map(({ port }) => `127.0.0.1:${String(port)}`);
   const client = new MasterClient(endpoints, systemClock);
@@ -178,7 +178,7 @@ it("lets quidditch-admin follow the move, and send a change to another master", 
   expect(successor.controlPlane.state.indices.has("books")).toBe(true);
 });
 
-it("lets status name the move, even if its last call fails", async () => {
+it("quidditch-admin status reports the move, even if its last call fails", async () => {
   move("kubernetes", "finished");
   const reports = [await old.deps.findings(false)];
   Object.assign(old.deps, {
@@ -192,7 +192,7 @@ it("lets status name the move, even if its last call fails", async () => {
   await expect(runAdmin(args, context)).rejects.toThrow("no longer serve the cluster");
 });
 
-it("responds to HTTP with 503, and closes the connections once it is retired", async () => {
+it("an old master answers HTTP writes with 503, and closes connections once retired", async () => {
   const server = createHttpServer({ host: "127.0.0.1", port: 0 }, old.deps);
   const port = await server.bind();
   const agent = new Agent({ keepAlive: true });

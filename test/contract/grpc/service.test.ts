@@ -96,7 +96,7 @@ describe("the service", () => {
       expect((await healthOf("another.Service")).error?.code).toBe(status.NOT_FOUND);
     });
 
-    it("rejects a long request before it is decoded, like reflection", async () => {
+    it("rejects a request over 16 KiB, as the reflection service does", async () => {
       const name = "a".repeat(20_000);
       expect((await healthOf(name)).error?.code).toBe(status.INVALID_ARGUMENT);
       await expect(reflect("v1", { file_containing_symbol: name })).rejects.toThrow("16384 bytes");
@@ -117,7 +117,7 @@ describe("the service", () => {
       });
     });
 
-    it("names map entries as other implementations need them", async () => {
+    it("describes MasterService with standard map entry names such as LabelsEntry", async () => {
       const answer = (await reflect("v1", {
         file_containing_symbol: "quidditch.master.MasterService",
       })) as { file_descriptor_response: { file_descriptor_proto: Buffer[] } };
@@ -128,7 +128,7 @@ describe("the service", () => {
       expect(text).toContain("google/protobuf/timestamp.proto");
     });
 
-    it("describes the administration of members", async () => {
+    it("describes the methods and fields of AdminService", async () => {
       const answer = (await reflect("v1", {
         file_containing_symbol: "quidditch.master.AdminService",
       })) as { file_descriptor_response: { file_descriptor_proto: Buffer[] } };
@@ -137,7 +137,7 @@ describe("the service", () => {
       for (const word of ["ReplaceMember", "peer_address"]) expect(text).toContain(word);
     });
 
-    it("describes the administration of placement", async () => {
+    it("describes the methods and fields of AllocationAdmin", async () => {
       const answer = (await reflect("v1", {
         file_containing_symbol: "quidditch.master.AllocationAdmin",
       })) as { file_descriptor_response: { file_descriptor_proto: Buffer[] } };
@@ -159,7 +159,7 @@ describe("the service", () => {
   });
 
   describe("the server", () => {
-    it("reports clearly that a port is in use", async () => {
+    it("names the address in the error if its port is in use", async () => {
       const descriptorSetFile = new URL("../../../dist/proto/api.binpb", import.meta.url).pathname;
       const options = { ...common(), descriptorSetFile };
       const other = createGrpcServer({ ...options, port: harness.port }, harness.deps);
@@ -167,7 +167,7 @@ describe("the service", () => {
       await other.stop(0);
     });
 
-    it("says clearly that the descriptors are missing", () => {
+    it("names the path in the error if the descriptor file is missing", () => {
       const descriptorSetFile = "/nowhere/api.binpb";
       const options = { ...common(), port: 0, descriptorSetFile };
       expect(() => createGrpcServer(options, harness.deps)).toThrow("/nowhere/api.binpb");
@@ -207,7 +207,7 @@ describe("the service", () => {
   });
 });
 
-it("completes calls in flight when it stops", async () => {
+it("a stopping server still answers a call that arrives just after its first GOAWAY", async () => {
   harness = new GrpcHarness();
   await harness.start();
   const client = RawClient.greeted(harness.port);

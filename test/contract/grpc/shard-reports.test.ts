@@ -70,7 +70,7 @@ function report(
   return { ...names, allocation_id: `copy-${String(slot)}`, primary_term: 1 };
 }
 
-describe("that a copy is started", () => {
+describe("ReportShardStarted", () => {
   it.each(["n1", "n2"])(
     "is accepted from node %s, which has the copy or its primary",
     async (nodeId) => {
@@ -89,8 +89,8 @@ describe("that a copy is started", () => {
   });
 });
 
-describe("that a copy failed", () => {
-  it("is accepted from its own node, even after the copy has started", async () => {
+describe("ReportShardFailed", () => {
+  it("is accepted from the node of a started primary, and promotes the replica", async () => {
     await harness.ok("ReportShardStarted", report("n2", 1));
     const detail = "checksum of segment 3";
     await harness.ok("ReportShardFailed", { ...report("n1", 0), detail });
@@ -99,12 +99,12 @@ describe("that a copy failed", () => {
     expect(copy(1)).toMatchObject({ state: "STARTED", role: "primary" });
   });
 
-  it("is accepted from its own node while it recovers", async () => {
+  it("is accepted from the node of a recovering replica", async () => {
     await harness.ok("ReportShardFailed", { ...report("n2", 1), detail: "disk full" });
     expect(copy(1)).toMatchObject({ reason: "allocation_failed", failedAttempts: 1 });
   });
 
-  it("is accepted from the primary's node only if it names the primary", async () => {
+  it("about a replica is accepted from the primary only with primary_allocation_id", async () => {
     const byPrimary = { primary_allocation_id: "copy-0", primary_term: 1 };
     for (const wrong of [report("n1", 1), { ...report("n3", 1), ...byPrimary }]) {
       expect(await harness.refused("ReportShardFailed", wrong)).toMatchObject({

@@ -33,7 +33,7 @@ function expectWhole(watch: TestWatch, from: number): void {
 }
 
 describe("changes", () => {
-  it("arrive typed, in order, from the version after the given one", async () => {
+  it("arrive in order with their event types, starting after from_version", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version, cluster_uuid: "cluster-uuid" });
     harness.controlPlane.accept(nodeRegister("n1"));
@@ -76,7 +76,7 @@ describe("changes", () => {
     watch.cancel();
   });
 
-  it("of node intents arrive as versions without content", async () => {
+  it("to node intents arrive as BOOKMARK events", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version, cluster_uuid: "cluster-uuid" });
     harness.controlPlane.accept(intentSet("n1"));
@@ -85,7 +85,7 @@ describe("changes", () => {
     watch.cancel();
   });
 
-  it("resume after an interruption from the client's version", async () => {
+  it("are replayed from the history if from_version is in the past", async () => {
     const { version } = harness.controlPlane.state;
     for (let n = 0; n < 20; n += 1) harness.controlPlane.accept(indexCreate(`i${String(n)}`));
     const watch = harness.watch({ from_version: version + 7 });
@@ -110,7 +110,7 @@ describe("snapshots", () => {
     ["from 0", { from_version: 0 }],
     ["of another cluster", { from_version: 2, cluster_uuid: "another" }],
     ["of forgotten history", { from_version: 1 }],
-  ])("begin a watch %s, in chunks below 1 MiB", async (_what, request) => {
+  ])("are sent in chunks below 1 MiB at the start of a watch %s", async (_what, request) => {
     for (let n = 0; n < 30; n += 1) {
       const name = `index-${String(n).padStart(2, "0")}`;
       harness.controlPlane.accept(indexCreate(name, { numberOfShards: 500, numberOfReplicas: 1 }));
@@ -150,7 +150,7 @@ describe("snapshots", () => {
     watch.cancel();
   });
 
-  it("start the watch of a client whose previous cluster had a higher version", async () => {
+  it("are sent at once if the client has a higher version of another cluster", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version + 1_000, cluster_uuid: "another" });
     await watch.untilVersion(version);
@@ -158,7 +158,7 @@ describe("snapshots", () => {
     watch.cancel();
   });
 
-  it("start a waiting watch as soon as the member has formed another cluster", async () => {
+  it("are sent to a client of another cluster as soon as the member gets its state", async () => {
     const { state } = harness.controlPlane;
     harness.controlPlane.install(initialState());
     const watch = harness.watch({ from_version: state.version + 1_000, cluster_uuid: "another" });
@@ -181,8 +181,8 @@ describe("snapshots", () => {
   });
 });
 
-describe("a version that this member does not have yet", () => {
-  it("is waited for", async () => {
+describe("a watch from a version that the member does not have", () => {
+  it("waits for that version, and then delivers the later changes", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version + 1 });
     const other = harness.watch({ from_version: version });
@@ -195,7 +195,7 @@ describe("a version that this member does not have yet", () => {
     other.cancel();
   });
 
-  it("ends the watch when the time budget expires", async () => {
+  it("fails with FAILED_PRECONDITION if the version does not arrive within 8 s", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version + 100 });
     await untilWatched(1);
@@ -205,7 +205,7 @@ describe("a version that this member does not have yet", () => {
     expect(harness.controlPlane.watchCount).toBe(0);
   });
 
-  it("is invalid if it is negative", async () => {
+  it("fails with INVALID_ARGUMENT if the version is negative", async () => {
     const watch = harness.watch({ from_version: -1 });
     await watch.until(({ ended }) => ended !== undefined);
     expect(watch.ended?.code).toBe(status.INVALID_ARGUMENT);
@@ -241,7 +241,7 @@ describe("the end of a watch", () => {
     expect(harness.controlPlane.watchCount).toBe(0);
   });
 
-  it("is UNAVAILABLE when the member can no longer follow", async () => {
+  it("is UNAVAILABLE when the control plane ends its watches", async () => {
     const watch = harness.watch({ from_version: 0 });
     await watch.untilVersion(harness.controlPlane.state.version);
     harness.controlPlane.endWatches();

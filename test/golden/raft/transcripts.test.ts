@@ -11,12 +11,12 @@ const folder = fileURLToPath(new URL(".", import.meta.url));
 const files = readdirSync(folder).filter((file) => file.endsWith(".txt"));
 const { UPDATE_GOLDEN: update } = globalThis.process.env;
 
-describe("transcripts", () => {
-  it("are there", () => {
+describe("Raft transcripts", () => {
+  it("exist in at least 8 files", () => {
     expect(files.length).toBeGreaterThanOrEqual(8);
   });
 
-  it.each(files)("%s", (file) => {
+  it.each(files)("%s replays with the recorded output", (file) => {
     const path = `${folder}/${file}`;
     const text = readFileSync(path, "utf8");
     const now = runTranscript(text);

@@ -64,7 +64,7 @@ function replay(history: readonly Entry[]): ClusterState {
 }
 
 describe("recorded commands", () => {
-  it.each(files)("change the state as they did: %s", (file) => {
+  it.each(files)("produce the recorded results and state hashes: %s", (file) => {
     for (const history of historiesIn(file)) {
       const items = [...itemsOf(replay(history))];
       for (const [key] of items) itemKinds.add(key.split("/")[0] ?? "");
@@ -74,7 +74,7 @@ describe("recorded commands", () => {
     }
   });
 
-  it("include every command and every record", () => {
+  it("cover every kind of command and every kind of state record", () => {
     expect([...accepted].sort()).toEqual(Object.keys(commandArbitraries).sort());
     const maps = ["index", "intent", "move", "node", "shard", "template", "token", "tombstone"];
     expect([...itemKinds].sort()).toEqual(
