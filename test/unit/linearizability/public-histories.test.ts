@@ -13,8 +13,8 @@ import {
 const jepsen = (process: number, type: string, call: string): string =>
   `INFO  jepsen.util - ${String(process)}\t:${type}\t:${call}`;
 
-describe("a log of Jepsen", () => {
-  it("becomes operations with line numbers as time", () => {
+describe("a Jepsen log", () => {
+  it("is parsed into operations whose times are line numbers", () => {
     const text = [
       jepsen(0, "invoke", "write\t4"),
       jepsen(1, "invoke", "cas\t[4 2]"),
@@ -66,13 +66,13 @@ describe("a log of Jepsen", () => {
     [jepsen(0, "invoke", "swap\t4"), "swap"],
     [jepsen(0, "invoke", "write\tx"), "x"],
     [jepsen(0, "ok", "read\t1"), "has a call"],
-  ])("is refused with the line that is not understood: %j", (text, part) => {
+  ])("is rejected with an error that quotes the invalid line: %j", (text, part) => {
     expect(() => parseJepsenLog(text)).toThrow(part);
   });
 });
 
 describe("a key-value log", () => {
-  it("becomes operations, texts as they are", () => {
+  it("is parsed into operations with unchanged strings, or rejected if malformed", () => {
     const text =
       '{:process 3, :type :invoke, :f :append, :key "7", :value "x 0 0 y"}\n' +
       '{:process 3, :type :ok, :f :append, :key "7", :value "x 0 0 y"}\n' +
@@ -85,7 +85,7 @@ describe("a key-value log", () => {
   });
 });
 
-describe("published verdicts", () => {
+describe("the published verdict", () => {
   it.each([
     ["etcd_002.log", true],
     ["etcd_003.log", false],
@@ -94,7 +94,7 @@ describe("published verdicts", () => {
     ["c10-ok.txt", true],
     ["c10-bad.txt", false],
     ["README.md", undefined],
-  ])("of %s: %s", (name, verdict) => {
+  ])("for the file %s is %s", (name, verdict) => {
     expect(publishedVerdict(name)).toBe(verdict);
   });
 });

@@ -64,30 +64,30 @@ describe("the table of methods", () => {
   });
 
   it.each(Object.entries(released.permissions))(
-    "keeps the methods that need %s",
+    "lists the same methods as release 0.5 for the permission %s",
     (needed, list) => {
       expect(namesWith(({ permission }) => permission === needed)).toEqual(namesIn(list));
     },
   );
 
-  it("keeps the methods that run on the leader, and those for HTTP routes", () => {
+  it("lists the same leader-only and local methods as release 0.5", () => {
     expect(namesWith(({ runsOn }) => runsOn === "leader")).toEqual(namesIn(released.onLeader));
     expect(namesWith(({ isLocal }) => isLocal === true)).toEqual(namesIn(released.local));
   });
 
-  it("keeps the methods that a master repeats", () => {
+  it("lets masters retry the same methods as in release 0.5", () => {
     const repeated = namesWith(({ retry }) => retry === "always" || retry === "by-master");
     expect(repeated).toEqual(namesIn(released.repeatedByMasters));
   });
 
-  it("keeps the methods that the client repeats, except PlanAllocation", () => {
+  it("lets the client retry the same methods as in release 0.5, except PlanAllocation", () => {
     const repeated = namesWith(({ retry }) => retry === "always" || retry === "by-client");
     expect([...repeated, "PlanAllocation"].sort()).toEqual(namesIn(released.repeatedByClient));
     expect(namesIn(released.changesOfClient).filter((name) => repeated.includes(name))).toEqual([]);
   });
 
   it.each(Object.entries(released.permissions))(
-    "keeps the audit of methods that need %s",
+    "has the audit rules of release 0.5 for methods with the permission %s",
     (needed, list) => {
       for (const name of namesIn(list)) {
         const isRecorded = needed !== "read" && !/^(?:List|Get)/.test(name);

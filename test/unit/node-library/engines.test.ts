@@ -25,6 +25,6 @@ engineSuite("the engine in the manual", () => {
   return (load("./engine.mjs") as { readonly engine: Engine }).engine;
 });
 
-it("has an engine of under 100 lines in the manual", () => {
+it("the example engine in the manual has fewer than 100 lines", () => {
   expect(manualPrograms().engine.split("\n").length).toBeLessThan(100);
 });

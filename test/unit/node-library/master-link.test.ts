@@ -9,7 +9,7 @@ import { ConnectionProblems } from "../../../src/node-library/network/connection
 import { GrpcMasterLink } from "../../../src/node-library/network/connections.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 
-it("ends a watch whose connection is silent, although the master stays selected", async () => {
+it("cancels a watch on a silent connection, although the same master stays selected", async () => {
   const master = new GrpcHarness();
   await master.start();
   const sockets: Socket[] = [];

@@ -49,7 +49,7 @@ it("obeys the speed limit of a snapshot, and resumes it after power failures", a
   expect(await shard.contentOn(replica)).toHaveLength(1000);
 });
 
-it("uses a copy with half a snapshot if an operator forces it to become primary", async () => {
+it("accepts writes on a half-recovered copy that an operator forces to be primary", async () => {
   const { shard, replica } = await startSnapshot();
   const { primary, cluster } = shard;
   await cluster.clock.advance(3000);
@@ -93,7 +93,7 @@ it("serves the only copy again after its disk was full", async () => {
   expect(await shard.contentOn(primary)).toHaveLength(2);
 });
 
-it("keeps the log and the markers of deleted documents within their limit", async () => {
+it("trims the log and the markers of deleted documents after the minimum age", async () => {
   const shard = await ScriptedShard.open(2, { logBytesMax: 0 });
   await shard.fill(0, 50);
   await shard.write(Array.from({ length: 49 }, (_, at) => ({ action: "delete", id: `d${at}` })));
@@ -106,7 +106,7 @@ it("keeps the log and the markers of deleted documents within their limit", asyn
 });
 
 it.each([50, 200])(
-  "ends under constant writes if its disk takes up to %i ms",
+  "a recovery finishes under constant writes if the replica's disk takes up to %i ms",
   async (diskMsMax) => {
     const shard = await ScriptedShard.open(2, { batchBytesTarget: 500 });
     const { replica, primary, documents } = shard;
@@ -149,7 +149,7 @@ it("replaces a primary whose full disk cannot store its record", async () => {
   expect(shard.primary).not.toBe(primary);
 });
 
-it("recovers a copy after its full disk has made all attempts fail, and a restart", async () => {
+it("recovers a replica whose attempts failed on a full disk once its node restarts", async () => {
   const shard = await ScriptedShard.open(2);
   const { replica, cluster } = shard;
   replica.isDiskFull = true;

@@ -46,29 +46,29 @@ async function portOfNode(respond: () => Promise<void>): Promise<number> {
 }
 
 describe("a call to another data node", () => {
-  it("explains a port without a server", async () => {
+  it("reports that a port without a server refuses connections", async () => {
     const [port = 0] = await freePorts(1);
     expect((await callPort(port)).reasons).toEqual(["refuses connections"]);
   });
 
-  it("explains a server that closes the connection", async () => {
+  it("suggests a TLS mismatch if the server closes the connection", async () => {
     const port = await portOf(createServer((socket) => socket.destroy()));
     expect((await callPort(port)).reasons).toEqual([expect.stringMatching(/requires TLS/)]);
   });
 
-  it("explains an HTTP port", async () => {
+  it("reports that the address is an HTTP port", async () => {
     const port = await portOf(createHttpServer());
     expect((await callPort(port)).reasons).toEqual([expect.stringMatching(/an HTTP port/)]);
   });
 
-  it("does not take the status UNAVAILABLE of a node for a connection problem", async () => {
+  it("does not report a connection problem if the node responds with UNAVAILABLE", async () => {
     const sent = new CallError(status.UNAVAILABLE, "not the primary");
     const { error, reasons } = await callPort(await portOfNode(() => Promise.reject(sent)));
     expect(error).toMatchObject({ code: sent.code, message: sent.message });
     expect(reasons).toEqual([]);
   });
 
-  it("uses the credentials that can fall back to plain text while that is allowed", async () => {
+  it("reaches a node without TLS if the security settings allow plain text", async () => {
     const security: OutgoingSecurity = {
       credentials: credentials.createInsecure(),
       allowsPlainText: true,

@@ -42,7 +42,7 @@ it.each(["fence.json", "shards", "wal", "books"])(
   },
 );
 
-it("uses a new file system, and later only with the same engine and one process", async () => {
+it("accepts a new directory, but not a second process, another engine or bad JSON", async () => {
   const path = newDirectory();
   mkdirSync(join(path, "lost+found"));
   const node = await start(path);
@@ -54,7 +54,7 @@ it("uses a new file system, and later only with the same engine and one process"
   await expect(start(path)).rejects.toThrow("data-node.json is damaged");
 });
 
-it("does not call an index missing before a master has responded", async () => {
+it("reports a read as unavailable, not missing, before any master has responded", async () => {
   const node = await start(newDirectory());
   onTestFinished(() => node.stop());
   expect(await node.documents.read("books", ["a"])).toMatchObject([{ result: "unavailable" }]);

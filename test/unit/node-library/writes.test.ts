@@ -56,7 +56,7 @@ it.each([
   [70, 1],
   [1, 127],
   [1, 200],
-])("applies no late attempt after %i requests with %i documents", async (count, length) => {
+])("applies a retry only once after %i requests with %i documents", async (count, length) => {
   const shard = await ScriptedShard.open(1);
   await shard.write([{ action: "index", id: "earlier", source }]);
   const { primary } = shard;
@@ -76,7 +76,7 @@ it.each([
   expect(await attempt("overtaken", "b")).toMatchObject([{ result: "conflict" }]);
 });
 
-it("rejects writes to a blocked index, and still reads it", async () => {
+it("rejects writes to an index with a write block, but still serves reads", async () => {
   const shard = await ScriptedShard.open(2);
   await shard.fill(0, 1);
   await shard.cluster.setCustom("books", { "index.blocks.write": "true" });

@@ -21,7 +21,7 @@ describe("a search", () => {
     expect(await shard.find({ bool: { should } })).toEqual(["long", "short"]);
   });
 
-  it("gives the same scores after documents were replaced", async () => {
+  it("gives the same score after the documents are rewritten with the same content", async () => {
     const shard = await TestShard.open(engine);
     const scores = new Set<unknown>();
     for (let round = 0; round < 3; round++) {
@@ -32,7 +32,7 @@ describe("a search", () => {
     expect([...scores]).toEqual([expect.any(Number)]);
   });
 
-  it("finds each type in an unmapped field, and applies a new mapping to later writes", async () => {
+  it("matches values of any type in an unmapped field, and maps only later writes", async () => {
     const shard = await TestShard.open(engine);
     await shard.put({
       number: { a: 5 },
@@ -84,7 +84,7 @@ describe("a search", () => {
     await shard.store.check();
   });
 
-  it("keeps each character within the word and the field that contain it", async () => {
+  it("does not match text of another field, whatever characters that text contains", async () => {
     const shard = await TestShard.open(engine);
     const points = Array.from({ length: 0x10000 }, (_, point) => point).concat(0x1f600, 0xe0001);
     await shard.put({ a: { first: "x" } });
@@ -140,7 +140,7 @@ describe("a search", () => {
     expect(await shard.search({ size: 10_001 })).toMatchObject({ kind: "rejected" });
   });
 
-  it("ends at its time limit, and does not delay writes", async () => {
+  it("fails at its time limit, and does not delay writes", async () => {
     const limited = testEngine({ searchMsMax: 300, searchThreadsCount: 1 });
     onTestFinished(() => limited.stop());
     const shard = await TestShard.open(limited);

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { filterOfBody } from "../../../src/sqlite-node/http/source-filter.js";
 import { runSliced } from "../../../src/sqlite-node/requests/sliced.js";
 
-it("lets other work run while it filters a document with many fields", async () => {
+it("a slow _source filter yields to the event loop and returns the right result", async () => {
   const filter = filterOfBody("*7");
   if (typeof filter !== "function") throw new Error("a pattern gives a filter");
   const source = JSON.stringify({ list: Array.from({ length: 99 }, (_, at) => ({ [at]: at })) });

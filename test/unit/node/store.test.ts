@@ -59,7 +59,7 @@ describe("a damaged store", () => {
     { place: "a used byte", moreIds: [], count: 150, reportedShare: 2 / 3 },
     { place: "the header of a page", moreIds: longIds, count: 50, reportedShare: 1 / 3 },
   ])(
-    "returns right data or reports a flipped bit in $place",
+    "returns correct data or reports damage after a bit flip in $place",
     async (scenario) => {
       const { moreIds, count, reportedShare } = scenario;
       const { folder, path } = await filledStore(moreIds);
@@ -129,7 +129,7 @@ describe("a damaged store", () => {
     await expect(engine.open(folder)).rejects.toThrow(/lacks a word.*remove damage.txt/);
   });
 
-  it("is refused if a damaged write-ahead log has dropped batches", async () => {
+  it("fails to open if its corrupt write-ahead log has lost batches", async () => {
     const [running, folder] = [testFolder(), testFolder()];
     const shard = await TestShard.open(engine, running);
     for (const id of ["first", "second", "third"]) await shard.put({ [id]: {} });
@@ -149,7 +149,7 @@ describe("a damaged store", () => {
     ["a deletion", (shard: TestShard) => shard.put({ id9: undefined })],
     ["a repair", ({ store }: TestShard) => store.apply({ ...emptyBatch, removedIds: ["id9"] })],
     ["the check", (shard: TestShard) => shard.store.check()],
-  ])("fails %s if a page of the index hides the last ID", async (_, call) => {
+  ])("fails %s if a corrupt index page hides the last ID", async (_, call) => {
     const { folder, path } = await filledStore();
     const database = new DatabaseSync(path);
     const select = "SELECT rootpage FROM sqlite_schema WHERE name = 'documents_by_id'";
@@ -163,7 +163,7 @@ describe("a damaged store", () => {
     await expect(call(await TestShard.open(engine, folder))).rejects.toThrow(DamagedStoreError);
   });
 
-  it("is checked in steps whose number grows with its size", async () => {
+  it("is checked in several steps per index if it has many documents", async () => {
     const folder = testFolder();
     const shard = await TestShard.open(engine, folder);
     await shard.put(Object.fromEntries(Array.from({ length: 4500 }, (_, n) => [`d${n}`, { n }])));
@@ -257,7 +257,7 @@ describe("the files of a store", () => {
     }
   });
 
-  it("are unchanged by a batch that does not fit, and the error names the full disk", async () => {
+  it("are unchanged by a batch that fails on a full disk, and the error says so", async () => {
     const { path } = await filledStore();
     const connection = new Connection(path);
     onTestFinished(() => {

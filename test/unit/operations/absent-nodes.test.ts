@@ -60,7 +60,7 @@ async function cutUnderWrites(
 
 describe("a replica that its primary has failed", () => {
   it.each([[["n1"]], [["n1", "n2"]]])(
-    "waits for %j like the copy of a lost node",
+    "gets the reason node_left if the nodes %j are partitioned away",
     async (lostIds) => {
       const operated = await OperatedCluster.start(6);
       await operated.createIndex("logs", 6, 2);
@@ -101,7 +101,7 @@ describe.each(["crash", "stop"])("after a %s of nodes", (how) => {
     expect(clusterHealth(stateOf(operated)).status).toBe("GREEN");
   });
 
-  it("a new leader continues the delay, although the copies of one node are rebuilt", async () => {
+  it("a new leader keeps the mass-loss delay although one index is already rebuilt", async () => {
     const operated = await OperatedCluster.start(5);
     const { cluster } = operated;
     await operated.createIndex("three", 1, 2);
@@ -122,7 +122,7 @@ describe.each(["crash", "stop"])("after a %s of nodes", (how) => {
   });
 
   it.each(["before", "after"])(
-    "nothing waits for a node that is removed %s a deletion",
+    "no tombstone or intent remains if a node is removed %s an index is deleted",
     async (when) => {
       const operated = await OperatedCluster.start(3);
       await operated.createIndex("logs", 3, 1);
@@ -185,7 +185,7 @@ it.each(["INTERNAL", "UNAVAILABLE", "RESOURCE_EXHAUSTED"] as const)(
   },
 );
 
-it("finds the loss of a zone in which other nodes stopped days ago", () => {
+it("detects the loss of a zone although other nodes of that zone stopped days ago", () => {
   const cluster = new StateFixture();
   cluster.upgrade();
   const register = (nodeId: string, zone: string): void => {
@@ -285,7 +285,7 @@ describe("a deleted index", () => {
     expect(await listed()).toMatchObject([{ unavailable_shards_count: 0, lost_shards_count: 0 }]);
   });
 
-  it("does not wait for a removed node that stopped before the upgrade", () => {
+  it("is purged without waiting for a removed node that stopped before the upgrade", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok({ kind: "cluster.init", clusterUuid: "cluster-uuid-----------", clusterName: "t" });
     cluster.ok({ kind: "cluster.upgrade", featureVersion: 13 });
@@ -299,7 +299,7 @@ describe("a deleted index", () => {
     expect(cluster.state.tombstones.size).toBe(0);
   });
 
-  it("names the time and the reason of its purge", async () => {
+  it("cannot be undeleted after a purge, and the error gives the time and reason", async () => {
     const operated = await OperatedCluster.start(1, { equipment: { diskBytes: 100_000_000 } });
     await operated.createIndex("logs", 1, 0);
     await operated.propose({ kind: "index.delete", name: "logs" });

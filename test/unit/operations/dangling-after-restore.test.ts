@@ -42,7 +42,7 @@ it("rejects writes to a dangling index until it is adopted", async () => {
   expect(await isWrittenByName(operated)).toBe(true);
 });
 
-it("does not write to a newer index with the name of a restored index that is blocked", async () => {
+it("a write by name does not bypass a restored index's block via a dangling index", async () => {
   const operated = await OperatedCluster.start(1);
   await operated.createIndex("logs", 1, 0);
   await operated.cluster.setCustom("logs", { "index.blocks.write": "true" });
@@ -79,7 +79,7 @@ it("does not suggest discarding the files of a Go data node", async () => {
   expect(await suggestedCommands(operated)).toEqual(["index adopt logs --shards N"]);
 });
 
-it("suggests only discarding the shards of a deleted index on a removed node", async () => {
+it("suggests only index discard for a deleted index that a removed node brings back", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 1, 1);
   await operated.stopNode("n2");
@@ -91,7 +91,7 @@ it("suggests only discarding the shards of a deleted index on a removed node", a
   expect(await operated.admin(commands.join())).toMatchObject({ exit: 0 });
 });
 
-it("finds the newest primary in a second restore, from a newer backup", async () => {
+it("loses no writes if an old backup is restored, and then a newer backup", async () => {
   const operated = await OperatedCluster.start(2);
   const older = operated.state;
   await operated.createIndex("logs", 1, 1);
@@ -120,7 +120,7 @@ it.each(["stops", "crashes"])("rejects an adoption if a node with a copy %s", as
 it.each([
   { index: "is newer than the backup", isInBackup: false },
   { index: "has moved there since the backup", isInBackup: true },
-])("does not call a node empty whose index $index", async ({ isInBackup }) => {
+])("a drained node is not empty if its index $index", async ({ isInBackup }) => {
   const operated = await OperatedCluster.start(isInBackup ? 1 : 0);
   if (isInBackup) await operated.createIndex("logs", 1, 0);
   await operated.addNode("late");
@@ -163,7 +163,7 @@ it.each([1, 2, 3])(
   },
 );
 
-it("does not call a node empty while the other dangling copy is being discarded", async () => {
+it("a drained node is not empty while the other dangling copy is being discarded", async () => {
   const operated = await OperatedCluster.start(2);
   await undo(operated, () => operated.createIndex("logs", 1, 1));
   await operated.admin("node drain n1");
@@ -177,7 +177,7 @@ it("does not call a node empty while the other dangling copy is being discarded"
   expect((await operated.admin("node intents")).output).toContain("dangling shard of logs");
 });
 
-it("does not call a node empty that sends heartbeats, but has never reported", async () => {
+it("a drained node is not empty if it sends heartbeats but never reports its shards", async () => {
   const operated = await OperatedCluster.start(1);
   const node = operated.cluster.addNode("n2");
   node.handle = () => new Promise(() => undefined);

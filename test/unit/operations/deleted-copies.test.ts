@@ -37,7 +37,7 @@ const losses = ["n1", "n2"].flatMap((gone) =>
 );
 
 it.each(losses)(
-  "restores from the restarting node, not from $gone (drained: $isDrained)",
+  "undeletes from the restarting node if $gone has crashed (drained: $isDrained)",
   async ({ gone, isDrained }) => {
     const operated = await OperatedCluster.start(2);
     const { cluster } = operated;
@@ -56,7 +56,7 @@ it.each(losses)(
   },
 );
 
-it("does not take the recovery of a deleted index for the opening of its namesake", async () => {
+it("safe-to-restart ignores the recovery of a deleted index whose name was reused", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 0);
@@ -71,7 +71,7 @@ it("does not take the recovery of a deleted index for the opening of its namesak
 });
 
 it.each([0, 1])(
-  "blocks a primary with %i replicas whose node was away at the deletion",
+  "a primary with %i replicas rejects writes after its node missed the index's deletion",
   async (replicasCount) => {
     const operated = await OperatedCluster.start(2);
     const { cluster } = operated;
@@ -93,7 +93,7 @@ it.each([0, 1])(
   },
 );
 
-it("adopts a stale copy of a purged index in a term that the index never used", async () => {
+it("adopts a stale copy of a purged index with a higher primary term than before", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 1);
@@ -111,7 +111,7 @@ it("adopts a stale copy of a purged index in a term that the index never used", 
   expect(cluster.shard("logs").primaryTerm).toBeGreaterThan(usedTerm);
 });
 
-it("keeps a deleted index from a purge while the cluster is read-only", async () => {
+it("rejects the purge of a deleted index while the cluster is read-only", async () => {
   const operated = await OperatedCluster.start(2);
   const block = (value: string | null): Promise<unknown> =>
     operated.propose({ kind: "cluster.settings", changes: { "cluster.blocks.read_only": value } });

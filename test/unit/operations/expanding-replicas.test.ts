@@ -26,7 +26,7 @@ it.each([
   { range: "0-all", counts: [0, 1, 2] },
   { range: "1-5", counts: [1, 1, 2] },
   { range: "false", counts: [1, 1, 1] },
-])("follows one, two and three nodes with $range", async ({ range, counts }) => {
+])("adjusts the replicas to 1, 2 and 3 nodes with the range $range", async ({ range, counts }) => {
   const operated = await withRange(1, range);
   const seen = [await replicasAfter(operated, 0)];
   for (const nodeId of ["n2", "n3"]) {
@@ -36,7 +36,7 @@ it.each([
   expect(seen).toEqual(counts);
 });
 
-it.each(["crash", "stop"])("keeps a replica during the delay after a %s", async (how) => {
+it.each(["crash", "stop"])("removes a replica only after the delay after a %s", async (how) => {
   const operated = await withRange(3, "0-all");
   if (how === "crash") operated.cluster.node("n2").crash();
   else await operated.stopNode("n2");
@@ -51,7 +51,7 @@ it("keeps the replicas while all nodes are down", async () => {
   expect(await replicasAfter(operated, 2_000_000)).toBe(1);
 });
 
-it("lets a drain finish, and keeps the documents", async () => {
+it("removes a replica so that a drain can finish, and loses no documents", async () => {
   const operated = await withRange(3, "0-all");
   await operated.write("logs", "a");
   await operated.admin("node drain n1");
@@ -94,7 +94,7 @@ it.each([
   expect(nodeIds()).toEqual(atEnd);
 });
 
-it("expands an older index only after the suggested command", async () => {
+it("applies a range from before the upgrade only after the suggested command is run", async () => {
   const operated = await OperatedCluster.start(2, {}, 1, featureVersions.protections - 1);
   await operated.createIndex("logs", 1, 0);
   await operated.cluster.setCustom("logs", { [key]: "0-1" });

@@ -10,7 +10,7 @@ it.each([
   [40, 2],
   [25, 3],
   [20, 4],
-])("gives a disk of 100 GiB no more copies of %i GiB than fit: %i", async (copyGib, count) => {
+])("assigns only as many copies of %i GiB as fit on 100 GiB: %i", async (copyGib, count) => {
   const copyBytes = copyGib * gib;
   const operated = await OperatedCluster.start(1, {
     equipment: { diskBytes: 1_000 * gib, copyBytes },

@@ -43,7 +43,7 @@ describe("a drained node", () => {
     expect(await progressOf(operated)).toMatchObject({ is_empty: true, last_copies_count: 0 });
   });
 
-  it("is not empty in the findings while its last copy is moving", async () => {
+  it("is reported as drained only after its last copy has moved", async () => {
     const operated = await withOneCopy(30_000);
     await operated.setIntent("drain", "n1");
     await operated.cluster.clock.advance(10_000);
@@ -54,7 +54,7 @@ describe("a drained node", () => {
     expect((await operated.report()).findings).toMatchObject([{ kind: "node_drained" }]);
   });
 
-  it("is not empty until a deleted index with its last copy there is purged", async () => {
+  it("is not empty while it has the last copy of a deleted, unpurged index", async () => {
     const operated = await withOneCopy(0);
     const { uuid } = operated.cluster.plane.cluster.index("books");
     await operated.propose({ kind: "index.delete", name: "books" });
@@ -115,7 +115,7 @@ describe("a drained node", () => {
   });
 });
 
-it("names a deleted index whose last copy was on a lost node", async () => {
+it("index deleted, node remove and undelete warn if a lost node had the last copy", async () => {
   const operated = await withOneCopy(0);
   const unavailableCounts = async (): Promise<(number | undefined)[]> => {
     const { indices } = await operated.call<Deleted>("ListDeletedIndices");
@@ -152,7 +152,7 @@ async function disturb(operated: OperatedCluster, action: number, nodeId: string
 
 const seeds = Array.from({ length: 12 }, (_, at) => at + 1);
 
-it.each(seeds)("loses nothing when an empty node is destroyed (seed %i)", async (seed) => {
+it.each(seeds)("destroying a node reported as empty loses no data (seed %i)", async (seed) => {
   const random = createRandom(seed);
   const operated = await OperatedCluster.start(3, { equipment: { recoveryMs: 5_000 } }, seed);
   const { cluster } = operated;

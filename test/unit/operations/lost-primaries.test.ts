@@ -68,7 +68,7 @@ it("frees the recovery slot of a replica whose only source is lost", async () =>
   expect(await cluster.untilComplete("logs")).toBe(true);
 });
 
-it("frees the slot of a replica whose source is lost before its node has created it", async () => {
+it("unassigns a replica whose source is lost before the target node has created it", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 0);

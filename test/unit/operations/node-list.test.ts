@@ -6,7 +6,7 @@ import { serviceOf } from "../../support/cli/simulated-rollout.js";
 import { BusyCluster } from "../../support/data-nodes/busy-cluster.js";
 import { intentSet } from "../../support/state/commands.js";
 
-describe.each(["a drain", "a filter"])("a node that %s has emptied", (cause) => {
+describe.each(["a drain", "a filter"])("a node emptied by %s", (cause) => {
   async function withEmptyNode(): Promise<BusyCluster> {
     const cluster = await BusyCluster.withNodes(4);
     cluster.noiseRatio = 0;
@@ -15,7 +15,7 @@ describe.each(["a drain", "a filter"])("a node that %s has emptied", (cause) => 
     return cluster;
   }
 
-  it("is omitted from the mean load of the list", async () => {
+  it("does not count towards the mean load in node list", async () => {
     const cluster = await withEmptyNode();
     for (const key of await cluster.createIndex("logs", 12, 1)) cluster.workloads.set(key, 150);
     await cluster.pass(120_000);
@@ -28,7 +28,7 @@ describe.each(["a drain", "a filter"])("a node that %s has emptied", (cause) => 
     expect(nodes.flatMap((node) => node.busy_shards)).toEqual([]);
   });
 
-  it("causes no moves between nodes whose loads are near their mean", async () => {
+  it("causes no moves between the other nodes if their loads are near their mean", async () => {
     const cluster = await withEmptyNode();
     await cluster.createIndex("logs", 24, 0, false);
     await cluster.age();

@@ -33,7 +33,7 @@ async function findingsAfter(
   return (await operated.report()).findings;
 }
 
-it("warns after ten minutes, until the copies are open or deleted", async () => {
+it("warns of copies still opening after ten minutes, until they are open or deleted", async () => {
   const operated = await OperatedCluster.start(2);
   for (const name of ["logs", "books", "fast"]) await operated.createIndex(name, 2, 1);
   const opening = new Set(["logs", "books"]);

@@ -15,7 +15,7 @@ async function withExpiringSetting(): Promise<OperatedCluster> {
   return operated;
 }
 
-it("has the owner, the end and a valid command for each operation, the oldest first", async () => {
+it("lists pending operations oldest first, with owner, end time and cancel command", async () => {
   const operated = await withExpiringSetting();
   const { clock } = operated.cluster;
   const restartEndMs = clock.wallMs() + expiryMs / 2;
@@ -39,7 +39,7 @@ it("has the owner, the end and a valid command for each operation, the oldest fi
   expect((await operated.report()).pending.map(({ kind }) => kind)).toEqual(["drain", "exclude"]);
 });
 
-it("says in the finding about disabled allocation when the setting expires", async () => {
+it("the allocation_disabled finding says when the setting expires", async () => {
   const { findings } = await (await withExpiringSetting()).report();
   const finding = findings.find(({ kind }) => kind === "allocation_disabled");
   expect(finding?.advice).toMatch(/^It expires in .*, and is then all$/);

@@ -26,7 +26,7 @@ async function startWithIndex(nodesCount: number, ageMs = 0): Promise<DevNodeClu
   return operated.cluster;
 }
 
-describe.each([0, 120_000])("a node that is %i ms old", (ageMs) => {
+describe.each([0, 120_000])("a node that has run for %i ms", (ageMs) => {
   it("loses its primary at the first refused connection", async () => {
     const cluster = await startWithIndex(3, ageMs);
     const node = cluster.node(primaryNode(cluster));
@@ -52,14 +52,14 @@ describe.each([0, 120_000])("a node that is %i ms old", (ageMs) => {
     );
   });
 
-  it.each([2000, 8000, 30_000])("is kept by a leader that is paused for %i ms", async (pauseMs) => {
+  it.each([2000, 8000, 30_000])("stays online if the leader pauses for %i ms", async (pauseMs) => {
     const cluster = await startWithIndex(5, ageMs);
     cluster.pauseLeader(pauseMs);
     await cluster.clock.advance(pauseMs + 20_000);
     expect(lossesOf(cluster)).toEqual([]);
   });
 
-  it.each([5000, 15_000])("is kept by a leader that is cut off for %i ms", async (cutMs) => {
+  it.each([5000, 15_000])("stays online if the leader is cut off for %i ms", async (cutMs) => {
     const cluster = await startWithIndex(5, ageMs);
     for (const nodeId of cluster.nodes.keys()) cluster.cut(nodeId, "master");
     await cluster.clock.advance(cutMs);

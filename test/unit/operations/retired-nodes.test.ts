@@ -56,7 +56,7 @@ it("continues a rollout after a drained node was stopped and removed", async () 
   expect(rollout.commands.toSorted()).toEqual(["n1", "n2", "n3"]);
 });
 
-it("lets a rollout wait for each node that opens an only copy", async () => {
+it("a rollout waits while each restarted node opens the only copy of a shard", async () => {
   const operated = await OperatedCluster.start(2);
   const { clock, nodes } = operated.cluster;
   await operated.createIndex("logs", 2, 0);
@@ -74,7 +74,7 @@ it("lets a rollout wait for each node that opens an only copy", async () => {
   expect(rollout).toMatchObject({ exit: 0, error: "" });
 });
 
-it("gives a replacement its copies back after its restart", async () => {
+it("a replacement node gets its copies back after it restarts", async () => {
   const machine = { equipment: { recoveryMs: 60_000 } };
   const operated = await OperatedCluster.start(2, machine);
   await operated.createIndex("logs", 12, 1);
@@ -113,7 +113,7 @@ it("does not suggest removing a lost node that has the last copy", async () => {
   expect(JSON.stringify(findings)).not.toContain("node remove");
 });
 
-it("does not call a node empty while it opens a copy that was missing", async () => {
+it("a drained node is not empty while it opens a last copy that was missing before", async () => {
   const operated = await OperatedCluster.start(1);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 0);
@@ -129,7 +129,7 @@ it("does not call a node empty while it opens a copy that was missing", async ()
 });
 
 it.each([10, featureVersionMax])(
-  "waits for an announced restart under writes at feature version %i",
+  "keeps a replica reserved for a restarting node under writes at feature version %i",
   async (version) => {
     const operated = await OperatedCluster.start(3, {}, 1, version);
     const { cluster } = operated;
@@ -148,7 +148,7 @@ it.each([10, featureVersionMax])(
   },
 );
 
-it("names no invented node in the command for a shard that needs a new one", async () => {
+it("shard explain suggests the placeholder NEW_NODE if no node can take the primary", async () => {
   const operated = await OperatedCluster.start(1);
   await operated.createIndex("logs", 1, 0);
   await operated.stopNode("n1");
@@ -159,7 +159,7 @@ it("names no invented node in the command for a shard that needs a new one", asy
   expect(output).toContain("shard allocate-empty-primary logs 0 NEW_NODE");
 });
 
-it("does not call a node empty whose replaced copy is all that is left of a shard", async () => {
+it("a drained node is not empty if its superseded copy is the last copy of a shard", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 1);
@@ -175,7 +175,7 @@ it("does not call a node empty whose replaced copy is all that is left of a shar
   expect((await operated.admin("node intents")).output).toContain("an outdated copy");
 });
 
-it("does not give a replacement a copy of a shard that it must take over", async () => {
+it("node replace empties the old node although a replica waits for the new node", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 1, 1);
   await operated.stopNode("n2");

@@ -55,7 +55,7 @@ it.each([
   [60_000, 0],
   [60_000, 2],
   [60_000, 60],
-])("waits %i ms for opening copies, with %i shards without replicas", async (openMs, soloCount) => {
+])("waits %i ms for a node to open its copies (%i unreplicated)", async (openMs, soloCount) => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 1, 1);
   if (soloCount > 0) await operated.createIndex("a", soloCount, 0);
@@ -65,7 +65,7 @@ it.each([
   expect(gapMs).toBeGreaterThanOrEqual(openMs);
 });
 
-it("stops at a node that never opens its copies, and names it", async () => {
+it("a rollout stops at a node that never opens its copies, and names that node", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 1, 1);
   const { rollout } = await rollOutSlowNodes(operated, "--allow-downtime", 10 ** 9);
@@ -73,7 +73,7 @@ it("stops at a node that never opens its copies, and names it", async () => {
   expect(rollout.error).toContain("n1 has not opened its copies");
 });
 
-it("passes a node that was degraded before the rollout", async () => {
+it("a rollout skips a node that was already degraded, and restarts the others", async () => {
   const operated = await OperatedCluster.start(3);
   await operated.createIndex("logs", 1, 1);
   await operated.addNode("n4");
@@ -84,7 +84,7 @@ it("passes a node that was degraded before the rollout", async () => {
   expect(rollout.commands.toSorted()).toEqual(["n1", "n2", "n3"]);
 });
 
-it("waits for a script to restart a node that was down at the start", async () => {
+it("a rollout without a command waits for a node that was down at the start", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   cluster.cut("n2", "master");
@@ -105,7 +105,7 @@ it("waits for a script to restart a node that was down at the start", async () =
   expect(cluster.plane.cluster.state.intents.size).toBe(0);
 });
 
-it("keeps a copy of a shard that is still starting when the set is announced", async () => {
+it("a shard created as a rollout announces restarts stays writable throughout", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   for (const node of cluster.nodes.values()) {
@@ -134,7 +134,7 @@ it("keeps a copy of a shard that is still starting when the set is announced", a
   expect(writes).toEqual([true, true]);
 });
 
-it("returns its copies to an excluded node", async () => {
+it("a rollout restarts an excluded node, and the index gets all its copies back", async () => {
   const operated = await OperatedCluster.start(3);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 2);
@@ -148,7 +148,7 @@ it("returns its copies to an excluded node", async () => {
   expect(cluster.isComplete("logs")).toBe(true);
 });
 
-it("names an index without replicas in a dry run, instead of waiting", async () => {
+it("a dry run fails and names an index without replicas, unless --allow-downtime", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("solo", 2, 0);
   const refused = await rollOut(operated, "--dry-run");
@@ -179,7 +179,7 @@ it("shows an unfinished rollout as pending, and not as a change of settings", as
   }
 });
 
-it("names the nodes whose restart stays announced after a cancellation", async () => {
+it("node rollout --cancel names the nodes that still have a restart intent", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 1, 1);
   const rollout = new SimulatedRollout(

@@ -65,7 +65,7 @@ function nonsense(random: Random, { view }: AllocationLife): DesiredMove[] {
   }));
 }
 
-/** One event of chance. */
+/** Applies one random event. */
 function happen(random: Random, life: AllocationLife): void {
   const nodeId = `n${String(1 + random.below(6))}`;
   const node = life.view.state.nodes.get(nodeId);
@@ -159,7 +159,7 @@ function places(state: ClusterState): string[] {
 }
 
 describe("through random histories", { timeout: 120_000 }, () => {
-  it("every decision is allowed, and no copy moves twice for balance for one cause", () => {
+  it("the rules allow every decision, and no copy is rebalanced twice per topology", () => {
     let moves = 0;
     for (let seed = 1; seed <= 550; seed += 1) {
       const random = createRandom(seed);

@@ -34,7 +34,7 @@ import {
 } from "../../support/placement/questions.js";
 import { createIndex } from "../../support/data-nodes/report-builders.js";
 
-/** The primary of `logs` on n1, its replica nowhere; n2 and n3 are empty. */
+/** The primary of `logs` on n1, its replica unassigned; n2 and n3 are empty. */
 function started(): StateFixture {
   const cluster = StateFixture.withNodes(3);
   createIndex(cluster, "logs", { numberOfReplicas: 1 });
@@ -66,7 +66,7 @@ function objections(question: NodeQuestion): Decision[] {
 }
 
 describe("all rules", () => {
-  it("every rule is called by its name and has a table of cases", () => {
+  it("are evaluated under their names, and each has a test file in rules/", () => {
     const cluster = started();
     const asked = new Set([
       ...names(copyAnswers(askCopy(cluster, { slot: 0 }))),
@@ -79,7 +79,7 @@ describe("all rules", () => {
     expect(tests).toEqual([...asked].map(testOf).sort());
   });
 
-  it("every routing setting belongs to a rule", () => {
+  it("together use every routing setting", () => {
     const used = new Set(Object.values(rules).flatMap(({ settings }) => settings));
     const unused = [...Object.values(clusterSettings), ...Object.values(indexSettings)].filter(
       (row) => row.key.includes(".routing.") && row.isStoredOnly !== true && !used.has(row),
@@ -87,7 +87,7 @@ describe("all rules", () => {
     expect(unused, "add these to `settings` of their rule in rule-table.ts").toEqual([]);
   });
 
-  it("rules that share a code state the same facts about it", () => {
+  it("agree on the definition of a reason code that they share", () => {
     for (const { reasons } of Object.values(rules)) {
       for (const [code, reason] of Object.entries(reasons)) {
         expect(reasonOf(code as DeciderCode), code).toEqual(reason);
@@ -95,7 +95,7 @@ describe("all rules", () => {
     }
   });
 
-  it("an unhindered copy is let through by every rule", () => {
+  it("accept a copy in a healthy cluster without restrictions", () => {
     const cluster = started();
     for (const [answers, decision] of [
       [
@@ -151,8 +151,8 @@ const severities: readonly SeverityCase[] = [
   { kinds: ["throttle", "no"], verdict: "no", codes: ["node_drain", "throttled"] },
 ];
 
-describe("severity", () => {
-  it.each(severities)("$kinds: $verdict", ({ kinds, verdict, codes }) => {
+describe("the combined verdict", () => {
+  it.each(severities)("for the objections $kinds is $verdict", ({ kinds, verdict, codes }) => {
     const question = objectionable(kinds);
     const worst = codes.find((code) =>
       objections(question).some((made) => made.code === code && made.verdict === verdict),
@@ -161,7 +161,7 @@ describe("severity", () => {
     expect(objections(question).map(({ code }) => code)).toEqual(codes);
   });
 
-  it("the worst of all answers is the decision", () => {
+  it("is the most severe verdict of all rules", () => {
     const order: readonly Verdict[] = ["yes", "not_preferred", "throttle", "no"];
     for (const { kinds } of severities) {
       const question = objectionable(kinds);
@@ -171,8 +171,8 @@ describe("severity", () => {
   });
 });
 
-describe("the four questions", () => {
-  it("a node that must be left loses its copies and receives no others", () => {
+describe("the decisions to allocate, place, keep and rebalance a copy", () => {
+  it("a drained node must give up its copies and receives no new ones", () => {
     const cluster = started();
     intend(cluster, "n1", "drain");
     expect(decideRemain(askNode(cluster, "n1")).code).toBe("node_drain");
@@ -195,7 +195,7 @@ describe("the four questions", () => {
     expect(decideNode(askNode(cluster, "n3")).verdict).toBe("yes");
   });
 
-  it("switched off allocation stops placing and moving alike", () => {
+  it("allocation.enable=none blocks both new assignments and moves", () => {
     const cluster = started();
     configure(cluster, { "cluster.routing.allocation.enable": "none" });
     expect(decideCopy(askCopy(cluster, { slot: 1 })).code).toBe("allocation_disabled");
@@ -203,7 +203,7 @@ describe("the four questions", () => {
     expect(decideRemain(askNode(cluster, "n1")).verdict).toBe("yes");
   });
 
-  it("a node that is not well is not entered, and not left", () => {
+  it("an unhealthy node receives no new copies, but keeps its existing ones", () => {
     const cluster = started();
     cluster.ok(nodeOffline("n1", { status: "unhealthy" }));
     createIndex(cluster, "other");
@@ -211,7 +211,7 @@ describe("the four questions", () => {
     expect(decideRemain(askNode(cluster, "n1")).verdict).toBe("yes");
   });
 
-  it("a mere preference is not a refusal, even where other rules refuse", () => {
+  it("an uneven spread gives not_preferred, but reaching max_shards gives no", () => {
     const cluster = new StateFixture();
     cluster.ok(register("n1"));
     cluster.ok(register("n2", { maxShards: 1 }));

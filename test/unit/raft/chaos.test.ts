@@ -35,11 +35,11 @@ const expected = [
   "proposed-refused",
 ];
 
-describe("a cluster in disorder", () => {
+describe("a cluster under random faults", () => {
   const total: ChaosCounts = {};
 
   const groups = Array.from({ length: groupCount }, (_, at) => at);
-  it.each(groups)("keeps its promises and recovers, group %i", (group) => {
+  it.each(groups)("keeps the Raft invariants and recovers, seed group %i", (group) => {
     for (let seed = group + 1; seed <= seedCount; seed += groupCount) {
       const chaos = new Chaos(seed);
       try {
@@ -55,7 +55,7 @@ describe("a cluster in disorder", () => {
     expect(total["became-leader"]).toBeGreaterThan(0);
   });
 
-  it("reaches every kind of event", () => {
+  it("reaches every expected kind of event across the seeds", () => {
     expect(expected.filter((event) => (total[event] ?? 0) === 0)).toEqual([]);
   });
 });

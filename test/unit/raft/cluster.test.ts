@@ -73,7 +73,7 @@ describe.each(preVoting)("an election with %j (5.2, 9.6)", (config) => {
     { size: 4, down: [2, 3], elected: false },
     { size: 5, down: [2, 3], elected: true },
     { size: 5, down: [3, 4, 5], elected: false },
-  ])("of $size without $down is won: $elected", ({ size, down, elected }) => {
+  ])("among $size members with $down down is won: $elected", ({ size, down, elected }) => {
     const cluster = clusterOf(size, config);
     for (const id of down) cluster.member(id).crash(0);
     campaign(cluster, 1);
@@ -81,7 +81,7 @@ describe.each(preVoting)("an election with %j (5.2, 9.6)", (config) => {
     expect(viewOf(cluster, 1).term).toBe(elected || campaigner === "candidate" ? 1 : 0);
   });
 
-  it("is won with a log that is ahead of a majority's, and lost behind it", () => {
+  it("is won only if the candidate's log is as up to date as that of a majority", () => {
     const logs = { 1: { terms: [1] }, 2: { terms: [1, 1] }, 3: { terms: [1, 1] } };
     const cluster = clusterOf(5, config, logs);
     campaign(cluster, 1);
@@ -135,7 +135,7 @@ describe("replication in a cluster (5.3)", () => {
     { size: 3, down: [2, 3], committed: false },
     { size: 4, down: [3, 4], committed: false },
     { size: 5, down: [4, 5], committed: true },
-  ])("among $size without $down commits: $committed", ({ size, down, committed }) => {
+  ])("among $size members with $down down commits: $committed", ({ size, down, committed }) => {
     const cluster = clusterOf(size, { checkQuorum: false });
     campaign(cluster, 1);
     for (const id of down) cluster.member(id).crash(0);
@@ -143,7 +143,7 @@ describe("replication in a cluster (5.3)", () => {
     expect(viewOf(cluster, 1).commit).toBe(committed ? 2 : 1);
   });
 
-  it("commits old entries only with one of the new term (5.4.2)", () => {
+  it("commits entries of old terms only with an entry of the current term (5.4.2)", () => {
     const cluster = clusterOf(5, { preVote: false, checkQuorum: false });
     campaign(cluster, 1);
     for (const id of [3, 4, 5]) cut(cluster, 1, id);
@@ -168,7 +168,7 @@ describe("replication in a cluster (5.3)", () => {
     expect(textsOf(cluster, 5)).toEqual(["old", "older", "new"]);
   });
 
-  it("survives messages of an old leader that arrive late", () => {
+  it("ignores late messages from an old term", () => {
     const cluster = clusterOf(3, { preVote: false, checkQuorum: false });
     campaign(cluster, 1);
     cluster.member(1).node.propose([new Uint8Array([1])]);
@@ -183,7 +183,7 @@ describe("replication in a cluster (5.3)", () => {
     expect([1, 2, 3].map((id) => termsOf(cluster, id))).toEqual(before);
   });
 
-  it("survives appends that arrive in reverse, twice", () => {
+  it("commits all entries if appends arrive duplicated and in reverse order", () => {
     const cluster = clusterOf(2, {});
     campaign(cluster, 1);
     for (let at = 0; at < 6; at += 1) {
@@ -196,7 +196,7 @@ describe("replication in a cluster (5.3)", () => {
     expect(viewOf(cluster, 2)).toMatchObject({ commit: 7, lastLogIndex: 7 });
   });
 
-  it("brings a member back that missed more than the log still holds (7)", () => {
+  it("sends a snapshot to a member that missed compacted entries (7)", () => {
     const cluster = clusterOf(3, {});
     campaign(cluster, 1);
     isolate(cluster, 3);
@@ -211,7 +211,7 @@ describe("replication in a cluster (5.3)", () => {
 });
 
 describe("candidates that compete (5.2)", () => {
-  it("settle on the one with the more complete log", () => {
+  it("never elect the candidate with the outdated log", () => {
     const cluster = clusterOf(3, { preVote: false, checkQuorum: false });
     cut(cluster, 1, 3);
     campaign(cluster, 1);
@@ -253,7 +253,7 @@ describe("candidates that compete (5.2)", () => {
     expect(textsOf(cluster, 1)).toEqual(["x"]);
   });
 
-  it.each([true, false])("that split the vote resolve it, pre-vote %s", (preVote) => {
+  it.each([true, false])("resolve a split vote, with pre-vote %s", (preVote) => {
     const cluster = clusterOf(3, { preVote });
     campaign(cluster, 1);
     cluster.member(1).crash(0);
@@ -267,7 +267,7 @@ describe("candidates that compete (5.2)", () => {
   });
 });
 
-describe("a member that was away (4.2.3, 6.2, 9.6)", () => {
+describe("a partitioned member (4.2.3, 6.2, 9.6)", () => {
   const safe = { preVote: true, checkQuorum: true };
 
   it("with pre-votes returns in its old term and follows", () => {
@@ -282,7 +282,7 @@ describe("a member that was away (4.2.3, 6.2, 9.6)", () => {
     expect(viewOf(cluster, 3)).toMatchObject({ role: "follower", leader: 1 });
   });
 
-  it("without them returns in a later term, which the cluster adopts", () => {
+  it("without pre-votes returns with a higher term, which forces a new election", () => {
     const cluster = clusterOf(3, { preVote: false, checkQuorum: true });
     campaign(cluster, 1);
     isolate(cluster, 3);
@@ -296,7 +296,7 @@ describe("a member that was away (4.2.3, 6.2, 9.6)", () => {
     for (const id of [1, 2, 3]) expect(viewOf(cluster, id).leader).toBe(leader?.memberId);
   });
 
-  it("as leader without a quorum steps down, and the others elect the next in time", () => {
+  it("that was the leader steps down, and follows the new leader when it returns", () => {
     const cluster = clusterOf(3, safe);
     campaign(cluster, 1);
     isolate(cluster, 1);
@@ -324,7 +324,7 @@ describe("a member that was away (4.2.3, 6.2, 9.6)", () => {
     expect(cluster.leader?.node.inspect().term).toBeGreaterThan(9);
   });
 
-  it("with a higher term than all gets in step while pre-votes are being switched on", () => {
+  it("with the highest term but an outdated log catches up once pre-votes are on", () => {
     // Member 3 still campaigned without pre-votes, so it is ahead in term and behind in its log.
     const logs = { 1: { terms: [1, 2] }, 2: { terms: [1, 2] }, 3: { terms: [1], term: 7 } };
     const cluster = clusterOf(3, safe, logs);
@@ -334,7 +334,7 @@ describe("a member that was away (4.2.3, 6.2, 9.6)", () => {
     expect(viewOf(cluster, 3).leader).toBe(cluster.leader?.id);
   });
 
-  it("whose messages are lost keeps requesting pre-votes without effect", () => {
+  it("that receives no messages neither raises its term nor disturbs the leader", () => {
     const cluster = clusterOf(3, safe);
     campaign(cluster, 1);
     for (const id of [1, 2]) cluster.setCut(id, 3, "cut");

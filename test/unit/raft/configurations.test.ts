@@ -38,7 +38,7 @@ function changesOf(entries: readonly Entry[]): readonly (readonly [number, numbe
     .map(({ logIndex, data }) => [logIndex, decodeMembershipChange(data)?.steps.length ?? -1]);
 }
 
-describe("a change", () => {
+describe("a membership change", () => {
   it("takes effect when it is applied, not before", () => {
     const solo = settledLeader();
     solo.node.proposeMembership(changeOf("v4"));
@@ -67,7 +67,7 @@ describe("a change", () => {
     expect(solo.node.proposeMembership(changeOf("v4")).ok).toBe(true);
   });
 
-  it("that an old leader left in the log is counted as pending by the next one", () => {
+  it("left in the log by an old leader blocks new changes until it is applied", () => {
     const old = settledLeader();
     old.node.proposeMembership(changeOf("v4"));
     const change = ofKind(old.settle(), "append")[0]?.entries ?? [];
@@ -83,7 +83,7 @@ describe("a change", () => {
     expect(solo.node.proposeMembership(changeOf("v5")).ok).toBe(true);
   });
 
-  it.each(["r1 r2 r3", "", "l1 l2 l3"])("that makes no sense, %j, is refused", (words) => {
+  it.each(["r1 r2 r3", "", "l1 l2 l3"])("that is invalid, %j, is refused", (words) => {
     const solo = settledLeader();
     const refused = { ok: false, reason: "invalidChange" };
     expect(solo.node.proposeMembership(changeOf(words))).toEqual(refused);
@@ -97,7 +97,7 @@ describe("a change", () => {
     ["l3", { voters: [1, 2], learners: [3] }],
     ["u3", { voters: [1, 2, 3], learners: [] }],
     ["r9", { voters: [1, 2, 3], learners: [] }],
-  ])("by %s gives %j, and the leader follows exactly these", (words, expected) => {
+  ])("%s gives %j, and the leader tracks exactly these members", (words, expected) => {
     const solo = settledLeader();
     carryOut(solo, words);
     expect(solo.view.membership).toMatchObject(expected);
@@ -140,7 +140,7 @@ describe("a change", () => {
     expect(solo.view).toMatchObject({ commit: 3, applied: 3 });
   });
 
-  it("is not applied twice, nor lost, when the member starts again in between", () => {
+  it("is neither lost nor applied again after a restart", () => {
     const solo = settledLeader();
     carryOut(solo, "v4");
     const before = solo.view;
@@ -157,7 +157,7 @@ describe("a change", () => {
 });
 
 describe("a leader that a change removes", () => {
-  it.each(["r1", "l1"])("by %s steps down when it is applied", (words) => {
+  it.each(["r1", "l1"])("with %s steps down when the change is applied", (words) => {
     const solo = settledLeader();
     carryOut(solo, words);
     expect(solo.view).toMatchObject({ role: "follower", term: 1, leader: 0 });
@@ -207,7 +207,7 @@ describe("a joint configuration", () => {
     expect(solo.node.proposeMembership(changeOf(""))).toEqual(invalid);
   });
 
-  it("needs both halves to commit", () => {
+  it("commits an entry only with a majority of both the old and the new voters", () => {
     const solo = settledLeader();
     solo.node.proposeMembership(changeOf("v4 v5 r2 r3", "jointExplicit"));
     solo.settle();
@@ -222,7 +222,7 @@ describe("a joint configuration", () => {
     expect(solo.view.commit).toBe(3);
   });
 
-  it("that a new leader inherits is left by it", () => {
+  it("is left automatically by a new leader that inherits it", () => {
     const membership = {
       voters: [1, 2, 4],
       votersOutgoing: [1, 2, 3],
@@ -239,7 +239,7 @@ describe("a joint configuration", () => {
     expect(changesOf(solo.applied)).toEqual([[3, 0]]);
   });
 
-  it("is left although proposals fill the limit", () => {
+  it("is left even if proposals have reached uncommittedBytesMax", () => {
     const solo = settledLeader({ config: { uncommittedBytesMax: 50 } });
     solo.node.proposeMembership(changeOf("v4 v5"));
     expect(solo.propose(40)).toMatchObject({ ok: false });
@@ -253,7 +253,7 @@ describe("a joint configuration", () => {
 });
 
 describe("a learner", () => {
-  it("gets everything, counts for nothing, and does not campaign", () => {
+  it("receives all entries, does not count for the quorum, and never campaigns", () => {
     const made = new RaftCoreCluster({ voters: [1], learners: [2], seed: 3 });
     made.member(1).node.stepLocal({ kind: "hup" });
     made.settle();
@@ -269,7 +269,7 @@ describe("a learner", () => {
     expect(made.leader?.id).toBe(1);
   });
 
-  it("that was promoted leads when the others ask it to", () => {
+  it("can become the leader by a transfer after it is promoted", () => {
     const made = new RaftCoreCluster({ voters: [1], learners: [2], seed: 3 });
     made.member(1).node.stepLocal({ kind: "hup" });
     made.settle();

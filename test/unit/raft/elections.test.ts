@@ -33,7 +33,7 @@ describe("a member (5.1, 5.2)", () => {
     expect(solo.view).toMatchObject({ role: "follower", term: 5, leader: 3, vote: 0 });
   });
 
-  it.each(roles)("as %s takes nothing from an old term", (role) => {
+  it.each(roles)("as %s ignores messages from an old term", (role) => {
     const solo = inRole(role, { term: 6, terms: [1] });
     const before = solo.view;
     solo.hearAppend(2, { term: 2, prev: [1, 1], terms: [2], commit: 2 });
@@ -42,7 +42,7 @@ describe("a member (5.1, 5.2)", () => {
     expect(solo.view).toEqual(before);
   });
 
-  it.each(roles)("as %s answers a higher term's request for a vote, whatever it was", (role) => {
+  it.each(roles)("as %s grants a vote for a higher term and becomes a follower", (role) => {
     const solo = inRole(role);
     const sent = solo.hear(3, "vote", {
       term: 9,
@@ -54,7 +54,7 @@ describe("a member (5.1, 5.2)", () => {
     expect(solo.view).toMatchObject({ role: "follower", term: 9, vote: 3, leader: 0 });
   });
 
-  it.each(roles)("as %s answers a pre-vote of a higher term and stays what it was", (role) => {
+  it.each(roles)("as %s grants a pre-vote for a higher term, and keeps its role", (role) => {
     const solo = inRole(role);
     const { term, vote, leader } = solo.view;
     const request = { term: 9, lastLogIndex: 5, lastLogTerm: 8, transfer: false };
@@ -118,7 +118,7 @@ describe("an election timeout (5.2)", () => {
     for (const count of seen.values()) expect(count).toBeGreaterThan(50);
   });
 
-  it("seldom ends for two members of five at once", () => {
+  it("seldom expires on two of five members in the same tick", () => {
     let collisions = 0;
     const roundCount = 300;
     for (let round = 0; round < roundCount; round += 1) {
@@ -140,14 +140,14 @@ describe("an election timeout (5.2)", () => {
     ["a learner", { voters: [2, 3], learners: [1] }],
     ["a non-member", { voters: [2, 3] }],
     ["a member without a configuration", { voters: [] }],
-  ])("means nothing to %s", (_, options) => {
+  ])("does not start a campaign on %s", (_, options) => {
     const solo = new ScriptedMember(options);
     expect(solo.tick(60)).toEqual([]);
     solo.hup();
     expect(solo.view).toMatchObject({ role: "follower", term: 0 });
   });
 
-  it("means nothing to a member whose snapshot is not durable yet", () => {
+  it("does not start a campaign until a received snapshot is durable", () => {
     const solo = new ScriptedMember({ term: 2 });
     const { membership } = solo.view;
     solo.say(2, "snapshot", { snapshot: { logIndex: 8, term: 1, membership } });
@@ -202,7 +202,7 @@ describe("a campaign (5.2)", () => {
     expect(solo.role).toBe("leader");
   });
 
-  it("does not count members without a vote", () => {
+  it("ignores votes from learners and non-members", () => {
     const solo = new ScriptedMember({ voters: [1, 2, 3], learners: [4] });
     solo.hup();
     solo.hear(4, "voteResponse", { reject: false });
@@ -231,19 +231,19 @@ describe("a campaign (5.2)", () => {
     { terms: [1], last: [1, 1] },
     { terms: [1, 2], last: [2, 2] },
     { terms: [1, 1, 4], last: [3, 4] },
-  ])("names the end of its log $last (5.4.1)", ({ terms, last }) => {
+  ])("sends its last log index and term $last (5.4.1)", ({ terms, last }) => {
     const solo = new ScriptedMember({ terms });
     const named = ofKind(solo.hup(), "vote").map((vote) => [vote.lastLogIndex, vote.lastLogTerm]);
     expect(named).toEqual([last, last]);
   });
 
-  it("of a member that leads already is none", () => {
+  it("is not started by a member that is already the leader", () => {
     const solo = inRole("leader");
     expect(solo.hup()).toEqual([]);
     expect(solo.view).toMatchObject({ role: "leader", term: 1 });
   });
 
-  it("waits while a change is committed and not applied, in either form of change", () => {
+  it("cannot start while a membership change is committed but not applied", () => {
     for (const transition of ["auto", "jointExplicit"] as const) {
       const leader = ScriptedMember.leader();
       leader.acknowledgeAll();
@@ -274,7 +274,7 @@ describe("a vote (5.2, 5.4.1)", () => {
     { vote: 2, from: 3, reject: true },
     { vote: 3, from: 2, reject: true },
     { vote: 1, from: 2, reject: true },
-  ])("for $from after one for $vote in the same term is refused: $reject", (row) => {
+  ])("for $from after a vote for $vote in the same term is refused: $reject", (row) => {
     const solo = new ScriptedMember({ term: 1, vote: row.vote });
     const request = { lastLogIndex: 0, lastLogTerm: 0, transfer: false };
     const sent = solo.hear(row.from, "vote", request);
@@ -326,7 +326,7 @@ describe("a vote (5.2, 5.4.1)", () => {
     expect(ofKind(sent, "voteResponse")).toMatchObject([{ term: 2, reject: false }]);
   });
 
-  it("in a term that is known already must be durable too", () => {
+  it("is persisted before the response is sent, even if the term is unchanged", () => {
     const solo = new ScriptedMember({ term: 4 });
     solo.say(2, "vote", { lastLogIndex: 0, lastLogTerm: 0, transfer: false });
     const ready = solo.take();
@@ -410,14 +410,14 @@ describe("a pre-vote (9.6)", () => {
     ]);
   });
 
-  it("lost leaves a follower in the old term", () => {
+  it("that is lost makes the member a follower in its old term", () => {
     const solo = preCandidate();
     solo.hear(2, "preVoteResponse", { term: 4, reject: true });
     solo.hear(3, "preVoteResponse", { term: 4, reject: true });
     expect(solo.view).toMatchObject({ role: "follower", term: 4 });
   });
 
-  it("refused by a higher term moves on to that term", () => {
+  it("that is rejected with a higher term makes the member a follower in that term", () => {
     const solo = preCandidate();
     solo.hear(2, "preVoteResponse", { term: 8, reject: true });
     expect(solo.view).toMatchObject({ role: "follower", term: 8, vote: 0 });
@@ -431,7 +431,7 @@ describe("a pre-vote (9.6)", () => {
   });
 
   it.each(["follower", "candidate", "leader"] as const)(
-    "answered late does not touch a %s",
+    "that is granted late does not change the role, term or vote of a %s",
     (role) => {
       const solo = inRole(role);
       const before = solo.view;
@@ -450,7 +450,7 @@ describe("a pre-vote (9.6)", () => {
     expect(solo.view).toMatchObject({ role: "candidate", term: 6 });
   });
 
-  it("of an earlier round counts for nothing in a later term", () => {
+  it("granted in an earlier round does not count in a later term", () => {
     const solo = preCandidate([1, 2, 3, 4, 5]);
     solo.hear(2, "preVoteResponse", { term: 5, reject: false });
     solo.hearAppend(3, { term: 6, prev: [1, 4] });
@@ -483,14 +483,14 @@ describe("a member in contact with a leader (4.2.3)", () => {
     expect(solo.role).toBe("leader");
   });
 
-  it("does not refuse one whose campaign the leader ordered", () => {
+  it("grants a vote that is requested for a leadership transfer", () => {
     const solo = new ScriptedMember({ term: 3, config: { checkQuorum: true } });
     solo.heartbeat(2);
     const sent = solo.hear(3, "vote", { ...request, transfer: true });
     expect(ofKind(sent, "voteResponse")).toMatchObject([{ term: 6, reject: false }]);
   });
 
-  it("answers it again after it is ordered to forget the leader", () => {
+  it("grants pre-votes again after forgetLeader", () => {
     const solo = new ScriptedMember({ term: 3, config: { checkQuorum: true, preVote: true } });
     solo.heartbeat(2);
     solo.node.stepLocal({ kind: "forgetLeader" });
@@ -510,7 +510,7 @@ describe("a member in contact with a leader (4.2.3)", () => {
     expect(solo.role).toBe("candidate");
   });
 
-  it.each(["leader", "candidate"] as const)("has none to forget as %s", (role) => {
+  it.each(["leader", "candidate"] as const)("ignores forgetLeader as %s", (role) => {
     const solo = inRole(role);
     const { leader, term } = solo.view;
     solo.node.stepLocal({ kind: "forgetLeader" });
@@ -524,7 +524,7 @@ describe("an old leader's message", () => {
     ["pre-votes", { preVote: true, checkQuorum: false }, true],
     ["the check of the quorum", { preVote: false, checkQuorum: true }, true],
   ];
-  it.each(answered)("with %s is answered by the current term: %j %s", (_, config, isAnswered) => {
+  it.each(answered)("with %s (%j) gets a reply with the new term: %s", (_, config, isAnswered) => {
     for (const kind of ["append", "heartbeat"] as const) {
       const solo = new ScriptedMember({ term: 5, config: config ?? {} });
       const sent =
@@ -536,7 +536,7 @@ describe("an old leader's message", () => {
     }
   });
 
-  it("makes that leader step down, which unblocks a candidate of a higher term", () => {
+  it("gets a reply from a candidate with a higher term, and the old leader steps down", () => {
     const leader = inRole("leader", { config: { checkQuorum: true } });
     const stuck = new ScriptedMember({ id: 3, term: 6, config: { checkQuorum: true } });
     stuck.hup();
@@ -548,13 +548,13 @@ describe("an old leader's message", () => {
   });
 });
 
-describe("a leader without a quorum (6.2)", () => {
+describe("a leader that checks its quorum (6.2)", () => {
   it.each([
     { answers: [], role: "follower" },
     { answers: [4], role: "follower" },
     { answers: [2], role: "leader" },
     { answers: [2, 3], role: "leader" },
-  ])("with answers of $answers in an election timeout ends as $role", ({ answers, role }) => {
+  ])("with replies from $answers in one election timeout ends as $role", ({ answers, role }) => {
     const solo = ScriptedMember.leader({ learners: [4], config: { checkQuorum: true } });
     solo.acknowledgeAll();
     solo.tick(10);
@@ -566,7 +566,7 @@ describe("a leader without a quorum (6.2)", () => {
     expect(solo.view).toMatchObject({ role, term: 1, leader: role === "leader" ? 1 : 0 });
   });
 
-  it("needs one in both halves of a joint configuration", () => {
+  it("steps down unless both halves of a joint configuration reply", () => {
     const membership = {
       voters: [1, 2, 3],
       votersOutgoing: [1, 4, 5],
@@ -583,7 +583,7 @@ describe("a leader without a quorum (6.2)", () => {
     expect(solo.role).toBe("follower");
   });
 
-  it("stays without the check, and alone it is a quorum", () => {
+  it("stays leader without replies if checkQuorum is off or it is the only voter", () => {
     const three = ScriptedMember.leader();
     three.tick(50);
     expect(three.role).toBe("leader");
@@ -592,7 +592,7 @@ describe("a leader without a quorum (6.2)", () => {
     expect(alone.role).toBe("leader");
   });
 
-  it("gives a member that was just added the time to answer", () => {
+  it("gives a newly added voter one election timeout to reply", () => {
     const solo = ScriptedMember.leader({ voters: [1], config: { checkQuorum: true } });
     solo.settle();
     solo.tick(9);

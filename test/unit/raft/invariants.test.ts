@@ -35,8 +35,8 @@ const view: RaftView = {
   logBytes: 9,
 };
 
-describe("one observation", () => {
-  it("at a sound member passes", () => {
+describe("checkState", () => {
+  it("accepts a consistent view of a member", () => {
     expect(() => {
       checkState(view);
     }).not.toThrow();
@@ -58,15 +58,15 @@ describe("one observation", () => {
     [{ progress: [{ ...progress, inflightBytes: 3 }] }, "window has 0 bytes"],
     [{ progress: [{ ...progress, isLearner: true }] }, "agrees with the membership"],
   ];
-  it.each(rows)("with %j fails", (change, message) => {
+  it.each(rows)("throws for a view with %j", (change, message) => {
     expect(() => {
       checkState({ ...view, ...change });
     }).toThrow(message);
   });
 });
 
-describe("two observations", () => {
-  it("at a member that moves forward pass", () => {
+describe("checkStep", () => {
+  it("accepts a step in which the term or the log positions advance", () => {
     expect(() => {
       checkStep(view, { ...view, commit: 5, applied: 4, lastLogIndex: 8 });
       checkStep(view, { ...view, term: 4, vote: 0, role: "follower", leader: 0, progress: [] });
@@ -83,7 +83,7 @@ describe("two observations", () => {
     [{ progress: [{ ...progress, match: 3 }] }, "match position never decreases"],
     [{ memberId: 2 }, "the same member"],
   ];
-  it.each(rows)("with %j afterwards fail", (change, message) => {
+  it.each(rows)("throws if the next view has %j", (change, message) => {
     expect(() => {
       checkStep(view, { ...view, ...change });
     }).toThrow(message);

@@ -55,7 +55,7 @@ describe("a follower's append", () => {
     { name: "that differs", prev: 1, prevTerm: 1, terms: [2, 3, 3], last: 4, after: [1, 2, 3, 3] },
     { name: "without entries", prev: 2, prevTerm: 2, terms: [], last: 2, after: [1, 2, 2] },
     { name: "before the log", prev: 0, prevTerm: 0, terms: [1], last: 1, after: [1, 2, 2] },
-  ])("$name", ({ prev, prevTerm, terms, last, after }) => {
+  ])("gives the expected log for a batch $name", ({ prev, prevTerm, terms, last, after }) => {
     const log = logOf([1, 2, 2]);
     expect(log.maybeAppend(prev, prevTerm, entriesOf(prev + 1, terms))).toBe(last);
     expect(termsOf(log)).toEqual(after);
@@ -69,7 +69,7 @@ describe("a follower's append", () => {
   });
 });
 
-describe("the position where two logs may agree", () => {
+describe("findConflictByTerm", () => {
   it.each([
     { terms: [1, 3, 3, 3, 5, 5], from: 6, term: 2, expected: 1 },
     { terms: [1, 3, 3, 4, 4, 5, 5, 5, 6], from: 8, term: 3, expected: 3 },
@@ -103,7 +103,7 @@ describe("a slice", () => {
     { from: 1, count: 9, bytes: 25, expected: [1, 2] },
     { from: 1, count: 9, bytes: 3, expected: [1] },
     { from: 5, count: 9, bytes: 3, expected: [] },
-  ])("from $from, $count entries or $bytes bytes", ({ from, count, bytes, expected }) => {
+  ])("from $from has at most $count entries or $bytes B", ({ from, count, bytes, expected }) => {
     const log = logOf([]);
     log.append(entriesOf(1, [1, 1, 1, 1], 10));
     const slice = log.slice(from, count, bytes);
@@ -112,7 +112,7 @@ describe("a slice", () => {
 });
 
 describe("compaction", () => {
-  it("keeps the term at the new base and nothing before it", () => {
+  it("drops entries up to the new base, keeps the base's term, and never moves back", () => {
     const log = logOf([1, 1, 2, 2], { commit: 4, applied: 3 });
     log.compact(snapshotAt(3, 2), 2);
     expect([log.firstLogIndex, log.lastLogIndex, log.bytes]).toEqual([3, 4, 2]);
@@ -163,7 +163,7 @@ describe("compaction", () => {
     expect([early.firstLogIndex, early.snapshot.logIndex]).toEqual([4, 3]);
   });
 
-  it("leaves a leader without the term it would need for a follower far behind", () => {
+  it("forgets the terms of dropped entries, so appends before the base do not match", () => {
     const log = logOf([1, 1, 2], { commit: 3, applied: 3 });
     log.compact(snapshotAt(3, 2), 3);
     expect(log.maybeAppend(0, 0, [entry(1, 1)])).toBeUndefined();
@@ -172,7 +172,7 @@ describe("compaction", () => {
 });
 
 describe("entries handed out to be applied", () => {
-  it("is committed and durable, in order, each once", () => {
+  it("are committed and durable, in order, and handed out only once", () => {
     const log = logOf([1]);
     log.append(entriesOf(2, [1, 1]));
     log.commitTo(3);
@@ -190,7 +190,7 @@ describe("entries handed out to be applied", () => {
 });
 
 describe("durability", () => {
-  it("is not granted by a batch whose entries were rewritten, even to the old term", () => {
+  it("does not advance for a persisted batch whose entries were overwritten since", () => {
     const log = logOf([1]);
     log.append([entry(2, 1), entry(3, 1)]);
     log.takeToPersist(1, []);
@@ -206,7 +206,7 @@ describe("durability", () => {
     expect(log.stable).toBe(3);
   });
 
-  it("hands out a rewritten suffix again, from the first changed position", () => {
+  it("requires an overwritten suffix to be persisted again from the first change", () => {
     const log = logOf([1]);
     log.append([entry(2, 1), entry(3, 1)]);
     expect(log.takeToPersist(1, []).entries.map(({ logIndex }) => logIndex)).toEqual([2, 3]);
@@ -215,7 +215,7 @@ describe("durability", () => {
     expect(log.hasToPersist()).toBe(false);
   });
 
-  it("completes several batches by the mark of the last", () => {
+  it("advances over all earlier batches when the last batch is completed", () => {
     const log = logOf([]);
     log.append([entry(1, 1)]);
     log.takeToPersist(1, []);
@@ -259,7 +259,7 @@ describe("a snapshot", () => {
     expect([log.applied, log.stable, log.installing]).toEqual([9, 9, false]);
   });
 
-  it("never takes the commit position back", () => {
+  it("is refused if it is not beyond the commit position", () => {
     const log = logOf([1, 1], { commit: 2 });
     expect(() => {
       log.install(snapshotAt(2, 5));

@@ -33,7 +33,7 @@ describe("a membership change", () => {
     );
   });
 
-  it("is refused when cut short or followed by anything", () => {
+  it("is not decoded if it is truncated or has trailing bytes", () => {
     fc.assert(
       fc.property(change, fc.nat(), (value, at) => {
         const bytes = encodeMembershipChange(value);
@@ -44,7 +44,7 @@ describe("a membership change", () => {
     );
   });
 
-  it("has one encoding, so that altered bytes are refused or mean what they say", () => {
+  it("has only one encoding: altered bytes are refused or encode back to the same bytes", () => {
     fc.assert(
       fc.property(change, fc.nat(), fc.integer({ min: 1, max: 255 }), (value, at, flip) => {
         const bytes = encodeMembershipChange(value);
@@ -57,7 +57,7 @@ describe("a membership change", () => {
     );
   });
 
-  it("never makes the decoder throw", () => {
+  it("decoder never throws on random bytes", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         const decoded = decodeMembershipChange(bytes);
@@ -67,7 +67,7 @@ describe("a membership change", () => {
     );
   });
 
-  it("is a fixed sequence of bytes", () => {
+  it("keeps its exact byte format", () => {
     const bytes = encodeMembershipChange({
       transition: "jointExplicit",
       steps: [{ kind: "remove", member: 2 ** 32 + 5 }],
@@ -77,7 +77,7 @@ describe("a membership change", () => {
     expect([...encodeMembershipChange(leaveJointChange)]).toEqual([1, 0, 0, 0, 0, 0, 0, 0]);
   });
 
-  it("has bounds", () => {
+  it("cannot be encoded with too many steps or with member ID 0", () => {
     const step = { kind: "update", member: 1 } as const;
     const steps = Array.from({ length: membershipStepCountMax + 1 }, () => step);
     expect(isEncodable({ ...leaveJointChange, steps })).toBe(false);
@@ -87,7 +87,7 @@ describe("a membership change", () => {
     expect(() => encodeMembershipChange({ ...leaveJointChange, steps })).toThrow("bounds");
   });
 
-  it("that is committed and unreadable is a bug", () => {
+  it("that is committed but cannot be decoded fails an assertion", () => {
     expect(() => committedMembershipChange(Uint8Array.of(7, 7))).toThrow("can be decoded");
     expect(() => committedMembershipChange(new Uint8Array(0))).toThrow("can be decoded");
   });

@@ -90,7 +90,7 @@ const good = (id: number): Buffer => headers(id, goodHead);
 const end = (id: number, ...fields: readonly Header[]): Buffer => headers(id, fields, true);
 const ok: Header = ["grpc-status", "0"];
 
-/** The name, the frames behind which nothing follows, and the status. */
+/** Name, complete response frames, expected status code and expected details. */
 type Row = readonly [string, (id: number) => readonly Buffer[], status, string];
 
 const shared: readonly Row[] = [
@@ -214,7 +214,7 @@ const own: readonly Row[] = [
   ],
 ];
 
-describe("a call fails of", () => {
+describe("a call fails with the expected gRPC status after", () => {
   it.each(shared)("%s, as with grpc-js", async (_name, frames, code, details) => {
     scripted.reply = (id) => Buffer.concat(frames(id));
     expect(await ours()).toMatchObject({ code, details });
@@ -227,12 +227,12 @@ describe("a call fails of", () => {
   });
 });
 
-describe("a connection that ended while no call was in progress", () => {
+describe("an idle connection", () => {
   it.each([
     // The operating system knows at once, but the client's event loop has not noticed yet.
     ["was reset", (socket: Socket): unknown => socket.resetAndDestroy()],
     ["was closed", (socket: Socket): unknown => once(socket.end(), "close")],
-  ])("because it %s does not fail the next call", async (_name, endIt) => {
+  ])("that %s by the server does not fail the next call", async (_name, endIt) => {
     scripted.reply = (id) => Buffer.concat([good(id), data(id, packed("m")), end(id, ok)]);
     const client = newClient();
     sockets.clear();

@@ -1,4 +1,4 @@
-/** The client of unary calls with the two gRPC servers that there are in this program. */
+/** Tests the unary client against the native server and the grpc-js server. */
 import { connect } from "node:net";
 
 import { status } from "@grpc/grpc-js";
@@ -15,7 +15,7 @@ import {
 const same = (bytes: Buffer): Buffer => bytes;
 const method = { path: "/test.Bytes/One", requestSerialize: same, responseDeserialize: same };
 
-describe.each(["native", "grpc-js"] as const)("with the server %s the client", (kind) => {
+describe.each(["native", "grpc-js"] as const)("the unary client with the %s server", (kind) => {
   let service: TestService;
   let client: UnaryClient<number>;
 
@@ -43,7 +43,7 @@ describe.each(["native", "grpc-js"] as const)("with the server %s the client", (
     return client.call(method, message, { deadlineMs, signal });
   }
 
-  it("gets each of many answers, whatever their sizes, in the place of its question", async () => {
+  it("gets the matching response to each of 300 concurrent requests of any size", async () => {
     const messages = Array.from({ length: 300 }, (_, n) =>
       Buffer.alloc((n * 7919) % (n % 20 === 0 ? requestBytesMax : 500), n),
     );
@@ -52,7 +52,7 @@ describe.each(["native", "grpc-js"] as const)("with the server %s the client", (
     expect(values.findIndex((value, n) => !messages[n]?.equals(value as Buffer))).toBe(-1);
   });
 
-  it("is answered by a server that takes no new calls", async () => {
+  it("gets the response to a running call from a draining server", async () => {
     let finish: () => void = () => undefined;
     const begun = new Promise<void>((resolve) => {
       service.handlers.one = (call, respond) => {
@@ -69,7 +69,7 @@ describe.each(["native", "grpc-js"] as const)("with the server %s the client", (
     expect(await first).toEqual({ ok: true, value: Buffer.from("first") });
   });
 
-  it("gives up at its deadline, and the handler learns of it", async () => {
+  it("fails a call at its deadline, and the handler gets a cancelled event", async () => {
     const cancelled = new Promise<void>((resolve) => {
       service.handlers.one = (call) => {
         call.on("cancelled", resolve);

@@ -69,7 +69,7 @@ function outcomeOf(result: UnaryResult<Buffer, CallStatus>): string {
 const echoed = (id: number): Buffer => answer(id, server.link.bodyOf(id).subarray(5));
 
 describe("a call", () => {
-  it("sends a request as gRPC has it, and gives the message of the answer", async () => {
+  it("sends the standard gRPC headers, and returns the response message", async () => {
     server.reply = echoed;
     expect(await ask("hello")).toBe("hello");
     expect(server.link.fields).toMatchObject({
@@ -132,7 +132,7 @@ describe("a call", () => {
     expect(server.links).toHaveLength(1);
   });
 
-  it("shares one listener with all that have its signal", async () => {
+  it("shares one abort listener with the other calls that use the same signal", async () => {
     const asked = Array.from({ length: 50 }, () => ask());
     await settled();
     expect(getEventListeners(session.signal, "abort")).toHaveLength(1);
@@ -143,7 +143,7 @@ describe("a call", () => {
     expect(await ask()).toBe("CANCELLED: Cancelled on client");
   });
 
-  it("that cannot be encoded or decoded fails alone", async () => {
+  it("fails with INTERNAL if encoding the request or decoding the response throws", async () => {
     server.reply = echoed;
     const limits = { deadlineMs, signal: session.signal };
     const fail = (): never => {
@@ -161,7 +161,7 @@ describe("a call", () => {
 });
 
 describe("large messages", () => {
-  it("leave as the windows of the server allow", async () => {
+  it("are sent only as far as the flow-control windows of the server allow", async () => {
     server.greeting = settingsFrame([[settingId.initialWindowBytes, 100]]);
     server.reply = echoed;
     expect(await ask("small")).toBe("small");
@@ -179,7 +179,7 @@ describe("large messages", () => {
     expect(await asked).toBe("taken");
   });
 
-  it("arrive in as many frames as they need, while windows are opened again", async () => {
+  it("are received in many frames while the client sends window updates", async () => {
     const bytes = packed(Buffer.alloc(2 * connectionWindowBytes - 1000, "y"));
     const pieceBytes = 16 * 1024;
     const asked = ask();
@@ -202,8 +202,8 @@ describe("large messages", () => {
   });
 });
 
-describe("a server that takes few requests at a time", () => {
-  it("gets the next when it has answered one", async () => {
+describe("a server that limits concurrent streams", () => {
+  it("receives the next request only after it has answered the previous one", async () => {
     server.greeting = settingsFrame([[settingId.streamsCountMax, 1]]);
     server.reply = echoed;
     expect(await ask("first")).toBe("first");
@@ -236,7 +236,7 @@ describe("a server that takes few requests at a time", () => {
     await Promise.all(asked);
   });
 
-  it("gets one that it refused once more, and not for ever", async () => {
+  it("receives a refused request once more, and a second refusal fails the call", async () => {
     const refused = (id: number): Buffer => resetFrame(id, errorCode.refusedStream);
     server.reply = (id) => (id === 1 ? refused(id) : echoed(id));
     expect(await ask("taken")).toBe("taken");
@@ -247,7 +247,7 @@ describe("a server that takes few requests at a time", () => {
 });
 
 describe("a server that shuts down", () => {
-  it("finishes started calls, and the rest use the next connection", async () => {
+  it("finishes started calls, and the client sends the rest on a new connection", async () => {
     const asked = [ask("a"), ask("b")];
     await settled();
     const [first] = server.links;
@@ -262,7 +262,7 @@ describe("a server that shuts down", () => {
     expect(first?.socket.destroyed).toBe(true);
   });
 
-  it("is reconnected for the next call if no call was in progress", async () => {
+  it("between calls causes no failure, because the client reconnects", async () => {
     server.reply = echoed;
     expect(await ask("a")).toBe("a");
     server.link.socket.push(null);
@@ -273,14 +273,14 @@ describe("a server that shuts down", () => {
     expect(server.links).toHaveLength(3);
   });
 
-  it("ends its calls at once when the connection breaks", async () => {
+  it("with a connection reset fails the running call at once with UNAVAILABLE", async () => {
     const asked = ask();
     await settled();
     server.link.socket.destroy(new Error("read ECONNRESET"));
     expect(await asked).toBe("UNAVAILABLE: read ECONNRESET");
   });
 
-  it("again and again ends the calls that wait for it", async () => {
+  it("on every new connection fails the waiting calls with UNAVAILABLE", async () => {
     const away = goAwayFrame(0, errorCode.none, "");
     server.greeting = Buffer.concat([settingsFrame([[settingId.streamsCountMax, 0]]), away]);
     const asked = [ask(), ask()];
@@ -289,7 +289,7 @@ describe("a server that shuts down", () => {
   });
 });
 
-describe("after silence", () => {
+describe("after a call times out", () => {
   it("a connection that once worked is replaced", async () => {
     server.reply = echoed;
     expect(await ask("a")).toBe("a");
@@ -319,7 +319,7 @@ describe("after silence", () => {
   it.each([
     ["one that nobody takes", connectMsMax, false],
     ["one that is taken and silent", firstResponseMsMax, true],
-  ])("%s is kept for a while", async (_name, patienceMs, isTaken) => {
+  ])("a connection is kept until its own timeout: %s", async (_name, patienceMs, isTaken) => {
     server.isThere = isTaken;
     server.greeting = Buffer.alloc(0);
     const linksCounts: number[] = [];
@@ -333,7 +333,7 @@ describe("after silence", () => {
     expect(linksCounts).toEqual([1, 1, 1, 2]);
   });
 
-  it("calls that wait for a connection get the next one", async () => {
+  it("other calls that wait for a stalled connection use the next connection", async () => {
     server.isThere = false;
     const patient = ask("patient", 30_000);
     const brief = ask("brief", connectMsMax);

@@ -1,4 +1,4 @@
-/** Calls that ask for the same at the same time, sent as a client sends them: in one piece. */
+/** Tests the merging of identical calls that arrive in one TCP chunk. */
 import type { ServerUnaryCall, sendUnaryData } from "@grpc/grpc-js";
 import { status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, expect, it } from "vitest";
@@ -79,7 +79,7 @@ async function codeOf(streamId: number): Promise<string | undefined> {
   return client.fields(end?.payload ?? Buffer.alloc(0))["grpc-status"];
 }
 
-it("serves equal calls once and answers each", async () => {
+it("runs the handler once for identical concurrent calls, and answers each call", async () => {
   client.send(call(1, "a"), call(3, "a"), call(5, "a"));
   await settled();
   expect(served).toHaveLength(1);
@@ -102,7 +102,7 @@ it.each<readonly [string, Buffer]>([
   ["other metadata", call(3, "a", [["x-name", "value"]])],
   ["another method", call(3, "a", [], "One")],
   ["a deadline", call(3, "a", [["grpc-timeout", "5S"]])],
-])("does not mix a call with one that has %s", async (_what, other) => {
+])("does not merge two calls if the second has %s", async (_what, other) => {
   client.send(call(1, "a"), other);
   await settled();
   expect((served[0]?.call as unknown as ServedCall).callsCount).toBe(1);
@@ -112,7 +112,7 @@ it.each<readonly [string, Buffer]>([
   expect(await client.body(3)).toMatch(/[ab]$/);
 });
 
-it("compares no large requests", async () => {
+it("does not merge identical calls with large requests", async () => {
   const text = "a".repeat(sharedRequestBytesMax);
   client.send(call(1, text), call(3, text));
   await settled();
@@ -134,7 +134,7 @@ it("merges calls with nearly equal deadlines", async () => {
   expect(await client.body(3)).toBe(body("in time").toString());
 });
 
-it("answers the others when one is cancelled, and cancels the handler when none is left", async () => {
+it("keeps a merged call running for the other callers when one caller cancels", async () => {
   client.send(call(1, "a"), call(3, "a"), resetFrame(1, 8));
   await settled();
   let isOver = false;
@@ -151,7 +151,7 @@ it("answers the others when one is cancelled, and cancels the handler when none 
   expect(client.frames.some(({ streamId }) => streamId === 1)).toBe(false);
 });
 
-it("does not merge a call into one that all its callers have abandoned", async () => {
+it("does not merge a new call with an identical call that was cancelled", async () => {
   client.send(call(1, "a"), resetFrame(1, 8), call(3, "a"));
   await settled();
   expect(served).toHaveLength(2);
@@ -166,7 +166,7 @@ it("reports a handler failure to all callers", async () => {
   expect(await codeOf(3)).toBe(String(status.UNKNOWN));
 });
 
-it("sends each answer as far as the window of its stream allows", async () => {
+it("sends a shared response to each stream only as far as its window allows", async () => {
   const small = RawClient.greeted(service.port, [[settingId.initialWindowBytes, 10]]);
   small.send(call(1, "a"), call(3, "a"));
   await small.find(({ type }) => type === frameType.settings);

@@ -1,4 +1,4 @@
-/** The native server and clients that no gRPC library would be: bytes on a socket. */
+/** Tests the native server with raw frames that a gRPC library would not send. */
 import { deflateSync, gzipSync } from "node:zlib";
 
 import { status } from "@grpc/grpc-js";
@@ -55,7 +55,7 @@ function data(streamId: number, bytes: Buffer, isLast: boolean): Buffer {
 }
 
 describe("a request", () => {
-  it("is the same wherever frames cut it", async () => {
+  it("is read correctly wherever it is split into two DATA frames", async () => {
     const body = framed(Buffer.from("a message"));
     for (let at = 0; at <= body.length; at += 1) {
       const id = 2 * at + 1;
@@ -75,7 +75,7 @@ describe("a request", () => {
     expect(await endOf(1)).toMatchObject({ ":status": "200", "grpc-status": String(code) });
   });
 
-  it("has only the metadata that gRPC allows, although HTTP/2 allows more names", async () => {
+  it("exposes only the headers whose names are valid in gRPC metadata", async () => {
     let names: string[] = [];
     service.handlers.one = (call, respond) => {
       names = Object.keys(call.metadata.getMap());
@@ -88,7 +88,7 @@ describe("a request", () => {
     expect(names).toEqual(["x-0_a.z", "x-bin"]);
   });
 
-  it("may be compressed as clients of the library compress", async () => {
+  it("is accepted with the encodings gzip, deflate and identity", async () => {
     const text = Buffer.from("text ".repeat(100));
     const encodings = { gzip: gzipSync(text), deflate: deflateSync(text), identity: text };
     for (const [n, [encoding, bytes]] of Object.entries(encodings).entries()) {
@@ -146,7 +146,7 @@ describe("a deadline", () => {
     ["2M", 120_000],
     ["3H", 10_800_000],
     ["500000n", 0.5],
-  ])("of %s is that many milliseconds ahead", async (timeout, ms) => {
+  ])("of %s is converted to the right time in milliseconds", async (timeout, ms) => {
     let deadlineMs: unknown;
     service.handlers.one = (call, respond) => {
       deadlineMs = call.getDeadline();
@@ -157,7 +157,7 @@ describe("a deadline", () => {
     expect(deadlineMs).toBe(clock.wallMs() + ms);
   });
 
-  it("of years sets no timer, and one that is no time is refused", async () => {
+  it("of 99999999 hours is accepted, and a malformed timeout is rejected", async () => {
     const body = (id: number): Buffer => data(id, framed(nothing), true);
     client.send(grpcRequest(1, "One", [["grpc-timeout", "99999999H"]]), body(1));
     expect((await endOf(1))["grpc-status"]).toBe("0");
@@ -167,7 +167,7 @@ describe("a deadline", () => {
 });
 
 describe("a client", () => {
-  it("that speaks HTTP but not gRPC gets an error that says so", async () => {
+  it("that sends a non-gRPC content type gets HTTP status 415 and an explanation", async () => {
     client.send(request(1, true, [["content-type", "application/json"]]));
     expect(await client.body(1)).toContain("gRPC");
     const head = client.frames.find(({ type }) => type === frameType.headers);
@@ -181,7 +181,7 @@ describe("a client", () => {
     expect(service.misbehaviours).toEqual(["this is not HTTP/2"]);
   });
 
-  it("that resets a call gets no answer, and its handler learns of it", async () => {
+  it("that resets a call gets no response, and the handler gets a cancelled event", async () => {
     const gone = new Promise<void>((resolve) => {
       service.handlers.one = (call, respond) => {
         call.on("cancelled", () => {
@@ -197,7 +197,7 @@ describe("a client", () => {
     expect(client.frames.some(({ streamId }) => streamId === 1)).toBe(false);
   });
 
-  it("gets an answer of one message in one piece", async () => {
+  it("receives a small unary response in a single TCP chunk", async () => {
     let chunksCount = 0;
     client.send(grpcRequest(1, "Missing"), data(1, framed(nothing), true));
     await endOf(1);

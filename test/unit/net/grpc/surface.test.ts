@@ -30,7 +30,7 @@ describe("the server", () => {
     await service.stop();
   });
 
-  it("hands over metadata, and sends it before and behind an answer", async () => {
+  it("passes request metadata to the handler, and sends its headers and trailers", async () => {
     const bytes = Buffer.from([0, 255, 10, 13]);
     service.handlers.one = (call, respond) => {
       const { metadata } = call;
@@ -57,7 +57,7 @@ describe("the server", () => {
   });
 
   it.each(["plain", "100% sure", "Grüße 🦆", "two\nlines", "a space at the end ", "a:b/c?d=e&f"])(
-    "sends the text of an error as it is: %j",
+    "sends the text of an error unchanged: %j",
     async (details) => {
       service.handlers.one = (_call, respond) => {
         const metadata = new Metadata();
@@ -70,7 +70,7 @@ describe("the server", () => {
     },
   );
 
-  it("exposes the deadline and the end of a call", async () => {
+  it("gives the handler the deadline, and a cancelled event when the call ends", async () => {
     const deadline = Date.now() + 20_000;
     const over = new Promise<void>((resolve) => {
       service.handlers.one = (call, respond) => {
@@ -83,7 +83,7 @@ describe("the server", () => {
     await over;
   });
 
-  it("signals that the caller has disconnected", async () => {
+  it("sends the handler a cancelled event when the client cancels a stream", async () => {
     const events: string[] = [];
     const gone = new Promise<void>((resolve) => {
       service.handlers.many = (call) => {
@@ -103,7 +103,7 @@ describe("the server", () => {
     expect(events).toEqual(["cancelled"]);
   });
 
-  it("rejects requests that are too large, unknown or missing", async () => {
+  it("rejects oversized requests, oversized responses and unknown methods", async () => {
     expect(await service.one(Buffer.alloc(requestBytesMax))).toMatchObject({ code: status.OK });
     const larger = await service.one(Buffer.alloc(requestBytesMax + 1));
     expect(larger).toMatchObject({ code: status.RESOURCE_EXHAUSTED });
@@ -140,7 +140,7 @@ describe("the server", () => {
     expect(await service.one(Buffer.from("again"))).toMatchObject({ code: status.OK });
   });
 
-  it("holds back a handler whose client does not read", async () => {
+  it("applies backpressure to a handler whose client does not read", async () => {
     const message = Buffer.alloc(32 * 1024, 1);
     const messagesCount = 200;
     let writtenCount = 0;
@@ -223,7 +223,7 @@ describe("the server", () => {
     );
   });
 
-  it("lets calls end when it stops, and cuts those that do not", async () => {
+  it("lets running calls finish during a drain, and aborts the rest at the timeout", async () => {
     let finish: () => void = () => undefined;
     const running = new Promise<void>((resolve) => {
       service.handlers.one = (call, respond) => {

@@ -86,7 +86,7 @@ function givenUp(first: number, count: number): Buffer {
   return Buffer.concat(calls);
 }
 
-describe("a client that cancels calls", () => {
+describe("a client that cancels calls at a rate of", () => {
   it.each([
     ["10 000 in half a minute", 30, 334],
     ["9000 at once", 1, 9000],
@@ -106,7 +106,7 @@ describe("a client that cancels calls", () => {
     expect(server.openCount).toBe(1);
   });
 
-  it("in a flood is disconnected with an error that names the limit", async () => {
+  it("more than the RST_STREAM limit is disconnected, and the error names the limit", async () => {
     const client = new MemoryClient();
     const { burst } = limits.frameAllowances.reset;
     await client.send(givenUp(1, burst + 1));
@@ -125,7 +125,7 @@ describe("a client that gets large answers", () => {
     return Buffer.concat([request(id, false), ...parts]);
   }
 
-  it("may widen its windows for every frame of them", async () => {
+  it("may send window updates for every DATA frame without being disconnected", async () => {
     const windowBytes = 32 * MiB;
     const client = new MemoryClient([[settingId.initialWindowBytes, windowBytes]]);
     await client.send(windowUpdateFrame(0, windowBytes));
@@ -144,7 +144,7 @@ describe("a client that gets large answers", () => {
     expect(client.answeredCount).toBe(callsCount);
   });
 
-  it("may send pings while one is being sent, however large its frames", async () => {
+  it("may send a ping while a large response is still unsent", async () => {
     const settings = [
       [settingId.initialWindowBytes, 16 * MiB],
       [settingId.frameBytesMax, 8 * MiB],
@@ -157,8 +157,8 @@ describe("a client that gets large answers", () => {
   });
 });
 
-describe("a client of which one reader stands still", () => {
-  it("loses that answer and no other call", async () => {
+describe("a client that stops reading one response", () => {
+  it("has only that stream reset, and keeps its other calls", async () => {
     const client = new MemoryClient([[settingId.initialWindowBytes, 0]]);
     await client.send(request(1, true, [], silent), request(3, true));
     for (let ms = 0; ms <= limits.answerUnreadMsMax; ms += limits.sweepMs) {
@@ -173,8 +173,8 @@ describe("a client of which one reader stands still", () => {
   });
 });
 
-describe("a client with more calls than may be open", () => {
-  it("is not blamed for the bodies that follow those which were refused", async () => {
+describe("a client that exceeds the limit of concurrent streams", () => {
+  it("gets only REFUSED_STREAM for the extra calls, even if it sends their bodies", async () => {
     const client = new MemoryClient();
     const count = 2 * streamsCountMax;
     const ids = Array.from({ length: count }, (_, n) => 2 * n + 1);

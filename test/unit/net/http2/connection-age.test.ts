@@ -15,7 +15,7 @@ it("pings a silent connection once, and closes it if there is no reply", () => {
   expect(age.pass(1, true)).toBe("ping");
 });
 
-it("lets a connection expire that is idle for long, or old", () => {
+it("expires a connection at its maximum idle time or its maximum age", () => {
   const idle = new ConnectionAge(limits);
   const verdicts = (age: ConnectionAge, isBusy: boolean, untilMs: number): number => {
     for (let ms = 5; ms <= untilMs; ms += 5) {

@@ -127,7 +127,7 @@ describe("a connection", () => {
     expect(order.slice(0, 4)).toEqual([1, 3, 1, 3]);
   });
 
-  it("says goodbye after a time without requests", async () => {
+  it("sends GOAWAY after the maximum idle time", async () => {
     const brief = new EchoServer({ idleMsMax: 3000 });
     const idle = RawClient.greeted(await brief.listen());
     await brief.hasRead(idle.socket);
@@ -170,13 +170,13 @@ describe("a connection", () => {
       expect(server.failures).toEqual([]);
     });
 
-    it("as soon as a client without requests has confirmed it", async () => {
+    it("as soon as an idle client has acknowledged the shutdown ping", async () => {
       client.send(client.pong());
       await client.find(() => false);
       expect(client.lastStreams).toEqual([streamIdMax, 0]);
     });
 
-    it("after a while if the client does not confirm it", async () => {
+    it("after a timeout if the client does not acknowledge the shutdown ping", async () => {
       server.clock.advanceSync(testLimits.keepaliveTimeoutMs + sweepMs);
       await client.find(() => false);
       expect(client.lastStreams).toEqual([streamIdMax, 0]);
@@ -193,7 +193,7 @@ describe("a connection", () => {
     expect(late.lastStreams).toEqual([streamIdMax, 1]);
   });
 
-  it("reports which requests it served when its close timeout expires", async () => {
+  it("sends GOAWAY with the last accepted stream when the drain timeout expires", async () => {
     client.send(request(1, true, [], [":path", "/silent"]));
     await server.hasRead(client.socket);
     server.http2.drain(500);

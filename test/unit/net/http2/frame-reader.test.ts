@@ -18,7 +18,7 @@ function framesIn(chunks: readonly Buffer[]): readonly unknown[] {
   return seen;
 }
 
-describe("frames", () => {
+describe("the frame reader", () => {
   const sent = Buffer.concat([
     frame(frameType.settings, 0, 0),
     frame(frameType.data, 1, 7, Buffer.from("some data")),
@@ -26,7 +26,7 @@ describe("frames", () => {
   ]);
   const whole = framesIn([sent]);
 
-  it("are the same wherever the network cuts them", () => {
+  it("returns the same frames wherever the input is split", () => {
     expect(whole).toHaveLength(3);
     expect(whole[1]).toEqual([0, 1, 7, Buffer.from("some data").toString("hex")]);
     for (let at = 1; at < sent.length; at += 1) {
@@ -35,13 +35,13 @@ describe("frames", () => {
     expect(framesIn(Array.from(sent, (byte) => Buffer.from([byte])))).toEqual(whole);
   });
 
-  it("are refused by their head when they are too large", () => {
+  it("rejects an oversized frame as soon as it has read the frame header", () => {
     const head = new FrameWriter(9).head(frameBytesMax + 1, frameType.data, 0, 1).done();
     expect(() => framesIn([head])).toThrow(ConnectionError);
     expect(() => framesIn([head.subarray(0, 4), head.subarray(4)])).toThrow(ConnectionError);
   });
 
-  it("end where the reader is stopped", () => {
+  it("delivers no more frames after stop()", () => {
     const seen: number[] = [];
     const reader = new FrameReader(({ type }) => {
       seen.push(type);

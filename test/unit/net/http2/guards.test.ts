@@ -167,7 +167,7 @@ describe.each(floods)("a client that %s", (_name, allowed, tooMuch, code) => {
 });
 
 describe("a client that is slow", () => {
-  it("to say hello is disconnected", async () => {
+  it("to send its initial SETTINGS is disconnected", async () => {
     const client = new RawClient(server.port);
     clients.push(client);
     client.send(preface);
@@ -179,7 +179,7 @@ describe("a client that is slow", () => {
     expect(await client.goAwayCode()).toBe(errorCode.enhanceYourCalm);
   });
 
-  it("with the header of a request is disconnected", async () => {
+  it("to finish the headers of a request is disconnected", async () => {
     const client = greeted();
     client.send(frame(frameType.headers, frameFlag.none, 1, block));
     await server.hasRead(client.socket);
@@ -190,7 +190,7 @@ describe("a client that is slow", () => {
     expect(await client.goAwayCode()).toBe(errorCode.enhanceYourCalm);
   });
 
-  it("with the body of a request loses this request alone", async () => {
+  it("to send a request body has only that stream reset", async () => {
     const client = greeted();
     client.send(request(1, false));
     await server.hasRead(client.socket);
@@ -205,7 +205,7 @@ describe("a client that is slow", () => {
     expect(await client.body(3)).toBe("/echo");
   });
 
-  it("to read an answer loses this request alone, and keeps it no longer", async () => {
+  it("to read a response has only that stream reset and released", async () => {
     const client = greeted([[settingId.initialWindowBytes, 0]]);
     client.send(request(1, true));
     await client.find(({ type }) => type === frameType.headers);
@@ -221,7 +221,7 @@ describe("a client that is slow", () => {
     expect(await client.body(3)).toBe("/echo");
   });
 
-  it("to give a sign of life is disconnected", async () => {
+  it("to answer a keepalive ping is disconnected", async () => {
     const client = greeted();
     await server.hasRead(client.socket);
     server.clock.advanceSync(testLimits.keepaliveIntervalMs);
@@ -245,7 +245,7 @@ describe("a client that requests too much at once", () => {
     expect(await client.body(2 * streamsCountMax + 3)).toBe("/echo");
   });
 
-  it("is refused a header list that is small only where it is encoded", async () => {
+  it("has a stream reset whose small header block decodes to a huge header list", async () => {
     const client = greeted();
     const value = Buffer.from("x".repeat(3000));
     // A field that is remembered, and then named by one byte a time.
@@ -257,7 +257,7 @@ describe("a client that requests too much at once", () => {
     expect(await client.body(3)).toBe("/echo");
   });
 
-  it("is refused bodies that fill the memory, one by one", async () => {
+  it("has a stream reset whose body exceeds the memory limit, and keeps the others", async () => {
     const client = greeted([[settingId.initialWindowBytes, testLimits.heldBytesMax]]);
     client.send(windowUpdateFrame(0, testLimits.heldBytesMax));
     const data = Buffer.alloc(limits.frameBytesMax);
@@ -274,7 +274,7 @@ describe("a client that requests too much at once", () => {
     expect(await client.body(11)).toBe("again");
   });
 
-  it("loses a stream that sends more than its window", async () => {
+  it("has a stream reset that sends more than its flow-control window", async () => {
     const client = greeted();
     const data = Buffer.alloc(limits.frameBytesMax);
     client.send(request(1, false));
@@ -320,8 +320,8 @@ describe("a client that requests too much at once", () => {
   });
 });
 
-describe("a client that measures the delay", () => {
-  it("may do so with every answer, for ever", async () => {
+describe("a client that measures the round-trip time", () => {
+  it("may send a ping with every request without reaching the ping limit", async () => {
     const client = greeted();
     const roundsCount = 30;
     for (let round = 0; round < roundsCount; round += 1) {

@@ -58,7 +58,7 @@ describe("the decoder", () => {
     expect(() => fieldsOf(new HeaderDecoder(), hex)).toThrow("header block");
   });
 
-  it("remembers no more than the table holds", () => {
+  it("evicts old fields when the dynamic table is full", () => {
     const decoder = new HeaderDecoder();
     const value = "76".repeat(100);
     const add = `40 01 61 64 ${value}`;
@@ -77,7 +77,7 @@ describe("a request head", () => {
     return new RequestHeads().read(block, 0, block.length);
   }
 
-  it("is the same object when its bytes are repeated and mean the same", () => {
+  it("is cached for identical bytes, unless the dynamic table has changed", () => {
     const heads = new RequestHeads();
     const block = encodeHeaders(good);
     const first = heads.read(block, 0, block.length);
@@ -112,7 +112,7 @@ describe("a request head", () => {
   });
 });
 
-describe("a head that repeats the fields of the last one but for a value", () => {
+describe("a request head that differs from the previous one in one value", () => {
   const all: readonly Header[] = [
     [":method", "PUT"],
     [":scheme", "http"],
@@ -146,7 +146,7 @@ describe("a head that repeats the fields of the last one but for a value", () =>
     ["a length that is none", 3, "x", "malformed"],
     ["another te", 4, "gzip", "malformed"],
     ["a line break", 5, "1\r\n", "malformed"],
-  ])("is read as any other: %s", (_what, at, value, expected) => {
+  ])("is parsed and validated normally: %s", (_what, at, value, expected) => {
     const head = readAfter(at, value);
     if (typeof expected === "string") expect(head).toBe(expected);
     else expect(head).toMatchObject(expected);
@@ -188,7 +188,7 @@ describe("Node's HTTP/2", () => {
     node.close();
   });
 
-  it("encodes what we decode", async () => {
+  it("sends random headers that HeaderDecoder decodes correctly", async () => {
     await fc.assert(
       fc.asyncProperty(blocks, async (requests) => {
         seen.length = 0;
@@ -207,7 +207,7 @@ describe("Node's HTTP/2", () => {
     );
   });
 
-  it("decodes what we encode", async () => {
+  it("correctly decodes random headers from encodeHeaders", async () => {
     await fc.assert(
       fc.asyncProperty(blocks, async (requests) => {
         received.length = 0;

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { createRandom } from "../../../../src/base/random.js";
 import { OpenStreams } from "../../../../src/net/http2/endpoint.js";
 
-it("finds the same entries by id as a Map after the same steps", () => {
+it("behaves like a Map under random additions and deletions of streams", () => {
   const random = createRandom(2);
   const streams = new OpenStreams<{ readonly id: number }>();
   const map = new Map<number, { readonly id: number }>();

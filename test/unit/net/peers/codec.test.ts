@@ -40,7 +40,7 @@ describe("peer messages", () => {
     );
   });
 
-  it("a refusal without a commit position is decoded without one", () => {
+  it("that reject a vote are decoded without a commit position if it is absent or 0", () => {
     const refusal: Message = { from: 1, to: 2, term: 3, kind: "voteResponse", reject: true };
     expect(throughWire([refusal])).toEqual([refusal]);
     const nothing: Message = { ...refusal, commit: 0, commitTerm: 0 };
@@ -86,11 +86,11 @@ describe("peer messages", () => {
       "entries.kind",
     ],
     ["an entry's term", { ...append, entries: [{ ...entry, term: 2 ** 60 }] }, "entries.term"],
-  ])("%s", (_, message, field) => {
+  ])("are accepted, or rejected with the name of the invalid field: %s", (_, message, field) => {
     expect(refusedField(() => receive([message]))).toBe(field);
   });
 
-  it("one bad message refuses its whole frame, and a frame has a bound", () => {
+  it("are rejected as a whole frame if one is invalid or there are too many", () => {
     expect(refusedField(() => receive([good, { ...good, to: 0 }]))).toBe("to");
     const full = Array.from({ length: frameMessagesMax }, () => good);
     expect(receive(full)).toHaveLength(frameMessagesMax);
@@ -110,7 +110,7 @@ describe("forwarded proposals", () => {
     origin: "o",
   };
 
-  it("keep their tag", () => {
+  it("keep their sender, epoch and tag when they are decoded", () => {
     expect(decodeForward(request)).toMatchObject({
       from: 1,
       epoch: 2,
@@ -119,7 +119,7 @@ describe("forwarded proposals", () => {
   });
 
   it.each(["from", "epoch", "tag_member", "tag_boot", "tag_sequence"] as const)(
-    "%s out of bounds is refused: the log could not hold it",
+    "are rejected if %s is negative or not a safe integer",
     (field) => {
       expect(refusedField(() => decodeForward({ ...request, [field]: 2 ** 60 }))).toBe(field);
       expect(refusedField(() => decodeForward({ ...request, [field]: -1 }))).toBe(field);

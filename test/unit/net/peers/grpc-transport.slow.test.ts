@@ -94,7 +94,7 @@ describe("a probe of another service", () => {
     ["an API port of a master", "the gRPC port of a master or data node", apiPort],
     ["an HTTP port", "an HTTP port", httpPort],
     ["an unused port", undefined, unusedPort],
-  ])("names %s", async (_name, service, open) => {
+  ])("identifies the service, if any, at %s", async (_name, service, open) => {
     const { one } = await members.pair();
     const port = await open();
     const probing = one.transport.probe(`127.0.0.1:${String(port)}`, 2000);
@@ -200,7 +200,7 @@ describe.each([
     }
   });
 
-  it("messages arrive once and in order", async () => {
+  it("deliver messages once and in order", async () => {
     const { one, two } = await pair();
     const messages = Array.from({ length: 5000 }, (_, n) => heartbeat(n));
     for (let at = 0; at < 5000; at += 1000) one.transport.send(messages.slice(at, at + 1000));
@@ -213,7 +213,7 @@ describe.each([
     });
   });
 
-  it("much at once arrives too, though no frame could hold it", async () => {
+  it("deliver a batch of messages that is larger than one frame", async () => {
     const { one, two } = await pair();
     const data = new Uint8Array(1024 * 1024);
     const appends = Array.from({ length: 20 }, (_, n): Message => ({
@@ -234,7 +234,7 @@ describe.each([
     expect(one.transport.stats().connectedPeers).toBe(1);
   });
 
-  it("one that takes connections and says nothing is tried again, ever more seldom", async () => {
+  it("redial a peer that accepts connections but is silent, with a growing timeout", async () => {
     const formation = await formationOf(2);
     const silent = createServer();
     const sockets: Socket[] = [];
@@ -266,7 +266,7 @@ describe.each([
     for (const socket of sockets) socket.destroy();
   });
 
-  it("a connection that breaks and is refused at once is a loss", async () => {
+  it("report a peer as lost if its connection breaks and the redial is refused", async () => {
     const { one, two } = await pair();
     await two.transport.close();
     await eventually("the loss is told", () => (one.lost.length > 0 ? true : undefined));
@@ -275,7 +275,7 @@ describe.each([
     expect(one.transport.stats().droppedMessages).toBe(1);
   });
 
-  it("of another cluster, or meant for another member, are refused", async () => {
+  it("do not connect to a member of another cluster", async () => {
     const formation = await formationOf(2);
     const one = await listen(1, addressOf(formation, 0));
     const two = await listen(2, addressOf(formation, 1));
@@ -292,7 +292,7 @@ describe.each([
     expect(two.received).toEqual([]);
   });
 
-  it("forward proposals: accepted, rejected, out of bounds, and without a recipient", async () => {
+  it("forward proposals, and report acceptance, rejection, bad values or no response", async () => {
     const { one, two } = await pair();
     const tag = { member: 1, boot: 1, sequence: 1 };
     const request = { from: 1, epoch: 7, command: chunk, tag, origin: "o" };
@@ -308,7 +308,7 @@ describe.each([
     await expect(one.transport.forward(2, request, 2000)).rejects.toThrow("did not answer");
   });
 
-  it("pull a complete snapshot, a missing one, and one that they stop reading", async () => {
+  it("fetch a snapshot, fail for a missing snapshot, and can abandon a transfer", async () => {
     const { one } = await pair();
     const warnings: Error[] = [];
     const onWarning = (warning: Error): unknown => warnings.push(warning);
@@ -353,7 +353,7 @@ describe.each([
     );
   });
 
-  it("one with an outdated release is notified, and gets no messages until it is upgraded", async () => {
+  it("reject a member with an outdated release, and connect after its upgrade", async () => {
     const formation = await formationOf(2);
     const one = await listen(1, addressOf(formation, 0));
     const old = await members.listen(2, addressOf(formation, 1), {
@@ -379,7 +379,7 @@ describe.each([
     );
   });
 
-  it("reports arrive; a removed member is notified and then ignored", async () => {
+  it("deliver state reports, and notify and then ignore a removed member", async () => {
     const { one, two, formation } = await pair();
     const report = {
       term: 1,
@@ -408,7 +408,7 @@ describe.each([
     expect(two.lost).toEqual([]);
   });
 
-  it("follow the members: a new one is connected to, one that moved is found again", async () => {
+  it("connect to an added member, and reconnect after its address has changed", async () => {
     const cluster = await formationOf(3);
     const [first, second] = cluster.members;
     const one = await listen(1, addressOf(cluster, 0));
@@ -430,7 +430,7 @@ describe.each([
     await eventually("it arrives", () => (again.received.length > 0 ? true : undefined));
   });
 
-  it("find one whose names do not resolve at its last known address", async () => {
+  it("dial a member's last working address if its recorded and announced ones fail", async () => {
     const cluster = await formationOf(4);
     const [first, second] = cluster.members;
     if (first === undefined || second === undefined) throw new Error("there are four");
@@ -453,7 +453,7 @@ describe.each([
     await arrivesAt(after);
   });
 
-  it("find one that moved where it says that it is", async () => {
+  it("reach a moved member at the address that it announces", async () => {
     const cluster = await formationOf(3);
     const one = await listen(1, addressOf(cluster, 0));
     const members = cluster.members.slice(0, 2);
@@ -468,7 +468,7 @@ describe.each([
     await eventually("it arrives", () => (moved.received.length > 0 ? true : undefined));
   });
 
-  it("connect to one that a probe found at an unannounced address", async () => {
+  it("connect to a member that a probe found at an unannounced address", async () => {
     const cluster = await formationOf(4);
     const [first, second, third, fourth] = cluster.members;
     if (!first || !second || !third || !fourth) throw new Error("four addresses");
@@ -486,7 +486,7 @@ describe.each([
     expect(two.transport.connectedAt(1)).toBe(first.address);
   });
 
-  it("answer an unknown member for as long as it is present", async () => {
+  it("send to a member outside the configuration only while it stays connected", async () => {
     const cluster = await formationOf(2);
     const two = await listen(2, addressOf(cluster, 1));
     const [, second] = cluster.members;
@@ -508,7 +508,7 @@ describe.each([
     expect(two.transport.stats().droppedMessages).toBe(0);
   });
 
-  it("pass on operations on the members, to those of the same cluster", async () => {
+  it("forward membership operations only within the same cluster", async () => {
     const { one, formation } = await pair();
     const call = { clusterUuid: "c", request: { kind: "list" }, budgetMs: 1000 } as const;
     const address = addressOf(formation, 1);

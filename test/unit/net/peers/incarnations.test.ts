@@ -33,7 +33,7 @@ it("names the newer master in the rejection of a hello, even for another receive
   expect(met).toMatchObject([{ ...original, memberId: 1, address: addressOf(formation, 0) }]);
 });
 
-it("carries the start position in a hello, and both masters in a probe", async () => {
+it("sends the start position in a hello, and the sender and newer master in a probe", async () => {
   const formation = await formationOf(2);
   const startPosition = { term: 5, vote: 4, logIndex: 30, logTerm: 3, commitLogIndex: 20 };
   const seen: unknown[] = [];
@@ -54,7 +54,7 @@ it("carries the start position in a hello, and both masters in a probe", async (
   expect(seen).toMatchObject([sender, newer, { startPosition }]);
 });
 
-it("makes a removed master of an older release connect, and rejects it", async () => {
+it("a restored master contacts a removed older master, which is rejected as removed", async () => {
   const formation = await formationOf(2);
   const address = addressOf(formation, 0);
   const old = await listen(1, address);

@@ -193,7 +193,7 @@ describe("a membership message", () => {
           Administer.responseDeserialize(Administer.responseSerialize({ accepted: true })),
         ),
     ],
-  ])("is refused for %s out of bounds", (field, decode) => {
+  ])("is rejected if the field %s is out of bounds", (field, decode) => {
     let thrown: unknown;
     try {
       decode();

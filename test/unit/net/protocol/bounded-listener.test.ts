@@ -52,7 +52,7 @@ it("limits connections per host and in total, and accepts others once they close
   while (!(await isLetIn("127.0.0.1")));
 });
 
-it("says that it refuses, but not each time", async () => {
+it("logs refused connections at most once a minute, with their count", async () => {
   for (let n = 0; n < 5; n += 1) await isLetIn("127.0.0.1");
   expect(log.lines).toHaveLength(1);
   expect(log.lines[0]?.fields).toMatchObject({ host: "127.0.0.1", refusedCount: 1 });

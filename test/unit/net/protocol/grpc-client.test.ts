@@ -118,7 +118,7 @@ describe.each([
   ["FreshConnection", libraryAsker, 2 + 3],
   // The first, its replacement, and another one: the greeting of each was a sign of life.
   ["the client of data nodes", dataNodeAsker, 3],
-] as const)("with %s a connection that returns no data", (_name, askerOf, countWhenHung) => {
+] as const)("with %s, a silent connection", (_name, askerOf, countWhenHung) => {
   let asker: Asker;
   beforeEach(() => {
     asker = askerOf();
@@ -127,7 +127,7 @@ describe.each([
     asker.close();
   });
 
-  it("is replaced by a new one as soon as that is accepted", async () => {
+  it("is replaced by a new connection after a call times out", async () => {
     expect(await asker.ask(5_000)).toBe("n1");
     swallow(passing[0]);
     expect(await asker.ask(100)).toBe("timeout");
@@ -135,7 +135,7 @@ describe.each([
     expect(answersCount).toBe(2);
   });
 
-  it("is kept when a new one is as silent: then it is the node that hangs", async () => {
+  it("causes only a limited number of reconnects if new connections are silent too", async () => {
     expect(await asker.ask(5_000)).toBe("n1");
     relay.on("connection", swallow);
     swallow(passing[0]);
@@ -143,7 +143,7 @@ describe.each([
     expect(passing).toHaveLength(countWhenHung);
   });
 
-  it("is distinguished from one that is refused", async () => {
+  it("gives a timeout, but a refused connection gives unreachable", async () => {
     expect(await asker.ask(5_000)).toBe("n1");
     swallow(passing[0]);
     expect(await asker.ask(50)).toBe("timeout");

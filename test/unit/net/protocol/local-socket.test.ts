@@ -33,7 +33,7 @@ function reasonOf(harness: GrpcHarness): unknown {
   return harness.deps.log.lines.find(({ fields }) => fields["event"] === "no-local-socket");
 }
 
-it("is served for its owner alone", async () => {
+it("the admin socket has mode 0600, serves calls, and is removed on stop", async () => {
   const path = join(scratchDirectory(), "admin.sock");
   const harness = await serving(path);
   expect(statSync(path).mode & 0o777).toBe(0o600);
@@ -42,7 +42,7 @@ it("is served for its owner alone", async () => {
   expect(existsSync(path)).toBe(false);
 });
 
-it("takes the place of one that a process left behind", async () => {
+it("replaces a stale socket file that an earlier process left behind", async () => {
   const path = join(scratchDirectory(), "admin.sock");
   const former = createServer();
   await new Promise<void>((resolve) => former.listen(path, resolve));
@@ -55,7 +55,7 @@ it("takes the place of one that a process left behind", async () => {
   expect(await askedOn(`${path}.kept`)).toBeDefined();
 });
 
-it("does not take the place of one that is served, or of anything else", async () => {
+it("does not replace a socket that is in use, or a regular file", async () => {
   const path = join(scratchDirectory(), "admin.sock");
   await serving(path);
   expect(reasonOf(await serving(path))).toBeDefined();
@@ -66,7 +66,7 @@ it("does not take the place of one that is served, or of anything else", async (
   expect(statSync(file).size).toBe(4);
 });
 
-it("is done without where its path is too long", async () => {
+it("the server starts without the admin socket if its path is too long", async () => {
   const folder = scratchDirectory();
   const fits = join(folder, "a".repeat(socketPathBytesMax - folder.length - 1));
   expect(reasonOf(await serving(fits))).toBeUndefined();
@@ -76,7 +76,7 @@ it("is done without where its path is too long", async () => {
   expect((await harness.ok("GetClusterState", {})).version).toBeDefined();
 });
 
-it("is found by the admin program, which reports only that it may not be opened", async () => {
+it("quidditch-admin finds the existing socket, and silently skips missing paths", async () => {
   const path = join(scratchDirectory(), "admin.sock");
   await serving(path);
   const said: string[] = [];

@@ -27,7 +27,7 @@ it.each([
   ["a data node", clientOptions],
   ["quidditch-admin", channelOptions],
   ["a Raft member", peerClientOptions],
-])("%s follows the name before its old address expires", async (_, options) => {
+])("%s reconnects when a host name resolves to a new address", async (_, options) => {
   const lookup = vi.spyOn(dns, "lookup");
   const resolveTo = (address: string): unknown =>
     lookup.mockResolvedValue([{ address, family: 4 }] as never);

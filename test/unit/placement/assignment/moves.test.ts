@@ -78,14 +78,14 @@ describe("moves for balance", () => {
     expect(made.moves.isDone).toBe(true);
   });
 
-  it("stay undone while rebalancing is switched off", () => {
+  it("are refused if cluster.routing.rebalance.enable is none", () => {
     setting(made, "cluster.routing.rebalance.enable", "none");
     made.desire([move(0), swap(1)]);
     expect(made.actAll()).toEqual([]);
     expect(made.moves.refusedCount).toBe(2);
   });
 
-  it("are dropped when their copy is no longer where it was, or is gone", () => {
+  it("are dropped if the index, shard, copy, source or target does not match the state", () => {
     made.desire([
       move(0, { fromNode: "n4" }),
       move(1, { indexName: "gone" }),
@@ -103,7 +103,7 @@ describe("moves for balance", () => {
     expect(made.moves.refusedCount).toBe(1);
   });
 
-  it("move no copy twice for one cause, but may for another", () => {
+  it("move a copy a second time only after the set of nodes has changed", () => {
     made.desire([move(0)]);
     made.settle();
     const back = move(0, { slot: made.cluster.shard("docs").copies[1]?.slot ?? -1 });
@@ -124,7 +124,7 @@ describe("moves for balance", () => {
     expect(made.actAll()).toHaveLength(1);
   });
 
-  it("are held back while a node that left is waited for, and until its copies are back", () => {
+  it("pause while a lost node is awaited, and its copies return to that node", () => {
     made.apply(nodeOffline("n2"));
     const other = move(0, { slot: 0, fromNode: "n1", toNode: "n3" });
     made.desire([other]);
@@ -143,7 +143,7 @@ describe("moves for balance", () => {
     }
   });
 
-  it("continue after the delay, although the node does not return", () => {
+  it("stop waiting for a lost node after the delay", () => {
     made.apply(nodeOffline("n2"));
     setting(made, "cluster.routing.allocation.enable", "primaries");
     made.desire([swap(0)]);
@@ -153,7 +153,7 @@ describe("moves for balance", () => {
     expect(made.view.awaitsNodes(made.nowMs)).toBe(false);
   });
 
-  it("are checked for their gain once nodes or indices are others than planned for", () => {
+  it("are checked again after a node joins or leaves, and dropped if they gain nothing", () => {
     made.desire([move(1)]);
     made.apply(nodeRegister("n5"));
     expect(shardsOf(made.actAll())).toEqual([1]);
@@ -164,7 +164,7 @@ describe("moves for balance", () => {
     expect(other.actAll()).toEqual([]);
   });
 
-  it("are checked in slices, however many there are", () => {
+  it("are checked in bounded slices if there are 20 000 of them", () => {
     const many = Array.from({ length: 20_000 }, (_, i) => move(i % 6, { fromNode: "n4" }));
     made.desire(many);
     let rounds = 0;
@@ -178,8 +178,8 @@ describe("moves for balance", () => {
   });
 });
 
-describe("copies that may not stay", () => {
-  it("move with the reason, although rebalancing is off and others are queued", () => {
+describe("copies that must leave their node", () => {
+  it("move even if rebalancing is off, with a reason that names the drained node", () => {
     setting(made, "cluster.routing.rebalance.enable", "none");
     drain(made, "n2");
     const forced = [0, 1, 2].map((shard) => move(shard, { cause: "must_leave" }));
@@ -191,7 +191,7 @@ describe("copies that may not stay", () => {
     expect(shardsOf(made.steps)).toEqual([0, 1, 2]);
   });
 
-  it("move before those that could stay", () => {
+  it("move before copies that only move for balance", () => {
     drain(made, "n1");
     const forced = { slot: 0, fromNode: "n1", cause: "must_leave", toNode: "n4" } as const;
     made.desire([move(0), move(1), move(2, forced), move(3, forced)]);
@@ -199,7 +199,7 @@ describe("copies that may not stay", () => {
   });
 
   it.each(["must_leave", "balance"] as const)(
-    "move although copies that fit nowhere remain forever (%s)",
+    "move although thousands of other copies cannot be placed (%s)",
     (cause) => {
       if (cause === "must_leave") drain(made, "n2");
       const custom = { "index.routing.allocation.require.zone": "nowhere" };
@@ -216,7 +216,7 @@ describe("copies that may not stay", () => {
     },
   );
 
-  it("stay after all when the reason is gone", () => {
+  it("stay if the drain is cancelled before they move", () => {
     drain(made, "n2");
     made.desire([move(0, { cause: "must_leave" })]);
     made.apply({
@@ -259,8 +259,8 @@ describe("primary roles", () => {
   });
 });
 
-describe("places for unassigned copies", () => {
-  it("are taken from the plan", () => {
+describe("planned nodes for unassigned copies", () => {
+  it("are used when the copies are assigned", () => {
     const cluster = StateFixture.withNodes(4);
     createIndex(cluster, "docs", { numberOfReplicas: 1 });
     const fresh = new AllocationLife(cluster);
@@ -273,7 +273,7 @@ describe("places for unassigned copies", () => {
     expect(fresh.cluster.copy("docs", 1).nodeId).toBe("n3");
   });
 
-  it("are void once the nodes are others", () => {
+  it("are discarded if a node goes offline", () => {
     const cluster = StateFixture.withNodes(4);
     createIndex(cluster, "docs");
     const fresh = new AllocationLife(cluster);

@@ -89,8 +89,8 @@ function placesNow(world: PlacementCluster, command: IndexCreate): string[] {
     .sort();
 }
 
-describe("the places of a new index", () => {
-  it("are those that the allocation loop chooses, under all settings", () => {
+describe("the nodes chosen when an index is created", () => {
+  it("equal those that the allocation loop would choose, under random settings", () => {
     let placedCount = 0;
     let replicasCount = 0;
     for (let seed = 1; seed <= 400; seed += 1) {
@@ -119,7 +119,7 @@ describe("the places of a new index", () => {
     expect(replicasCount).toBeGreaterThan(100);
   });
 
-  it("count as taken for the next index", () => {
+  it("count as load when the next index is placed", () => {
     const world = new PlacementCluster();
     for (const nodeId of ["n1", "n2", "n3"]) {
       world.ok(nodeRegister(nodeId, { bindAddr: nodeId, capabilities: all }));

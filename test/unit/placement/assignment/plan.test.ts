@@ -48,7 +48,7 @@ describe("placing a new index", () => {
     }
   });
 
-  it("orders primaries before replicas and decides about a shard once", () => {
+  it("assigns new primaries before replicas, and one copy per shard in a plan", () => {
     const cluster = StateFixture.withNodes(3);
     startedOn(cluster, "old", "n1");
     cluster.ok({
@@ -64,7 +64,7 @@ describe("placing a new index", () => {
     ]);
   });
 
-  it("balances over indices and gives equal plans for equal states", () => {
+  it("spreads the copies of several indices evenly and deterministically", () => {
     const place = (): unknown => {
       const cluster = StateFixture.withNodes(3);
       for (const name of ["a", "b", "c"]) createIndex(cluster, name, { numberOfReplicas: 1 });
@@ -104,7 +104,7 @@ describe("after a node left", () => {
     expect(late.batches[0]?.reason).toBe("node n2 left");
   });
 
-  it("goes back to the same node at once when that returns and has reported", () => {
+  it("assigns the replica to its old node as soon as that node is back and has reported", () => {
     const cluster = withLostReplica();
     cluster.ok(nodeRegister("n2"));
     const unreported = planOnce(cluster, { isReady: (id) => id !== "n2" });
@@ -115,7 +115,7 @@ describe("after a node left", () => {
     ]);
   });
 
-  it("resumes an in-sync copy only when a report confirms it, and creates it nowhere", () => {
+  it("resumes a lost primary only when its node reports the copy, never as an empty one", () => {
     const cluster = StateFixture.withNodes(2);
     startedOn(cluster, "logs", "n1");
     cluster.ok(nodeOffline("n1"));
@@ -136,7 +136,7 @@ describe("after failures", () => {
     cluster.ok({ kind: "shard.failed", epoch: 1, items: [{ ...item, allocationId }] });
   }
 
-  it("backs off, prefers another node, and gives up after some tries until something changes", () => {
+  it("backs off, prefers another node, and stops after max_retries until a node joins", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "n1");
@@ -212,7 +212,7 @@ describe("balancing", () => {
     expect(moves).toBeGreaterThanOrEqual(3);
   });
 
-  it("hands over primary roles in place before it moves anything", () => {
+  it("evens out primaries by swapping roles, without moving copies", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfShards: 4, numberOfReplicas: 1 });
     for (let shard = 0; shard < 4; shard += 1) place(cluster, shard, ["n1", "n2"]);
@@ -226,7 +226,7 @@ describe("balancing", () => {
     expect(spread(cluster, "logs")).toEqual({ n1: [4, 2], n2: [4, 2] });
   });
 
-  it("hands roles on along a chain of nodes that share no shard", () => {
+  it("evens out primaries through a chain of swaps if two nodes share no shard", () => {
     const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "logs", { numberOfShards: 3, numberOfReplicas: 1 });
     place(cluster, 0, ["n1", "n2"]);

@@ -17,7 +17,7 @@ import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const anyTier = { defaultTier: "", tierRules: {} };
 
-/** Recoveries end one at a time in an order of chance; decisions follow each of them. */
+/** Finishes the recoveries in random order, and runs the allocator after each. */
 function growUp(life: AllocationLife, seed: number): void {
   const random = createRandom(seed);
   life.actAll();
@@ -29,7 +29,7 @@ function growUp(life: AllocationLife, seed: number): void {
 }
 
 describe("first placement", () => {
-  it("is even at the end however the starts of copies fall, without a move", () => {
+  it("is even without any move, in whatever order the copies start", () => {
     for (let seed = 1; seed <= 20; seed += 1) {
       const life = new AllocationLife(StateFixture.withNodes(4));
       life.apply(
@@ -60,7 +60,7 @@ describe("first placement", () => {
     }
   });
 
-  it("moves another copy aside if the only suitable node already holds the shard", () => {
+  it("gives each node two copies when three replicas are placed on three nodes", () => {
     // Primaries are placed so that the last replica finds its primary on the only node with
     // capacity.
     const cluster = StateFixture.withNodes(3);
@@ -75,7 +75,7 @@ describe("first placement", () => {
     expect(life.steps).toHaveLength(3);
   });
 
-  it("continues when the target node of a copy leaves", () => {
+  it("chooses another node for a replica if its reserved node goes offline", () => {
     const life = new AllocationLife(StateFixture.withNodes(3));
     life.apply(indexCreate("docs", { numberOfReplicas: 1, tiering: anyTier }));
     life.act();
@@ -91,7 +91,7 @@ describe("first placement", () => {
     expect([primary, meant]).not.toContain(replica.nodeId);
   });
 
-  it("forgets the targets of copies that are placed elsewhere or deleted", () => {
+  it("releases the reserved nodes of copies that are placed manually or deleted", () => {
     const life = new AllocationLife(StateFixture.withNodes(3));
     for (const name of ["a", "b"]) {
       life.apply(indexCreate(name, { numberOfReplicas: 1, tiering: anyTier }));
@@ -111,7 +111,7 @@ describe("first placement", () => {
   });
 });
 
-describe("the order of danger", () => {
+describe("the order of placement", () => {
   it("places primaries first, then replicas of shards with the fewest in-sync copies", () => {
     const cluster = StateFixture.withNodes(5);
     createIndex(cluster, "two", { numberOfReplicas: 2 });

@@ -48,7 +48,7 @@ describe("copies that must leave", () => {
     );
   });
 
-  it("leaves a disk above the high watermark until it is below the low one, largest first", () => {
+  it("leave a disk above the high watermark, largest first, until it is below the low", () => {
     const { cluster, planner } = settled(3, [["a", 12, 0]]);
     for (let shard = 0; shard < 12; shard += 1) cluster.setSize("a", shard, 10 + shard);
     for (const nodeId of cluster.nodes.keys()) {
@@ -68,7 +68,7 @@ describe("copies that must leave", () => {
   it.each([
     [40, 2, 0],
     [1, 3, 1],
-  ])("is stranded only if its disk stays full: others have %i bytes", (bytes, moved, stranded) => {
+  ])("are stranded only if the disk stays full (others: %i bytes)", (bytes, moved, stranded) => {
     const cluster = new PlannedCluster();
     cluster.addNodes(2);
     cluster.addIndex("a", 4, { replicas: 0 });
@@ -81,7 +81,7 @@ describe("copies that must leave", () => {
     expect(strandedCount).toBe(stranded);
   });
 
-  it("leaves one zone for another when a shard has too many copies in it", () => {
+  it("move to another zone if their shard has too many copies in one zone", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(4, (i) => ({ labels: { zone: i < 2 ? "east" : "west" } }));
     cluster.addIndex("a", 6, { replicas: 1 });
@@ -96,7 +96,7 @@ describe("copies that must leave", () => {
 });
 
 describe("an unassigned copy", () => {
-  it("waits for its node as long as its index says, or as long as a restart is announced", () => {
+  it("waits for its node during the index's delay, or while a restart is announced", () => {
     const { cluster, planner } = settled(4, [["a", 8, 1]]);
     cluster.nowMs = 5_000;
     planner.feed(cluster.lose("n001"));
@@ -110,7 +110,7 @@ describe("an unassigned copy", () => {
     expect(placesOf(planned(planner, 1e9).moves)).toHaveLength(4);
   });
 
-  it("returns to its node only if that node is back in time", () => {
+  it("is placed on its old node once that node is back and has reported", () => {
     const { cluster, planner } = settled(4, [["a", 8, 1]]);
     planner.feed(cluster.lose("n001"));
     cluster.silent.add("n001");
@@ -122,7 +122,7 @@ describe("an unassigned copy", () => {
     expect(places.map(({ toNode }) => toNode)).toEqual(Array(4).fill("n001"));
   });
 
-  it("is left alone when its documents are on a node that is away", () => {
+  it("is not placed if the only copy of its data is on a lost node", () => {
     const { cluster, planner } = settled(4, [["a", 8, 0]]);
     planner.feed(cluster.lose("n001"));
     expect(planned(planner, 1e9).moves).toEqual([]);
@@ -150,7 +150,7 @@ describe("an unassigned copy", () => {
     expect(targetsOf(planner)).toEqual(["n001"]);
   });
 
-  it("stays away from nodes with files of another index of the name", () => {
+  it("avoids nodes that have files of a deleted index with the same name", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(2);
     cluster.addIndex("a", 3, { replicas: 0 });
@@ -162,7 +162,7 @@ describe("an unassigned copy", () => {
     expect(new Set(targetsOf(planner))).toEqual(new Set(["n000", "n001"]));
   });
 
-  it("has its primaries and replicas spread evenly from the first, ten on four nodes", () => {
+  it("is placed so that ten shards on four nodes have even copies and primaries", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(4);
     cluster.addIndex("a", 10);
@@ -171,7 +171,7 @@ describe("an unassigned copy", () => {
     expect(primariesPerNode(cluster)).toEqual([2, 2, 3, 3]);
   });
 
-  it("is listed up to a bound, and the rest in the next plan", () => {
+  it("is deferred to the next plan if the plan has reached placesListedCountMax", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(20);
     for (let i = 0; i < 12; i += 1) cluster.addIndex(`i${String(i)}`, 1_000, { replicas: 0 });
@@ -184,8 +184,8 @@ describe("an unassigned copy", () => {
   });
 });
 
-describe("roles", () => {
-  it("are handed over in place when that is enough, and no copy moves", () => {
+describe("primary roles", () => {
+  it("are evened out by swaps alone after a node returns, and no copy moves", () => {
     const { cluster, planner } = settled(4, [["a", 8, 1]]);
     planner.feed(cluster.lose("n001"));
     planner.feed(cluster.bringBack("n001"));
@@ -201,7 +201,7 @@ describe("roles", () => {
     expect(primariesPerNode(cluster)).toEqual([2, 2, 2, 2]);
   });
 
-  it("are handed over by a chain when no shard is shared", () => {
+  it("are evened out by a chain of swaps if two nodes share no shard", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(3);
     cluster.addIndex("a", 4);
@@ -224,8 +224,8 @@ describe("roles", () => {
   });
 });
 
-describe("balance", () => {
-  it("gives each new node its first copies before any gets more", () => {
+describe("balancing", () => {
+  it("gives copies to several new nodes in turn", () => {
     const { cluster, planner } = settled(3, [["a", 60, 0]]);
     for (const nodeId of ["x", "y", "z"]) planner.feed(cluster.addNode(nodeId));
     const moves = planned(planner).moves.filter(({ kind }) => kind === "relocate");
@@ -236,7 +236,7 @@ describe("balance", () => {
     }
   });
 
-  it("returns work long before the search ends", () => {
+  it("returns the first moves long before the search ends", () => {
     const { cluster, planner } = settled(3, [["a", 900, 1]]);
     planner.feed(cluster.addNode("new"));
     planner.begin({ nowMs: 0 });
@@ -251,7 +251,7 @@ describe("balance", () => {
     expect(rest).toBeGreaterThan(10 * steps);
   });
 
-  it("evens out sizes where counts are even", () => {
+  it("evens out disk usage if the nodes have equally many copies", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(2);
     cluster.addIndex("big", 8, { replicas: 0 });
@@ -270,7 +270,7 @@ describe("balance", () => {
     );
   });
 
-  it("takes copies from a node that is much busier than the others, and stops", () => {
+  it("moves only a few copies off a node with a much higher CPU load", () => {
     const indices = Array.from({ length: 20 }, (_, i) => [`i${String(i)}`, 3, 0] as const);
     const { cluster, planner } = settled(4, indices);
     const idle = { searchPerSec: 0, indexingPerSec: 0 };
@@ -286,7 +286,7 @@ describe("balance", () => {
     expect(left).toBeLessThan(15);
   });
 
-  it("keeps each tier to itself", () => {
+  it("balances each storage tier separately", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(6, (i) => ({ tier: i < 2 ? "hot" : "cold" }));
     cluster.addIndex("h", 20, { tier: "hot", replicas: 0 });

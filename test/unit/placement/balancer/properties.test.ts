@@ -54,7 +54,7 @@ describe.each([
   ["one kind of node", [undefined]],
   ["three kinds of nodes", threeKinds],
 ])("in any cluster with %s", patient, (_, engineKinds) => {
-  it("each move is one that the deciders let through", () => {
+  it("the placement rules allow every planned move", () => {
     const kinds = new Map<string, number>();
     each(
       (seed) => {
@@ -134,7 +134,7 @@ describe.each([
 });
 
 describe("in a uniform cluster", patient, () => {
-  it("copies end up even to the copy, and everything has a place", () => {
+  it("all copies are assigned, and the counts per node differ by at most one", () => {
     each((seed) => {
       const cluster = uniformCluster(createRandom(seed));
       settle(cluster, plannerOf(cluster));
@@ -144,7 +144,7 @@ describe("in a uniform cluster", patient, () => {
     });
   });
 
-  it("a first placement moves nothing afterwards", () => {
+  it("the initial placement needs no later moves", () => {
     each((seed) => {
       const cluster = uniformCluster(createRandom(seed));
       expect(settle(cluster, plannerOf(cluster)), `seed ${String(seed)}`).toEqual([]);
@@ -188,7 +188,7 @@ describe("in a uniform cluster", patient, () => {
     });
   });
 
-  it("a node that is away for less than the delay moves no copy, neither going nor coming", () => {
+  it("a node that leaves and returns within the delay causes no relocation", () => {
     each((seed) => {
       const cluster = uniformCluster(createRandom(seed));
       const planner = plannerOf(cluster);
@@ -335,7 +335,7 @@ class Judge {
       .map(nameOf);
   }
 
-  /** Copies that are on no node although there is one for them. */
+  /** Unassigned copies that some node would accept. */
   placeable(): string[] {
     return [...this.#questions()]
       .filter(({ copy }) => copy.state === "UNASSIGNED")

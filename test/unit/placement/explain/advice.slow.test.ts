@@ -138,7 +138,7 @@ describe("advice in chosen situations", () => {
     expect(adviseShard(world.view, world.leaderStats, query)).toBeUndefined();
   });
 
-  it("waits for a node that may return, if another could take the copy later", () => {
+  it("is to wait if the replica's node was just lost and another node could take it later", () => {
     const world = worldOf(3, 1);
     const { nodeId } = world.cluster.copy(stuckIndex, 1);
     world.ok(nodeOffline(nodeId));
@@ -159,7 +159,7 @@ describe("advice in chosen situations", () => {
     expect(advise(alone)).toMatchObject({ kind: "fix", changes: [node] });
   });
 
-  it("accepts the loss of documents only if no node can restore them", () => {
+  it("suggests accepting data loss only if no node can bring the copy back", () => {
     const world = worldOf(2, 0);
     const { nodeId } = world.cluster.copy(stuckIndex, 0);
     world.ok(nodeOffline(nodeId));
@@ -179,8 +179,8 @@ describe("advice in chosen situations", () => {
   });
 });
 
-describe("advice that is sought in steps", () => {
-  it("ends whatever changes between them, in 60 random situations", () => {
+describe("advice that is computed in steps", () => {
+  it("terminates although the cluster changes between steps, in 60 random situations", () => {
     let changedCount = 0;
     for (let seed = 1; seed <= 60; seed += 1) {
       const world = stuckWorld(seed);

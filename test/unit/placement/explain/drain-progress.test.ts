@@ -114,13 +114,13 @@ describe("the progress of a drain", () => {
     });
   });
 
-  it("does not report copies as stuck that wait for outgoing copies or for a report", () => {
+  it("counts a copy as waiting, not stuck, if the target node has not reported yet", () => {
     const world = drainedWorld(1, 2);
     world.silent.add("n2");
     expect(progress(world)).toMatchObject({ stuckCount: 0, waiting: { node_not_reported: 1 } });
   });
 
-  it("lists the most endangered first, then the largest, and estimates by bytes or copies", () => {
+  it("lists equally endangered copies largest first, and estimates the remaining time", () => {
     const world = drainedWorld(3, 2);
     world.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 0 } });
     world.sizes.set("logs/2", 500);

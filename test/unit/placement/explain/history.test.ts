@@ -45,8 +45,8 @@ function afterSteps(count: number): ClusterState {
   return { ...initialState(), moves: PersistentMap.from(moves), lastMoveSeq: count };
 }
 
-describe("steps of one shard", () => {
-  it("are listed newest first, with reason and location", () => {
+describe("the allocation records of one shard", () => {
+  it("are listed newest first up to the limit, and undefined for an unknown shard", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     createIndex(cluster, "other");
@@ -69,7 +69,7 @@ describe("steps of one shard", () => {
     expect(movesOfShard(cluster.state, { indexName: "none", shard: 0 }, 1)).toBeUndefined();
   });
 
-  it("end where the ring was overwritten, and say so", () => {
+  it("are marked as overwritten if the ring buffer no longer has them", () => {
     const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "n1");
@@ -86,7 +86,7 @@ describe("steps of one shard", () => {
   });
 });
 
-describe("steps since a version", () => {
+describe("the allocation records since a version", () => {
   it("are paged in order, without duplicates or gaps", () => {
     const state = afterSteps(25);
     const seqs: number[] = [];
@@ -101,14 +101,14 @@ describe("steps since a version", () => {
     expect(seqs).toEqual(Array.from({ length: 21 }, (_, at) => at + 5));
   });
 
-  it("are none when nothing happened since, or ever", () => {
+  it("are empty if there is no newer record", () => {
     const none = { moves: [], truncated: false, nextCursor: 0 };
     expect(movesSince(afterSteps(25), 50, 7)).toEqual(none);
     expect(movesSince(initialState(), 0, 7)).toEqual(none);
     expect(movesSince(afterSteps(25), 49, 7).moves.map((one) => one.seq)).toEqual([25]);
   });
 
-  it("say when some of them were overwritten, before the first page and between pages", () => {
+  it("are marked as truncated if some were overwritten before or between pages", () => {
     const state = afterSteps(ringSize + 10);
     const oldest = 11;
     const cut = movesSince(state, 0, 5);
@@ -122,7 +122,7 @@ describe("steps since a version", () => {
     expect(late.moves[0]?.seq).toBe(oldest);
   });
 
-  it("are limited to one page, whatever was requested", () => {
+  it("are limited to movesPerPageCountMax per page, even if more are requested", () => {
     const page = movesSince(afterSteps(limits.movesPerPageCountMax + 5), 0, 1_000_000);
     expect(page.moves).toHaveLength(limits.movesPerPageCountMax);
     expect(page.nextCursor).toBe(limits.movesPerPageCountMax + 1);

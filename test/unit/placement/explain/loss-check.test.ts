@@ -55,7 +55,7 @@ function watchOf({ life }: FillingCluster): LossWatch {
 }
 
 describe("the simulation of losses", () => {
-  it("counts the shards that a real loss of a zone leaves without a place", () => {
+  it("predicts as many unassigned shards as the real loss of a zone causes", () => {
     const cluster = clusterOf({ percent: 65 });
     expect(cluster.unassignedAfterLoss(["a0", "a1"])).toBe(12);
     expect(lossFindings({ ...reportOf(cluster), checkedMs: 0 })).toEqual([
@@ -92,13 +92,13 @@ describe("the simulation of losses", () => {
     expect(linesOf(clusterOf(layout))).toEqual([]);
   });
 
-  it("only informs if each remaining zone keeps a copy", () => {
+  it("reports only an info finding if each remaining zone keeps a copy", () => {
     expect(linesOf(clusterOf({ zones: "ab", perZone: 4, percent: 55 }))).toEqual([
       "info: If zone a is lost, 24 shards cannot be placed",
     ]);
   });
 
-  it("counts all shards without a place once there is a warning", () => {
+  it("includes shards with a copy in every zone in the count of a warning", () => {
     const cluster = clusterOf({ percent: 60 });
     for (const key of cluster.addIndex("wide", 4, 2)) cluster.sizes.set(key, 6 * gib);
     const count = String(cluster.unassignedAfterLoss(["a0", "a1"]));
@@ -107,7 +107,7 @@ describe("the simulation of losses", () => {
     );
   });
 
-  it("finds the loss of a node, with full disks and with a limit of shards", () => {
+  it("warns about the loss of a node if disks or total_shards_per_node leave no capacity", () => {
     const layout = { zones: "a", perZone: 4, settings: {} };
     const full = clusterOf({ ...layout, percent: 70 });
     const limited = clusterOf({ ...layout, percent: 1 });
@@ -120,7 +120,7 @@ describe("the simulation of losses", () => {
     }
   });
 
-  it("finds shards that have all their copies in one zone", () => {
+  it("warns about shards that have all their copies in one zone", () => {
     const cluster = clusterOf({ zones: "a", settings: {}, percent: 1 });
     cluster.addZones("b", 2);
     expect(linesOf(cluster)).toEqual(["warning: If zone a is lost, 12 shards have no copy left"]);
@@ -144,7 +144,7 @@ describe("the simulation of losses", () => {
     expect(reportOf(cluster).zone?.deletedIndexNames).toEqual([]);
   });
 
-  it.each([0, 1])("does not warn only of a deleted index with %i replicas", (replicas) => {
+  it.each([0, 1])("does not warn if only a deleted index (%i replicas) is hit", (replicas) => {
     const cluster = clusterOf({ zones: "a", settings: {}, replicas, percent: 1 });
     cluster.addZones("b", 2);
     cluster.life.apply({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
@@ -152,7 +152,7 @@ describe("the simulation of losses", () => {
     expect(linesOf(cluster)).toEqual([]);
   });
 
-  it("counts the space of nodes that are marked for a restart", () => {
+  it("counts the free space of a restarting node, but not of an excluded node", () => {
     const cluster = clusterOf({ percent: 50 });
     cluster.life.apply(intentSet("b0", { intent: "restart" }));
     expect(linesOf(cluster)).toEqual([]);
@@ -160,7 +160,7 @@ describe("the simulation of losses", () => {
     expect(linesOf(cluster)[0]).toMatch(/^warning: If zone a is lost/);
   });
 
-  it("handles copies that are moving", () => {
+  it("finds nothing while a drain moves copies between nodes with enough space", () => {
     const cluster = clusterOf({ percent: 20 });
     cluster.life.apply(intentSet("a0", { intent: "drain" }));
     cluster.life.replan();
@@ -169,14 +169,14 @@ describe("the simulation of losses", () => {
     expect(linesOf(cluster)).toEqual([]);
   });
 
-  it("says that it reached its limit", () => {
+  it("reports an info finding if it reaches its limit of checks", () => {
     expect(linesOf(clusterOf({ percent: 50 }), 30)).toEqual([
       "info: The hourly simulation of losses reached its limit, so it skipped some nodes or zones",
     ]);
   });
 });
 
-describe("the trend of the usage", () => {
+describe("the trend of disk usage", () => {
   it.each<[string, number[], number]>([
     ["steady growth", [130, 120, 110, 100], 10],
     ["too few days", [120, 110, 100], 0],
@@ -184,7 +184,7 @@ describe("the trend of the usage", () => {
     ["growth and an import", [230, 220, 110, 100], 10],
     ["a weekly deletion", [130, 120, 110, 100, 160, 150, 140, 130], 0],
     ["shrinking", [100, 110, 120], 0],
-  ])("%s", (_, peaks, perDayBytes) => {
+  ])("estimates the daily growth for: %s", (_, peaks, perDayBytes) => {
     const days = peaks.map((peak) => [peak - 5, peak]);
     expect(trendOf(days, peaks[0] ?? 0)).toEqual({ riseBytes: 0, perDayBytes });
   });
@@ -196,7 +196,7 @@ describe("the trend of the usage", () => {
   });
 });
 
-describe("the checks of a leader", () => {
+describe("the leader's periodic loss checks", () => {
   it("start after five minutes, and repeat each hour", async () => {
     const watch = watchOf(clusterOf({ percent: 50 }));
     await watch.after(4 * minuteMs);
@@ -205,7 +205,7 @@ describe("the checks of a leader", () => {
     expect(watch.checksCount).toBe(4);
   });
 
-  it("end a warning within five minutes after its cause", async () => {
+  it("clear a warning within five minutes after the disk usage has dropped", async () => {
     const cluster = clusterOf({ percent: 65 });
     const watch = watchOf(cluster);
     expect(await watch.after(5 * minuteMs)).toHaveLength(1);
@@ -213,7 +213,7 @@ describe("the checks of a leader", () => {
     expect(await watch.after(5 * minuteMs)).toEqual([]);
   });
 
-  it("name the day after four days of growth", async () => {
+  it("forecast the date from which a loss is harmful after four days of growth", async () => {
     const cluster = clusterOf({ percent: 0 });
     const watch = watchOf(cluster);
     const textAt = async (hour: number): Promise<string | undefined> => {
@@ -228,7 +228,7 @@ describe("the checks of a leader", () => {
     );
   });
 
-  it("wait for a lost node, but not for more than half an hour", async () => {
+  it("are postponed by at most half an hour while a node is lost", async () => {
     const cluster = clusterOf({ percent: 30 });
     const watch = watchOf(cluster);
     cluster.life.apply(nodeOffline("a0"));
@@ -248,7 +248,7 @@ describe("the checks of a leader", () => {
     expect(watch.errors).toMatchObject([{ event: "loss-check-failed" }]);
   });
 
-  it("end with the leadership", async () => {
+  it("are cancelled, and their findings cleared, when the master loses leadership", async () => {
     const watch = watchOf(clusterOf({ percent: 65 }));
     await watch.after(5 * minuteMs);
     const signals: { readonly aborted: boolean }[] = [];
@@ -271,7 +271,7 @@ describe("the metrics of losses", () => {
     return lines.flatMap((line) => /^quidditch_master_loss_harm_(.*)/.exec(line)?.[1] ?? []);
   }
 
-  it("have the days and the shards of warnings, and no values without a check", async () => {
+  it("report the days until harm and the affected shards, and nothing before a check", async () => {
     expect(await samplesOf(undefined)).toEqual([]);
     expect(await samplesOf(reportOf(clusterOf({ percent: 65 })))).toEqual([
       ...['days{loss="node"} +Inf', 'days{loss="zone"} 0'],

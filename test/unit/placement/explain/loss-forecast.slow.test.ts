@@ -153,7 +153,7 @@ async function stay(seed: number): Promise<boolean> {
   return hasWarned;
 }
 
-describe("the warning before a loss does harm", () => {
+describe("the warning that a loss would leave shards unassigned", () => {
   // Faster: unit/devnode/simulated-loss-warning
   it.runIf(runsSlowScenarios)(
     `comes before the day of the harm in ${clustersCount} clusters that fill, and at most once too early`,

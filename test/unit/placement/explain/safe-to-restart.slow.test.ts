@@ -32,8 +32,8 @@ function put(cluster: StateFixture, name: string, nodes: readonly string[]): voi
   }
 }
 
-describe("a node that is left out", () => {
-  it("is reported as safe alone, with the shard that would be down together with the others", () => {
+describe("a node that cannot restart with the others", () => {
+  it("is reported as safe alone, with the shard that a joint restart would take down", () => {
     const cluster = StateFixture.withNodes(3);
     put(cluster, "logs", ["n1", "n2"]);
     put(cluster, "other", ["n2", "n3"]);
@@ -183,7 +183,7 @@ describe("the largest set to restart together", () => {
     expect(unsafe).toBeGreaterThan(20);
   }, 30_000);
 
-  it("is nearly as large as can be where copies form a ring of many nodes", () => {
+  it("has at least 18 of 40 nodes if neighbours in a ring share a shard", () => {
     const cluster = StateFixture.withNodes(40);
     for (let n = 1; n <= 40; n += 1) {
       put(cluster, `i${String(n)}`, [`n${String(n)}`, `n${String((n % 40) + 1)}`]);
@@ -194,8 +194,8 @@ describe("the largest set to restart together", () => {
   });
 });
 
-describe("one node", () => {
-  it("that has the last copy is not safe, and says of which shards and why", () => {
+describe("the restart advice for one node", () => {
+  it("is unsafe if the node has a last in-sync copy, and names the shards and the reason", () => {
     const cluster = StateFixture.withNodes(3);
     put(cluster, "a", ["n1", "n2"]);
     put(cluster, "b", ["n3"]);
@@ -231,7 +231,7 @@ describe("one node", () => {
     ]);
   });
 
-  it("that is empty or unknown is reported as such, and shards already down are listed", () => {
+  it("is safe for an empty node, unsafe for an unknown one, and lists shards that are down", () => {
     const cluster = StateFixture.withNodes(3);
     put(cluster, "a", ["n1"]);
     cluster.ok(nodeOffline("n1"));
@@ -249,7 +249,7 @@ describe("one node", () => {
     expect(advice.alreadyDownCount).toBe(2);
   });
 
-  it("is not covered by a copy whose node is silent or has a pending restart", () => {
+  it("is unsafe if the other copy is on a node that is silent or about to restart", () => {
     const cluster = StateFixture.withNodes(2);
     put(cluster, "a", ["n1", "n2"]);
     expect(ask(cluster, ["n1"]).together).toEqual(["n1"]);
@@ -281,8 +281,8 @@ describe("one node", () => {
   });
 });
 
-describe("the search", () => {
-  it("includes all nodes if there is no group, and all but one of a single group", () => {
+describe("largestSet", () => {
+  it("selects as many nodes as possible without including a whole group", () => {
     expect(largestSet(3, [])).toEqual({ members: [0, 1, 2], isLargest: true });
     expect(largestSet(4, [[0, 1, 2]]).members).toHaveLength(3);
     const pairs = Array.from({ length: 24 }, (_, a) => a).flatMap((a) =>

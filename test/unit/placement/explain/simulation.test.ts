@@ -32,8 +32,8 @@ function picture(view: ClusterView): unknown {
   return { nodes, relocations: view.relocations, recoveries: view.recoveries };
 }
 
-describe("a fork of a view", () => {
-  it("equals a view of its end state, and leaves the other as it was, in 60 random worlds", () => {
+describe("a simulation on a fork of the cluster view", () => {
+  it("matches a view rebuilt from its final state, and leaves the original unchanged", () => {
     let changed = 0;
     for (let seed = 1; seed <= 60; seed += 1) {
       const { view, leaderStats } = stuckWorld(seed);

@@ -49,7 +49,7 @@ function heldBy(world: PlacementCluster, nodeId: string): number {
 }
 
 describe("a what-if plan", () => {
-  it("of nothing is empty, and asking changes nothing", () => {
+  it("without changes has no steps, and no plan modifies the real cluster", () => {
     const world = settledWorld();
     const before = world.cluster.state;
     const plan = ask(world, {});
@@ -62,7 +62,7 @@ describe("a what-if plan", () => {
     expect(world.view.load("n1").held.size).toBe(3);
   });
 
-  it("of a drain empties the node in rounds under the throttles, never short of a copy", () => {
+  it("of a drain empties the node, and every shard keeps two active copies throughout", () => {
     const world = settledWorld();
     const plan = ask(world, { drain: ["n1"] });
     expect(plan.steps).toHaveLength(heldBy(world, "n1"));
@@ -134,7 +134,7 @@ describe("a what-if plan", () => {
     expect(unforced.rounds[0]?.shardsAtRiskCount).toBeGreaterThan(0);
   });
 
-  it("of more nodes and more replicas places them there, under separate ids", () => {
+  it("with added nodes and replicas uses the IDs +1 and +2, and cannot be applied", () => {
     const world = settledWorld();
     const plan = ask(world, {
       addNodes: [{ count: 2, tier: "hot", labels: { zone: "c" }, diskBytes: 5_000 }],
@@ -149,7 +149,7 @@ describe("a what-if plan", () => {
     expect(applyPlan(world.view, plan, () => "x")).toMatchObject({ ok: false, stale: [] });
   });
 
-  it("completes running moves first, and fills disks of unknown size", () => {
+  it("places all copies despite running recoveries and a new node of unknown disk size", () => {
     const one = { "cluster.routing.allocation.node_concurrent_recoveries": "1" };
     const world = settledWorld(one);
     world.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 2 } });
@@ -164,7 +164,7 @@ describe("a what-if plan", () => {
     expect(added).toMatchObject({ bytesAtEnd: 100 * (added?.copies ?? 0), diskTotalBytes: 0 });
   });
 
-  it("has an id derived from the request, the time and the answer", () => {
+  it("has an ID that changes with the request and with the cluster state", () => {
     const world = settledWorld();
     const ids = [{ drain: ["n1"] }, { drain: ["n2"] }].map((asked) => ask(world, asked).id);
     expect(new Set(ids).size).toBe(2);
@@ -257,7 +257,7 @@ describe("applying a plan", () => {
     });
   });
 
-  it("is refused when a shard that it touches has changed, and only then", () => {
+  it("is refused as stale only if a shard that the plan moves has changed", () => {
     const world = settledWorld();
     const plan = ask(world, { drain: ["n1"] });
     const touched = plan.steps[0];

@@ -57,13 +57,13 @@ describe("allow_rebalance", () => {
     ["a primary is missing", primaryMissing, primaries, all],
     ["a primary is starting", primaryStarting, primaries, all],
     ["a primary is moving", primaryMoving, "yes", "yes"],
-  ])("%s", (_, setup, whilePrimaries, whileAll) => {
+  ])("decides for each value of the setting when %s", (_, setup, whilePrimaries, whileAll) => {
     expect(answer(setup, "always")).toBe("yes");
     expect(answer(setup, "indices_primaries_active")).toBe(whilePrimaries);
     expect(answer(setup, "indices_all_active")).toBe(whileAll);
   });
 
-  it("finds out once for all copies of a plan", () => {
+  it("gives the same answer when it is evaluated twice in one plan", () => {
     const cluster = StateFixture.withNodes(2);
     startedOn(cluster, "logs", "n1");
     configure(cluster, { [setting]: "indices_primaries_active" });

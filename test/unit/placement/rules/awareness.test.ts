@@ -49,7 +49,7 @@ function tooMany(count: number, copies: number, zone: string, forced = ""): stri
 }
 
 describe("awareness", () => {
-  it("one of two copies in each of two zones", () => {
+  it("puts the two copies of a shard into different zones", () => {
     const cluster = zones("a", "b");
     placed(cluster, 1, "a1");
     expect(comes(cluster, "a2", 1)).toBe(tooMany(2, 2, "a"));
@@ -74,14 +74,14 @@ describe("awareness", () => {
     expect(stays(cluster, "x1", 1)).toBe(text);
   });
 
-  it("a property that every object has is not a label", () => {
+  it("does not mistake the attribute name constructor for a label", () => {
     const cluster = zones("a", "b");
     placed(cluster, 1, "a1");
     configure(cluster, { [setting]: "constructor" });
     expect(comes(cluster, "b1", 1)).toContain("b1 has no label constructor");
   });
 
-  it("rounds up: two of three copies in one of two zones", () => {
+  it("allows two of three copies in one of two zones, but not all three", () => {
     const cluster = zones("a", "b");
     placed(cluster, 2, "a1", "a2");
     expect(comes(cluster, "b1", 2)).toBe("yes");
@@ -98,7 +98,7 @@ describe("awareness", () => {
     expect(comes(cluster, "b2", 0)).toBe(tooMany(2, 2, "b"));
   });
 
-  it("an outgoing copy frees its capacity for others, and its target uses capacity", () => {
+  it("counts a moving copy in its target zone, not in its source zone", () => {
     const cluster = zones("a", "b");
     placed(cluster, 1, "a1");
     const move = { action: "relocate", slot: 0, nodeId: "b1", allocationId: "m1" } as const;
@@ -107,7 +107,7 @@ describe("awareness", () => {
     expect(comes(cluster, "b2", 1)).toBe(tooMany(2, 2, "b"));
   });
 
-  it("a zone that appears calls for one of two copies: when one is to move, the other stays", () => {
+  it("requires exactly one of two copies to move when a second zone appears", () => {
     const cluster = zones("a");
     placed(cluster, 1, "a1", "a2");
     expect(stays(cluster, "a1", 0)).toBe("yes");
@@ -124,7 +124,7 @@ describe("awareness", () => {
     expect(said(decideAwareness(question))).toBe("yes");
   });
 
-  it("a lost zone hands on its share, unless the values are forced", () => {
+  it("lets other zones take the copies of a lost zone, unless the zones are forced", () => {
     const cluster = zones("a", "b", "c");
     placed(cluster, 2, "a1", "b1", "c1");
     expect(comes(cluster, "a2", 2)).toBe(tooMany(2, 3, "a"));
@@ -136,14 +136,14 @@ describe("awareness", () => {
     expect(stays(cluster, "a1", 0)).toBe("yes");
   });
 
-  it("forced values and present ones are counted together", () => {
+  it("counts both the forced zones and the zones that have nodes", () => {
     const cluster = zones("a", "b");
     configure(cluster, { [forcedSetting]: "b,c" });
     placed(cluster, 2, "a1");
     expect(comes(cluster, "a2", 1)).toBe(tooMany(2, 3, "a", "b,c"));
   });
 
-  it("a zone that the index may not use is not counted: by tier, filter, or while it is emptied", () => {
+  it("ignores a zone that the index cannot use because of a tier, a filter or a drain", () => {
     const cluster = zones("a", "b");
     cluster.ok(register("d1", { labels: { zone: "d" }, tier: "cold" }));
     createIndex(cluster, "logs", {
@@ -165,7 +165,7 @@ describe("awareness", () => {
     expect(comes(cluster, "a2", 1)).toBe("yes");
   });
 
-  it("every attribute counts", () => {
+  it("enforces each of several attributes", () => {
     const cluster = new StateFixture();
     for (const [nodeId, zone, rack] of [
       ["n1", "a", "r1"],

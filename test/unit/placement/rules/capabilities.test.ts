@@ -29,7 +29,7 @@ describe("capabilities", () => {
     ["the primary moves from one that cannot give", "g1", "n1", 0, source],
     ["the primary moves between two that can", "n1", "n2", 0, "yes"],
     ["a replica whose primary is nowhere", undefined, "n1", 1, "yes"],
-  ])("%s", (...[, primary, nodeId, slot, expected]) => {
+  ])("checks peer recovery support: %s", (...[, primary, nodeId, slot, expected]) => {
     const question = askNode(primaryOn(primary), nodeId, { slot });
     expect(said(decideCapabilities(question))).toBe(expected);
   });

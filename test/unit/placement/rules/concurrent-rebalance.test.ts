@@ -45,7 +45,7 @@ describe("concurrent_rebalance", () => {
     ["more than allowed by now", 3, 0, "1", later(3, "1")],
     ["none allowed", 0, 0, "0", later(0, "0")],
     ["no bound", 3, 0, "-1", "yes"],
-  ])("%s", (...[, moving, planned, value, expected]) => {
+  ])("limits the concurrent moves: %s", (...[, moving, planned, value, expected]) => {
     expect(answer(moving, planned, value)).toBe(expected);
   });
 });

@@ -29,7 +29,7 @@ function answer(cluster: StateFixture, asked: Asked): string {
 }
 
 describe("delayed", () => {
-  it("a replica waits for its node as long as its index says", () => {
+  it("a replica waits for its lost node until the index's delayed_timeout has passed", () => {
     const cluster = lost();
     expect(answer(cluster, { leaderStats: { nowMs: 0 } })).toBe(waits(5));
     expect(answer(cluster, { leaderStats: { nowMs: 4_999 } })).toBe(waits(1));
@@ -43,7 +43,7 @@ describe("delayed", () => {
     expect(answer(cluster, {})).toBe("yes");
   });
 
-  it("an announced restart is waited for until it is cancelled", () => {
+  it("a replica waits for a node with a restart intent until the intent is cleared", () => {
     const cluster = lost();
     intend(cluster, "n2", "restart");
     const announced = "throttle delayed: waiting for n2 to restart, as announced by ops";
@@ -54,13 +54,13 @@ describe("delayed", () => {
     expect(answer(cluster, { leaderStats: { nowMs: 5_000 } })).toBe("yes");
   });
 
-  it("other intents do not prolong the wait", () => {
+  it("a drain intent does not prolong the wait", () => {
     const cluster = lost();
     intend(cluster, "n2", "drain");
     expect(answer(cluster, { leaderStats: { nowMs: 5_000 } })).toBe("yes");
   });
 
-  it("nothing else waits: primaries, assigned copies, new ones, failed ones", () => {
+  it("primaries, new replicas and failed replicas are not delayed", () => {
     const cluster = lost();
     expect(answer(cluster, { slot: 0 })).toBe("yes");
     createIndex(cluster, "new", { numberOfReplicas: 1 });

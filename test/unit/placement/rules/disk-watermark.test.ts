@@ -56,11 +56,11 @@ describe("disk_watermark: incoming copies", () => {
     ["brought to low by its own bytes", 80, 5, lowNo("85.0")],
     ["just not brought to low by its own bytes", 80, 4.9, "yes"],
     ["above high", 96, 1, lowNo("97.0")],
-  ])("%s", (_, used, size, expected) => {
+  ])("decides by the projected disk usage: %s", (_, used, size, expected) => {
     expect(comes(primaries(), disks({ n2: used }, size))).toBe(expected);
   });
 
-  it("incoming bytes count, in the state and in the plan", () => {
+  it("counts the bytes of running and planned recoveries", () => {
     const cluster = primaries();
     const leaderStats = disks({ n2: 65 }, 8);
     expect(comes(cluster, leaderStats)).toBe("yes");
@@ -77,7 +77,7 @@ describe("disk_watermark: incoming copies", () => {
     expect(said(decideDisk(question))).toBe(lowNo("89.0"));
   });
 
-  it("a new, empty primary is let in up to high", () => {
+  it("allows a new, empty primary up to the high watermark", () => {
     const cluster = primaries();
     createIndex(cluster, "new");
     const asked = (used: number): string => {
@@ -90,7 +90,7 @@ describe("disk_watermark: incoming copies", () => {
     expect(asked(90)).toBe(`no disk_high_watermark: ${what} [${high}=90%] (${high})`);
   });
 
-  it("a copy that returns to its files adds no bytes; without them, or elsewhere, it does", () => {
+  it("adds no bytes for a copy that returns to a node that still has its files", () => {
     const cluster = primaries();
     cluster.assign("logs", 1, "n2");
     cluster.start("logs", 1);
@@ -104,24 +104,24 @@ describe("disk_watermark: incoming copies", () => {
     expect(decideDisk(askNode(cluster, "n3", elsewhere)).code).toBe("disk_low_watermark");
   });
 
-  it("a primary that moves is not new", () => {
+  it("applies the low watermark to a primary that moves", () => {
     expect(comes(primaries(), disks({ n2: 86 }), 0)).toBe(lowNo("86.0"));
   });
 
-  it("unknown values are not evaluated", () => {
+  it("accepts a node whose disk usage is unknown", () => {
     expect(comes(primaries(), disks({ n1: 99 }))).toBe("yes");
     const empty = { disk: () => ({ totalBytes: 0, usedBytes: 0 }) };
     expect(comes(primaries(), empty)).toBe("yes");
   });
 
-  it("switched off", () => {
+  it("accepts full disks if threshold_enabled is false", () => {
     const cluster = primaries();
     configure(cluster, { [`${prefix}.threshold_enabled`]: "false" });
     expect(comes(cluster, disks({ n2: 99 }))).toBe("yes");
     expect(stays(cluster, disks({ n1: 99 }))).toBe("yes");
   });
 
-  it("the only data node is not judged", () => {
+  it("ignores the watermarks if there is only one data node", () => {
     const cluster = new StateFixture();
     cluster.ok(register("n1"));
     createIndex(cluster, "logs");
@@ -132,7 +132,7 @@ describe("disk_watermark: incoming copies", () => {
     expect(decideDisk(askNode(cluster, "n1", asked)).code).toBe("disk_high_watermark");
   });
 
-  it("marks may be ratios or free space", () => {
+  it("accepts watermarks as ratios or as free space", () => {
     const cluster = primaries();
     configure(cluster, { [low]: "0.5", [high]: "0.6" });
     expect(comes(cluster, disks({ n2: 49 }))).toBe("yes");
@@ -170,7 +170,7 @@ describe("disk_watermark: existing copies", () => {
     ["between the marks", 89.9, "yes"],
     ["at high", 90, highNo("90.0")],
     ["above high", 97, highNo("97.0")],
-  ])("%s", (_, used, expected) => {
+  ])("stay or leave by the disk usage: %s", (_, used, expected) => {
     expect(stays(primaries(), disks({ n1: used }, 1))).toBe(expected);
   });
 
@@ -184,7 +184,7 @@ describe("disk_watermark: existing copies", () => {
     expect(lastStays(cluster, leaderStats)).toBe("yes");
   });
 
-  it("the plan's own moves count", () => {
+  it("counts moves planned earlier as freed space", () => {
     const cluster = primaries();
     const planned = (keys: readonly string[]): string =>
       said(

@@ -42,7 +42,7 @@ describe("enable", () => {
     ["primaries", "primaries", [yes, yes, yes, replicas]],
     ["new_primaries", "new_primaries", [yes, onlyNew, onlyNew, onlyNew]],
     ["none", "none", [nothing, nothing, nothing, nothing]],
-  ])("of the cluster: %s", (_, value, expected) => {
+  ])("applies the cluster setting: %s", (_, value, expected) => {
     expect(answers(value)).toEqual(expected);
   });
 

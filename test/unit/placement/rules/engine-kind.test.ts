@@ -50,13 +50,13 @@ describe("a new index in a mixed cluster", () => {
     ["drained", intentSet("e1"), ["n1", "n2"]],
     ["excluded", intentSet("e1", { intent: "exclude" }), ["n1", "n2"]],
     ["briefly silent", nodeOffline("e1", { status: "unhealthy" }), ["-"]],
-  ])("with its only engine node %s", (_, command, expected) => {
+  ])("is placed or waits when the only engine node is %s", (_, command, expected) => {
     const world = worldWith("n1", "n2", "e1");
     world.ok(command);
     expect(nodesOfNewIndex(world)).toEqual(expected);
   });
 
-  it("is explained", () => {
+  it("is rejected on a node without an engine, with an explanation", () => {
     const world = worldWith("n1", "e1");
     world.ok(indexCreate("logs"));
     expect(said(decideEngineKind(askNode(world.cluster, "n1")))).toBe(
@@ -74,7 +74,7 @@ describe("a new index in a mixed cluster", () => {
 });
 
 describe("an existing index", () => {
-  it("ignores a preferred tier that only other kinds have", () => {
+  it("ignores a preferred tier that has only nodes with another engine kind", () => {
     const world = worldWith("n1");
     const custom = { "index.routing.allocation.include._tier_preference": "fast,hot" };
     nodesOfNewIndex(world, { custom });
@@ -83,7 +83,7 @@ describe("an existing index", () => {
     expect(settledNodes(world)).toEqual(["n1", "n2"]);
   });
 
-  it("blocks a drain if only other kinds are left", () => {
+  it("blocks a drain if all other nodes have another engine kind", () => {
     const world = worldWith("e1", "n1");
     nodesOfNewIndex(world, { numberOfShards: 1, numberOfReplicas: 0 });
     world.ok(intentSet("e1"));
@@ -93,7 +93,7 @@ describe("an existing index", () => {
     expect(stuck?.decision.text).toContain("all copies of an index stay on one kind of node");
   });
 
-  it("rejects an operator's empty primary on another kind", () => {
+  it("rejects an operator's empty primary on a node with another engine kind", () => {
     const world = worldWith("e1", "n1");
     nodesOfNewIndex(world, { numberOfShards: 1, numberOfReplicas: 0 });
     world.ok(nodeOffline("e1"));

@@ -122,13 +122,13 @@ describe("filter", () => {
     expect(said).toBe(expected.replaceAll(cluster, index));
   });
 
-  it("the cluster's and the index's filters both hold", () => {
+  it("a node must pass both the cluster's and the index's filters", () => {
     const both = prefixed(cluster, { "include.zone": "z1" });
     expect(answer(both, prefixed(index, { "exclude.rack": "r-12" }))).toMatch(/^no filter/);
     expect(answer(both, prefixed(index, { "exclude.rack": "r-13" }))).toBe("yes");
   });
 
-  it("the preference of tiers is no filter", () => {
+  it("does not treat _tier_preference as a filter", () => {
     expect(answer({}, { [`${index}.include._tier_preference`]: "cold" })).toBe("yes");
   });
 
@@ -148,7 +148,7 @@ describe("filter", () => {
     ["a1*", false],
     ["n?de-a1", false],
     ["node.a1", false],
-  ])("wildcards: %s", (pattern, matches) => {
+  ])("matches the node name against the wildcard pattern %s", (pattern, matches) => {
     const said = answer(prefixed(cluster, { "include._name": pattern }));
     expect(said === "yes").toBe(matches);
   });

@@ -32,11 +32,11 @@ describe("index_spread", () => {
     ["has its share, rounded up", 2, 0, over(2, 2)],
     ["replicas count", 2, 1, "yes"],
     ["has its share with replicas", 3, 1, over(3, 3)],
-  ])("%s", (_, onN1, replicas, expected) => {
+  ])("prefers nodes below an even share: %s", (_, onN1, replicas, expected) => {
     expect(answer(spread(onN1, replicas))).toBe(expected);
   });
 
-  it("the share is that of the nodes that the index may live on", () => {
+  it("computes the share only over the nodes that are eligible for the index", () => {
     const cluster = spread(2);
     cluster.ok(register("c1", { tier: "cold" }));
     expect(answer(cluster)).toBe(over(2, 2));
@@ -45,7 +45,7 @@ describe("index_spread", () => {
     expect(answer(cluster)).toBe("yes");
   });
 
-  it("has no effect if there is no such node", () => {
+  it("has no effect if no node is eligible for the index", () => {
     const cluster = spread(3);
     for (const n of [1, 2, 3, 4]) intend(cluster, `n${String(n)}`, "drain");
     expect(answer(cluster)).toBe("yes");

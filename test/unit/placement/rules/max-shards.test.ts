@@ -27,11 +27,11 @@ describe("max_shards", () => {
     ["room for one", 2, 1, "yes"],
     ["full", 2, 2, full(2, 2)],
     ["fuller than it would be now", 1, 2, full(2, 1)],
-  ])("%s", (_, most, held, expected) => {
+  ])("accepts a copy only below the limit: %s", (_, most, held, expected) => {
     expect(answer(most, held)).toBe(expected);
   });
 
-  it.each(["stalePrimary", "emptyPrimary"] as const)("counts an earlier order %s", (kind) => {
+  it.each(["stalePrimary", "emptyPrimary"] as const)("counts an earlier %s command", (kind) => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(register("n3", { maxShards: 1 }));
     startedOn(cluster, "lost", "n1");

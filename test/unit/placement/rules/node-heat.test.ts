@@ -37,11 +37,11 @@ describe("node_heat", () => {
     ["hot among busy ones", heats(90, 60, 60), "yes"],
     ["hot, some not known", heats(95, 5, undefined), hot(95, 50)],
     ["hot, and all that is known", heats(95, undefined, undefined), "yes"],
-  ])("%s", (_, leaderStats, expected) => {
+  ])("avoids a node only if its CPU is far above the mean: %s", (_, leaderStats, expected) => {
     expect(answer(leaderStats)).toBe(expected);
   });
 
-  it("nodes that the index may not use do not make the others look calm", () => {
+  it("excludes nodes that the index cannot use from the mean CPU load", () => {
     const cluster = new StateFixture();
     for (const nodeId of ["n1", "n2"]) cluster.ok(register(nodeId));
     for (const nodeId of ["n3", "n4"]) cluster.ok(register(nodeId, { tier: "cold" }));

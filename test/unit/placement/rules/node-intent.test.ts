@@ -46,7 +46,7 @@ describe("node_intent", () => {
     expect(said(decideNodeIntentRemain(askNode(cluster, "n2", { slot: 1 })))).toBe("yes");
   });
 
-  it("no node has an intent", () => {
+  it("accepts new and existing copies if no node has an intent", () => {
     const cluster = started();
     expect(said(decideNodeIntent(askNode(cluster, "n3")))).toBe("yes");
     expect(said(decideNodeIntentRemain(askNode(cluster, "n1")))).toBe("yes");
@@ -82,7 +82,7 @@ describe("node_intent", () => {
     expect(said(decideNodeIntent(askNode(cluster, "n3")))).toBe(elsewhere);
   });
 
-  it("replace: the replacement takes no others until its partner is empty", () => {
+  it("replace: the new node takes no other copies until the old node is empty", () => {
     const cluster = started();
     intend(cluster, "n1", "replace", { replacementId: "n4" });
     const reserved = `no node_replace: n4 takes only copies of n1 until n1 is empty${by}`;
@@ -95,7 +95,7 @@ describe("node_intent", () => {
     expect(said(decideNodeIntent(askNode(cluster, "n4", { name: "other" })))).toBe("yes");
   });
 
-  it("replace: the copies of a lost partner keep their reserved space, but may go anywhere", () => {
+  it("replace: if the old node is lost, its copies may go anywhere, others stay blocked", () => {
     const cluster = started();
     intend(cluster, "n2", "replace", { replacementId: "n4" });
     cluster.ok(nodeOffline("n2"));
@@ -104,7 +104,7 @@ describe("node_intent", () => {
     expect(said(decideNodeIntent(askNode(cluster, "n3", { slot: 1 })))).toBe("yes");
   });
 
-  it("replace: a node that stands in for two takes the copies of both", () => {
+  it("replace: a node that replaces two nodes takes the copies of both", () => {
     const cluster = started();
     intend(cluster, "n1", "replace", { replacementId: "n4" });
     intend(cluster, "n2", "replace", { replacementId: "n4" });

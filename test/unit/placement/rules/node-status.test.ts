@@ -29,7 +29,7 @@ describe("node_status", () => {
     ["data", "offline", false, "no node_status: n1 is offline: no answer"],
     ["coordination", "healthy", true, "no node_status: n1 is not a data node"],
     ["master", "healthy", true, "no node_status: n1 is not a data node"],
-  ] as const)("%s, %s, reported: %s", (nodeType, status, isReady, expected) => {
+  ] as const)("decides for a %s node, %s, reported: %s", (nodeType, status, isReady, expected) => {
     expect(answer(nodeType, status, isReady)).toBe(expected);
   });
 

@@ -68,12 +68,12 @@ describe("node_version", () => {
     ["a replica to a newer node", "1.9.0", "2.0.0", 1, "yes"],
     ["the same version", "2.0.0", "2.0.0", 1, "yes"],
     ["a version nobody understands", "2.0.0", "nightly", 1, "yes"],
-  ])("%s", (...[, source, target, slot, expected]) => {
+  ])("rejects only copies to an older node: %s", (...[, source, target, slot, expected]) => {
     const cluster = versions(source, target);
     expect(said(decideNodeVersion(askNode(cluster, "n2", { slot })))).toBe(expected);
   });
 
-  it("a new primary needs no source, and a replica without a primary has none", () => {
+  it("accepts an older node for any copy while the primary is unassigned", () => {
     const cluster = versions("2.0.0", "1.9.0", false);
     expect(said(decideNodeVersion(askNode(cluster, "n2", { slot: 0 })))).toBe("yes");
     expect(said(decideNodeVersion(askNode(cluster, "n2", { slot: 1 })))).toBe("yes");

@@ -8,7 +8,7 @@ import { StateFixture } from "../../../support/state/state-fixture.js";
 const inactive = "no primary_inactive: waiting for the primary to start";
 
 describe("recoverable", () => {
-  it("a primary is recreated as long as it was never started", () => {
+  it("a lost primary may be created empty only if it has never started", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
     const answer = (): string => said(decideRecoverable(askCopy(cluster)));

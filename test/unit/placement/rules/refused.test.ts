@@ -12,7 +12,7 @@ describe("refused", () => {
     ["this node, this shard", "n1", 1, `no refused: ${refusal}`],
     ["this node, another shard", "n1", 0, "yes"],
     ["another node", "n2", 1, "yes"],
-  ])("%s", (_, nodeId, shard, expected) => {
+  ])("rejects a node only for the shard that it refused: %s", (_, nodeId, shard, expected) => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfShards: 2 });
     const isRefused: LeaderStats["isRefused"] = (id, ref) =>

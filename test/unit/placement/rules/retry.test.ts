@@ -49,7 +49,7 @@ describe("retry", () => {
     expect(answer(cluster, atMs)).toBe("yes");
   });
 
-  it("an assigned copy is being tried", () => {
+  it("a copy that is assigned again after failures does not wait", () => {
     const cluster = failing(2);
     cluster.assign("logs", 0, "n1");
     expect(answer(cluster, 0)).toBe("yes");
@@ -77,7 +77,7 @@ describe("retry", () => {
     expect(said(decideRetry(question))).toBe("yes");
   });
 
-  it("an order to retry forgets the failures", () => {
+  it("a manual retry resets the count of failures", () => {
     const cluster = failing(5);
     cluster.ok({ kind: "shard.retry", shards: [cluster.ref("logs")] });
     expect(answer(cluster, 0)).toBe("yes");

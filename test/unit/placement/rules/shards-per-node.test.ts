@@ -52,7 +52,7 @@ describe("total_shards_per_node", () => {
       no(2, " of index logs", ofIndex, "1"),
     ],
     ["too full in all", "-1", "2", no(3, "", ofCluster, "2"), no(3, "", ofCluster, "2")],
-  ])("%s", (...[, indexMost, clusterMost, come, stay]) => {
+  ])("limits new and existing copies: %s", (...[, indexMost, clusterMost, come, stay]) => {
     const made = cluster(indexMost, clusterMost);
     expect(comes(made)).toBe(come);
     expect(stays(made)).toBe(stay);

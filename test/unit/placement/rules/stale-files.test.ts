@@ -7,7 +7,7 @@ import { nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
 describe("stale_files", () => {
-  it("dangling shards under the name of the index, and of that name only", () => {
+  it("rejects a node that has dangling shards with the name of the index", () => {
     const cluster = goCluster(2);
     const dangling = [{ indexName: "logs", indexUuid: "", shard: 9 }];
     cluster.ok({ kind: "node.dangling", epoch: 1, nodeId: "g1", dangling });
@@ -19,7 +19,7 @@ describe("stale_files", () => {
     expect(said(decideStaleFiles(askNode(cluster, "g1", { name: "other" })))).toBe("yes");
   });
 
-  it("more dangling shards than are listed, on a node that knows names only", () => {
+  it("rejects a Go node for every index if it has too many dangling shards to list", () => {
     const cluster = goCluster(1);
     const listOf = (count: number): void => {
       const dangling = Array.from({ length: count }, (_, shard) => ({
@@ -43,7 +43,7 @@ describe("stale_files", () => {
     expect(said(decideStaleFiles(askNode(cluster, "n1", { name: "zebra" })))).toBe("yes");
   });
 
-  it("files of a deleted index of the same name", () => {
+  it("rejects a Go node that has files of a deleted index with the same name", () => {
     const cluster = goCluster(2);
     startedOn(cluster, "logs", "g2");
     cluster.ok({ kind: "index.delete", name: "logs" });
@@ -55,7 +55,7 @@ describe("stale_files", () => {
     expect(said(decideStaleFiles(askNode(cluster, "g1")))).toBe("yes");
   });
 
-  it("files of an earlier copy, on a node that cannot delete them", () => {
+  it("rejects a node with files of an earlier copy only if it cannot delete them", () => {
     const cluster = StateFixture.withNodes(2);
     startedOn(cluster, "logs", "n1");
     const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId: "m1" } as const;
@@ -68,7 +68,7 @@ describe("stale_files", () => {
     expect(question()).toBe(no);
   });
 
-  it("yes to files of earlier tries of a shard that never started", () => {
+  it("accepts a node with files from failed attempts of a shard that never started", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
     for (const detail of ["once", "twice"]) {

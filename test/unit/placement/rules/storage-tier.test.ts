@@ -46,12 +46,12 @@ function no(current: string, wanted: string, node: string, tier: string): string
 }
 
 describe("storage_tier", () => {
-  it("an index without a tier lives anywhere", () => {
+  it("an index without a tier is accepted on every tier", () => {
     expect(answers(tiers(""))).toEqual(["yes", "yes", "yes"]);
     expect(remains(tiers(""))).toEqual([true, true, true]);
   });
 
-  it("one tier", () => {
+  it("an index with one tier is accepted only on that tier", () => {
     const cluster = tiers("warm");
     const [hot, warm, cold] = answers(cluster);
     expect(hot).toBe(no("warm", "warm", "h1", "hot"));
@@ -60,7 +60,7 @@ describe("storage_tier", () => {
     expect(remains(cluster)).toEqual([false, true, false]);
   });
 
-  it("of several the first that has a healthy node", () => {
+  it("an index with several tiers goes to the first tier that has a healthy node", () => {
     const all = tiers("hot,warm");
     expect(answers(all)).toEqual([
       "yes",
@@ -73,12 +73,12 @@ describe("storage_tier", () => {
     expect(answers(some)[1]).toBe("yes");
   });
 
-  it("a copy stays on a better tier than the one that is left", () => {
+  it("a copy may stay on a more preferred tier whose nodes are unhealthy", () => {
     expect(remains(tiers("hot,warm", ["h1"]))).toEqual([true, true, false]);
     expect(remains(tiers("warm,hot", ["h1"]))).toEqual([false, true, false]);
   });
 
-  it("no tier of the list has a healthy node", () => {
+  it("rejects all new copies if no listed tier has a healthy node", () => {
     const cluster = tiers("hot,frozen", ["h1"]);
     const [hot, warm] = answers(cluster);
     expect(hot).toBe(no("", "hot,frozen", "h1", "hot"));
@@ -86,7 +86,7 @@ describe("storage_tier", () => {
     expect(remains(cluster)).toEqual([true, false, false]);
   });
 
-  it("the preference under OpenSearch's name takes precedence over the index's tier", () => {
+  it("_tier_preference takes precedence over the default tier of the index", () => {
     const cluster = tiers("hot");
     createIndex(cluster, "other", {
       tiering: { defaultTier: "hot", tierRules: {} },

@@ -43,7 +43,7 @@ function put(shard: number, nodeId: string, empty: boolean): Placement {
 }
 
 describe("throttle", () => {
-  it("two recoveries run into a node at once", () => {
+  it("a node receives at most two recoveries at once", () => {
     const cluster = primaries(spread);
     cluster.assign("logs", 1, "n8", 0);
     expect(replica(cluster, "n8")).toBe("yes");
@@ -62,7 +62,7 @@ describe("throttle", () => {
     expect(said(decideThrottle(asked))).toBe(later("n8 is already receiving 1 copy", incoming, 1));
   });
 
-  it("a node feeds two recoveries at once", () => {
+  it("a node sends at most two recoveries at once", () => {
     const cluster = primaries(["n1", "n1", "n1", "n1", "n1", "n1"]);
     cluster.assign("logs", 1, "n2", 0);
     expect(replica(cluster, "n8")).toBe("yes");
@@ -86,7 +86,7 @@ describe("throttle", () => {
     expect(fed).toBe(later("n1 has the primary and is already sending 2 copies", outgoing, 2));
   });
 
-  it("one setting for both directions, and each may have its own", () => {
+  it("the limit for incoming recoveries overrides node_concurrent_recoveries", () => {
     const cluster = primaries(spread, { [both]: "1" });
     cluster.assign("logs", 1, "n8", 0);
     expect(replica(cluster, "n8")).toBe(later("n8 is already receiving 1 copy", incoming, 1));
@@ -94,7 +94,7 @@ describe("throttle", () => {
     expect(replica(cluster, "n8")).toBe("yes");
   });
 
-  it("a bound for the whole cluster", () => {
+  it("cluster_concurrent_recoveries limits the recoveries of the whole cluster", () => {
     const cluster = primaries(spread, { [inCluster]: "2" });
     cluster.assign("logs", 1, "n7", 0);
     expect(replica(cluster, "n8")).toBe("yes");
@@ -105,7 +105,7 @@ describe("throttle", () => {
     expect(replica(cluster, "n8")).toBe("yes");
   });
 
-  it("new primaries are counted apart", () => {
+  it("new primaries are limited only by node_initial_primaries_recoveries", () => {
     const cluster = primaries(["n1", "n2"], { [initial]: "2", [inCluster]: "0" });
     const primary = (planned: (loads: Loads) => void): string =>
       said(decideThrottle(askNode(cluster, "n8", { shard: 5, slot: 0, planned })));
@@ -138,7 +138,7 @@ describe("throttle of moves for balance", () => {
     expect(balance(["n2"], { [incoming]: "3" })).toBe("yes");
   });
 
-  it("keeps the last place of the node that would feed it", () => {
+  it("reserves the last slot of the source node", () => {
     expect(balance(["n2"], { [incoming]: "9" })).toBe("yes");
     expect(balance(["n1"], { [incoming]: "9" })).toBe(kept("n1", outgoing));
   });

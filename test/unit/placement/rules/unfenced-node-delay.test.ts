@@ -12,7 +12,7 @@ describe("held_back", () => {
     ["before the deadline", "n1", 49],
     ["at the deadline", "n1", 50],
     ["another node", "n2", 0],
-  ])("%s", (_, nodeId, nowMs) => {
+  ])("throttles an unfenced node until its deadline: %s", (_, nodeId, nowMs) => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
     const leaderStats: Partial<LeaderStats> = {
@@ -24,7 +24,7 @@ describe("held_back", () => {
     expect(said(decideUnfencedNodeDelay(askNode(cluster, nodeId, { leaderStats })))).toBe(expected);
   });
 
-  it.each(["stalePrimary", "emptyPrimary"] as const)("delays an operator's order %s", (kind) => {
+  it.each(["stalePrimary", "emptyPrimary"] as const)("delays an operator's %s", (kind) => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeOffline("n1"));
@@ -40,7 +40,7 @@ describe("held_back", () => {
     expect(resultAt(50).assignment).toMatchObject({ action: kind, nodeId: "n2" });
   });
 
-  it("checks the location of this specific copy", () => {
+  it("looks up the deadline by node, index name and allocation ID", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "n1");

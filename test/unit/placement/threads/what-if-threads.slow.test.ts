@@ -43,8 +43,8 @@ const leaderStats: LeaderStats = {
 
 const { signal } = new AbortController();
 
-describe("a question in a thread", () => {
-  it("gets the answers that it would get here", async () => {
+describe("a what-if request in a worker thread", () => {
+  it("gives the same results as in the main thread", async () => {
     const state = startedState();
     const threads = new WhatIfThreads(setImmediate);
     const answer = await threads.plan({ state, leaderStats, hypothetical: drain }, signal);
@@ -77,7 +77,7 @@ describe("a question in a thread", () => {
 });
 
 describe("the simulation of losses in a thread", () => {
-  it("gets the answer that it would get here, and yields to plans", async () => {
+  it("gives the same report as in the main thread, and is cancelled for a plan", async () => {
     const state = startedState();
     const threads = new WhatIfThreads(setImmediate);
     const usage = new Map([["hot", { copiesBytes: 600, otherBytes: 50 }]]);

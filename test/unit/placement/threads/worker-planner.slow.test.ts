@@ -57,7 +57,7 @@ describe.each(kinds)("a planner %s", (_, create) => {
     expect(second.version).toBeGreaterThan((await first).version);
   });
 
-  it("says nothing more of a request that another one replaced, or that was cancelled", async () => {
+  it("makes no callback for a request that was replaced or cancelled", async () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(3);
     cluster.addIndex("a", 5);
@@ -75,7 +75,7 @@ describe.each(kinds)("a planner %s", (_, create) => {
     expect((await finalOf(port)).isFinal).toBe(true);
   });
 
-  it("gives interim plans of a long search, each with the moves of the one before", async () => {
+  it("gives interim plans during a long search, whose number of moves never drops", async () => {
     const cluster = new PlannedCluster();
     // Several times the work after which the first interim plan is due.
     cluster.addNodes(100);
@@ -118,8 +118,8 @@ describe.each(kinds)("a planner %s", (_, create) => {
   });
 });
 
-describe("news of single writes", () => {
-  it("wakes the thread when much of it is queued or a plan is requested", async () => {
+describe("small updates for the planner thread", () => {
+  it("are sent only when many are queued or a plan is requested", async () => {
     const turns: (() => void)[] = [];
     const port = new WorkerPlanner((callback) => turns.push(callback));
     opened.push(port);

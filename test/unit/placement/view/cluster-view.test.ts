@@ -35,7 +35,7 @@ function picture(view: ClusterView): unknown {
   };
 }
 
-/** Lives through a random history; the relocations seen under way, summed over its steps. */
+/** Applies a random history. Returns the view, and the running moves summed over all steps. */
 function live(seed: number): { readonly view: ClusterView; readonly relocations: number } {
   const random = createRandom(seed);
   const cluster = new StateFixture();
@@ -93,7 +93,7 @@ function live(seed: number): { readonly view: ClusterView; readonly relocations:
       });
     }
   };
-  /** Copies move by chance; whether they should is not asked here. */
+  /** Moves random copies without checking the placement rules. */
   const followMove = (): void => {
     for (const index of cluster.state.indices.sortedValues()) {
       const shard = index.shards[random.below(index.shards.length)];
@@ -133,7 +133,7 @@ function live(seed: number): { readonly view: ClusterView; readonly relocations:
 }
 
 describe("the cluster view", () => {
-  it("follows random histories", () => {
+  it("equals a rebuilt view after incremental updates through random histories", () => {
     let relocations = 0;
     for (const seed of [1, 2, 3, 4, 5, 6]) {
       const lived = live(seed);
@@ -170,7 +170,7 @@ describe("the cluster view", () => {
     for (const nodeId of ["n1", "n2"]) expect(view.load(nodeId)).toBe(unknown);
   });
 
-  it("keeps since when a copy waits while other things about its shard change", () => {
+  it("keeps the time at which a copy became unassigned when other copies change", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.ok(indexCreate("logs", { numberOfReplicas: 2 }));
     const view = new ClusterView(cluster.state, 5);

@@ -42,8 +42,8 @@ class Counts {
   }
 }
 
-describe("an order of nodes", () => {
-  it("is in order after every change, and holds every node once", () => {
+describe("LoadOrder", () => {
+  it("stays sorted by number of copies after every change, and holds every node once", () => {
     for (let seed = 1; seed <= 8; seed += 1) {
       const counts = new Counts(createRandom(seed));
       const order = LoadOrder.of(nodes, counts.on);
@@ -60,7 +60,7 @@ describe("an order of nodes", () => {
     }
   });
 
-  it("matches a full sort when equal entries are kept sorted", () => {
+  it("matches a full sort, with ties by node ID, after every countSorted", () => {
     for (let seed = 1; seed <= 8; seed += 1) {
       const counts = new Counts(createRandom(seed));
       const order = LoadOrder.of([...nodes].reverse(), counts.on);
@@ -76,8 +76,8 @@ describe("an order of nodes", () => {
   });
 });
 
-describe("the initial order of a plan", () => {
-  it("is that of the loads as they are, after any history", () => {
+describe("the order of nodes at the start of a plan", () => {
+  it("matches the current loads after any random history", () => {
     for (let seed = 1; seed <= 15; seed += 1) {
       const random = createRandom(seed);
       const cluster = new StateFixture();

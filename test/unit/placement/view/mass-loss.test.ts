@@ -79,7 +79,7 @@ describe("the delay after a mass loss", () => {
     { name: "most of a small zone", nodes: 16, zone: [2, 3, 4], lost: [2, 3], waiting: 0 },
     { name: "a zone of one node", nodes: 4, zone: [2], lost: [2], waiting: 0 },
     { name: "a zone and another node", nodes: 16, zone: [2, 3], lost: [2, 3, 4], waiting: 2 },
-  ])("$name: $waiting copies wait", ({ nodes, zone = [], lost, waiting }) => {
+  ])("after the loss of $name, $waiting copies wait", ({ nodes, zone = [], lost, waiting }) => {
     const life = lifeOf({ nodes, zoneOf: (n) => (zone.includes(n) ? "b" : "a") });
     lose(life, ...lost);
     expect(missingAfter(life, minuteMs - 1)).toBe(lost.length);
@@ -100,7 +100,7 @@ describe("the delay after a mass loss", () => {
     expect(missingAfter(life, minuteMs)).toBe(waiting);
   });
 
-  it("a later single loss does not wait longer", () => {
+  it("does not apply to a single node that is lost later", () => {
     const life = lifeOf({ nodes: 10 });
     lose(life, 2, 3);
     expect(missingAfter(life, 5 * minuteMs)).toBe(2);
@@ -125,7 +125,7 @@ describe("the delay after a mass loss", () => {
     expect(missingAfter(life, 0)).toBe(0);
   });
 
-  it("the setting shortens it and ends it", () => {
+  it("follows the setting mass_loss_delay, and ends when that is set to 0", () => {
     const life = lifeOf({ nodes: 6 });
     lose(life, 2, 3);
     life.apply({ kind: "cluster.settings", changes: { [key]: "10m" } });
@@ -139,7 +139,7 @@ describe("the delay after a mass loss", () => {
     expect(missingAfter(life, 0)).toBe(0);
   });
 
-  it("announced restarts do not count, also after their intents have ended", () => {
+  it("does not count nodes with a restart intent, even after the intent is cleared", () => {
     const life = lifeOf({ nodes: 10 });
     const restarting = ["n2", "n3", "n4"];
     for (const nodeId of restarting) life.apply(intentSet(nodeId, { intent: "restart" }));
@@ -150,7 +150,7 @@ describe("the delay after a mass loss", () => {
     expect(missingAfter(life, 0)).toBe(0);
   });
 
-  it("nodes that stop regularly count, and nodes that an operator removes later do not", () => {
+  it("counts nodes that shut down cleanly, and ends for a lost node that is removed", () => {
     const stopped = lifeOf({ nodes: 10 });
     for (const nodeId of ["n2", "n3"]) stopped.apply({ kind: "node.unregister", nodeId });
     expect(missingAfter(stopped, minuteMs)).toBe(2);
@@ -161,7 +161,7 @@ describe("the delay after a mass loss", () => {
     expect(missingAfter(removed, 0)).toBe(2);
   });
 
-  it("a node that returns later than the others has five more minutes", () => {
+  it("ends five minutes after the other nodes have returned", () => {
     const life = lifeOf({ nodes: 10 });
     lose(life, 2, 3, 4);
     expect(missingAfter(life, 4 * minuteMs)).toBe(3);
@@ -171,7 +171,7 @@ describe("the delay after a mass loss", () => {
     expect(missingAfter(life, 1)).toBe(0);
   });
 
-  it("a node that has returned and is lost again alone does not wait longer", () => {
+  it("does not apply to a node that has returned and is then lost alone", () => {
     const life = lifeOf({ nodes: 10 });
     lose(life, 2, 3);
     for (const nodeId of ["n2", "n3"]) life.apply(register(nodeId));
@@ -180,7 +180,7 @@ describe("the delay after a mass loss", () => {
     expect(missingAfter(life, minuteMs)).toBe(0);
   });
 
-  it("a new leader keeps the end, and waits no longer if its clock is behind", () => {
+  it("keeps its end time under a new leader, and does not grow if that clock is behind", () => {
     const life = lifeOf({ nodes: 6 });
     lose(life, 2, 3);
     const { state, nowMs: lostMs } = life.cluster;
@@ -192,7 +192,7 @@ describe("the delay after a mass loss", () => {
     expect(endOf(lostMs - 1_000)).toEqual({ atMs: 500 + delayMs, timeMs });
   });
 
-  it("the state alone shows the waiting copies", () => {
+  it("scanMassLoss finds the waiting copies from the cluster state alone", () => {
     const life = lifeOf({
       nodes: 6,
       shards: [
@@ -220,7 +220,7 @@ describe("the delay after a mass loss", () => {
     expect(life.view.awaitsNodes(life.nowMs)).toBe(false);
   });
 
-  it("the planner places only a second copy", () => {
+  it("the planner places a replica only for a shard that has one copy left", () => {
     const life = lifeOf({
       nodes: 6,
       shards: [
@@ -243,7 +243,7 @@ describe("the delay after a mass loss", () => {
     expect(placedShards(["n2", "n3"])).toEqual([1]);
   });
 
-  it("the leader names the nodes to its planner", async () => {
+  it("the leader passes the IDs of the lost nodes to the planner", async () => {
     let named: readonly string[] | undefined;
     const planner = new InlinePlanner(() => undefined);
     planner.request = ({ massLossNodeIds }) => {
@@ -258,7 +258,7 @@ describe("the delay after a mass loss", () => {
     expect(named).toEqual(["n3", "n4"]);
   });
 
-  it("a plan shows the placement after the delay", () => {
+  it("a what-if plan shows the placement after the delay", () => {
     const life = lifeOf({ nodes: 6 });
     lose(life, 2, 3);
     const nothing = { drain: [], addNodes: [], settings: {}, indexSettings: {} };

@@ -27,7 +27,7 @@ describe("pending shards", () => {
     expect(pending.hasReady).toBe(false);
   });
 
-  it("change place when their danger changes", () => {
+  it("are reordered when their urgency changes", () => {
     const pending = new PendingShards();
     pending.touch("a/0", 2);
     pending.touch("b/0", 1);
@@ -35,7 +35,7 @@ describe("pending shards", () => {
     expect(drain(pending)).toEqual(["a/0", "b/0"]);
   });
 
-  it("are returned once in a full round, urgent ones before ready ones", () => {
+  it("are each returned once after touchAll, the most urgent first", () => {
     const pending = new PendingShards();
     for (const key of ["a/0", "b/0", "c/0"]) pending.touch(key, 1);
     pending.touch("p/0", 0);
@@ -104,7 +104,7 @@ describe("pending shards", () => {
     expect(seen.size).toBe(30);
   });
 
-  it("keep their times in order through any history", () => {
+  it("report the earliest due time correctly after random operations", () => {
     for (let seed = 1; seed <= 20; seed += 1) {
       const random = createRandom(seed);
       const pending = new PendingShards();

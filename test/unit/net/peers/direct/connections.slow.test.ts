@@ -127,7 +127,7 @@ describe("members of different releases", () => {
   it.each([
     ["the newer one speaks", 1, {}, { plain: false }],
     ["the older one speaks", 1, { plain: false }, {}],
-  ])("stay on gRPC: %s", async (_, commit, optionsOfOne, optionsOfTwo) => {
+  ])("use only gRPC if one lacks plain: %s", async (_, commit, optionsOfOne, optionsOfTwo) => {
     const { one, two } = await pair(optionsOfOne, optionsOfTwo);
     one.transport.send([heartbeat(commit)]);
     await eventually("it arrives", () => (two.received.length > 0 ? true : undefined));
@@ -137,7 +137,7 @@ describe("members of different releases", () => {
   });
 });
 
-describe("the port", () => {
+describe("the peer port", () => {
   it("accepts a plain connection and HTTP/2 whose bytes arrive one by one", async () => {
     const { two, address } = await memberTwo();
     const { token = "", end } = await greet(address);
@@ -176,8 +176,8 @@ describe("the port", () => {
   });
 });
 
-describe("a token", () => {
-  it("is worth nothing before a hello, and after its stream", async () => {
+describe("the token for a plain connection", () => {
+  it("is valid only after a hello, and only while the gRPC stream is open", async () => {
     const { two, address } = await memberTwo();
     const guess = await dial(address);
     guess.socket.write(encodeOpening("00".repeat(16)));
@@ -195,7 +195,7 @@ describe("a token", () => {
     expect(late.received()).toHaveLength(0);
   });
 
-  it("is not given to an older copy of a disk, nor to a removed member", async () => {
+  it("is not issued to a member with an outdated boot count, or to a removed member", async () => {
     const { two, address } = await memberTwo();
     expect((await greet(address, 13)).token).toBeUndefined();
     const { token = "" } = await greet(address);
@@ -208,8 +208,8 @@ describe("a token", () => {
   });
 });
 
-describe("a plain connection that breaks the rules", () => {
-  it("is closed with one log line, and its stream continues", async () => {
+describe("a plain connection that sends a corrupt frame", () => {
+  it("is closed with one log line, and its token stays valid for a new connection", async () => {
     const { two, address } = await memberTwo();
     const { token = "", end } = await greet(address);
     const plain = await dial(address);
@@ -261,7 +261,7 @@ function isDown(link: DirectLink): Promise<true> {
 }
 
 describe("the link to a peer", () => {
-  it("leaves a peer to gRPC for a while after repeated failure", async () => {
+  it("falls back to gRPC for a while after repeated failures", async () => {
     const { link, clock, taken } = await fakePeer((socket) => {
       socket.write(alive);
       socket.write(Buffer.alloc(100, 0xff));
@@ -283,7 +283,7 @@ describe("the link to a peer", () => {
     link.close();
   });
 
-  it("tries again when it is not accepted, and when it falls silent", async () => {
+  it("reconnects if the peer does not accept the connection or becomes silent", async () => {
     let isAccepting = false;
     const { link, clock, taken } = await fakePeer((socket) => {
       if (isAccepting) socket.write(alive);
@@ -327,7 +327,7 @@ describe("the link to a peer", () => {
     link.close();
   });
 
-  it("does not wait for an answer for ever, nor when the connection ends", async () => {
+  it("fails a forwarded proposal with leader_lost after a timeout or a reset", async () => {
     const { link, clock, taken } = await fakePeer((socket) => {
       socket.write(alive);
     });
@@ -343,8 +343,8 @@ describe("the link to a peer", () => {
   });
 });
 
-describe("writes", () => {
-  /** A socket that only counts. */
+describe("a plain connection", () => {
+  /** A connection whose socket only records its writes. */
   function counted(): { connection: DirectConnection; writes: Buffer[] } {
     const writes: Buffer[] = [];
     const socket = new Duplex({
@@ -367,7 +367,7 @@ describe("writes", () => {
       process.nextTick(resolve);
     });
 
-  it("are one for all messages of a callback, and do not wait for more", async () => {
+  it("sends all messages of one callback in a single write on the next tick", async () => {
     const { connection, writes } = counted();
     for (let commit = 0; commit < 50; commit += 1) connection.send(heartbeat(commit));
     expect(writes).toHaveLength(0);
@@ -375,7 +375,7 @@ describe("writes", () => {
     expect(writes).toHaveLength(1);
   });
 
-  it("combine the proposals of many callbacks, and send them along with a message", async () => {
+  it("batches proposals of several callbacks, and flushes them with a Raft message", async () => {
     const { connection, writes } = counted();
     for (let id = 1; id <= 3; id += 1) {
       connection.sendWithOthers({ kind: "forward", id, request });

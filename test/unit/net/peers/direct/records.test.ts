@@ -127,7 +127,7 @@ describe("records", () => {
     expect(comparable(receive(single))).toEqual(comparable(sent));
   });
 
-  it("say the same as over gRPC", () => {
+  it("decode to the same Raft messages as over gRPC", () => {
     fc.assert(
       fc.property(message, (one) => {
         const plain = receive([frameOf([one])]);
@@ -137,7 +137,7 @@ describe("records", () => {
     );
   });
 
-  it("an incomplete frame gives nothing, and one changed bit refuses it", () => {
+  it("are not delivered from an incomplete frame or a frame with a flipped bit", () => {
     const [sent = []] = fc.sample(records, { seed: 4, numRuns: 1 });
     const frame = frameOf(sent);
     for (let at = 0; at < frame.length; at += 1) {
@@ -155,7 +155,7 @@ describe("records", () => {
   });
 });
 
-describe("bounds", () => {
+describe("the limits of a plain connection", () => {
   const heartbeat: DirectRecord = {
     kind: "heartbeat",
     ...ends,
@@ -174,7 +174,7 @@ describe("bounds", () => {
     entries: Array.from({ length: count }, (_, at) => ({ ...empty, logIndex: at + 1 })),
   });
 
-  it("on the length of a frame", () => {
+  it("reject a frame that is empty or too long", () => {
     const head = Buffer.alloc(frameHeadBytes);
     head.writeUInt32LE(directFrameBytesMax + 1);
     expect(refusedField(() => receive([head, Buffer.from([1])]))).toBe("frame length");
@@ -182,7 +182,7 @@ describe("bounds", () => {
     expect(refusedField(() => receive([head, Buffer.from([1])]))).toBe("frame length");
   });
 
-  it("on records in a frame, and entries in an append", () => {
+  it("reject too many records in a frame, and too many entries in an append", () => {
     const full = Array.from({ length: frameMessagesMax }, () => heartbeat);
     expect(receive([frameOf(full)])).toHaveLength(frameMessagesMax);
     expect(refusedField(() => receive([frameOf([...full, heartbeat])]))).toBe("records");
@@ -192,7 +192,7 @@ describe("bounds", () => {
     expect(isPlain(tooMany as Message, ends.from)).toBe(false);
   });
 
-  it("on numbers: a log position is a safe integer", () => {
+  it("reject a log position that is not a safe integer", () => {
     const frame = frameOf([heartbeat]);
     const body = Buffer.from(frame.subarray(frameHeadBytes));
     body.fill(0xff, 2, 10);
@@ -201,7 +201,7 @@ describe("bounds", () => {
     expect(refusedField(() => receive([frameOf([last])]))).toBe("log_index");
   });
 
-  it("messages that name another sender or describe a snapshot use gRPC", () => {
+  it("leave snapshots and messages from another sender to gRPC", () => {
     const transfer: Message = { kind: "transferLeader", from: 3, to: 2, term: 0 };
     expect(isPlain(transfer, 1)).toBe(false);
     expect(isPlain({ ...transfer, from: 1 }, 1)).toBe(true);
