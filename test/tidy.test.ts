@@ -38,8 +38,8 @@ const texts = [
   ...["Dockerfile", "oxlint.config.ts", ".dependency-cruiser.cjs", "package.json"],
 ].filter((file) => existsSync(join(root, file)));
 
-describe("settings", () => {
-  it("name their unit if they are numbers", () => {
+describe("names of numbers", () => {
+  it("include the unit in each numeric setting", () => {
     const file = "src/config/model.ts";
     const source = ts.createSourceFile(file, read(file), ts.ScriptTarget.Latest);
     const numeric: string[] = [];
@@ -55,7 +55,7 @@ describe("settings", () => {
     expect(numeric.filter((name) => !unit.test(name))).toEqual([]);
   });
 
-  it("with a bound name its unit", () => {
+  it("include the unit in each constant of a limits.ts", () => {
     // A plural is a unit: messages, entries, bytes, ms, heartbeatsForwarded.
     const unit =
       /(s([A-Z][a-z]+ed)?|Count|Percent|Length|Id)(Per[A-Z]\w+?)?(Max|Min|Target|Default)?$/;
@@ -74,7 +74,7 @@ describe("settings", () => {
   });
 });
 
-describe("words", () => {
+describe("source files", () => {
   /** Written in pieces, so that this file does not contain them. */
   const sieve = [
     {
@@ -90,13 +90,13 @@ describe("words", () => {
     },
     { what: "a silenced compiler", pattern: /@ts-(ignore|nocheck|expect-error)/ },
   ];
-  it.each(sieve)("do not mention $what", ({ pattern }) => {
+  it.each(sieve)("do not contain $what", ({ pattern }) => {
     expect(texts.length).toBeGreaterThan(20);
     const found = texts.filter((file) => file !== "test/tidy.test.ts" && pattern.test(read(file)));
     expect(found).toEqual([]);
   });
 
-  it("agree with the number before them: counted() writes them, unless it is a bound", () => {
+  it("use counted() for a number before a plural noun, unless the number is a limit", () => {
     const nouns =
       "aliases|copies|documents|entries|indices|items|keys|lines|masters|members|names|nodes|" +
       "problems|records|replicas|settings|shards|steps|templates|times|tokens|versions|voters|watches";
@@ -112,7 +112,7 @@ describe("words", () => {
     expect(lines).toEqual([]);
   });
 
-  it("in file names describe the content", () => {
+  it("have kebab-case names without vague words such as utils", () => {
     const banned = /(^|[-/.])(utils?|helpers?|common|managers?|misc|stuff)([-.]|$)|^(data|info)\./;
     const names = ours.map((file) => basename(file));
     expect(ours.filter((_, position) => banned.test(names[position] ?? ""))).toEqual([]);
@@ -120,7 +120,7 @@ describe("words", () => {
     expect(ours.filter((_, position) => !kebab.test(names[position] ?? ""))).toEqual([]);
   });
 
-  it("open every file with a paragraph on its role, except in test files", () => {
+  it("start with a comment, except for test files", () => {
     const opening = /^(#!.*\n)?(\/\*\*|#|\/\/ )/;
     const tested = ours.filter((file) => !file.endsWith(".test.ts"));
     expect(tested.filter((file) => !opening.test(read(file)))).toEqual([]);
@@ -157,7 +157,7 @@ describe("property tests", () => {
 });
 
 describe("generated code", () => {
-  it("is what the generator writes today", () => {
+  it("equals the current output of npm run gen:wire", () => {
     const parsed: unknown = JSON.parse(read("package.json"));
     const command = scriptOf(parsed, "gen:wire").split(/\s+/);
     const outAt = command.indexOf("-O");

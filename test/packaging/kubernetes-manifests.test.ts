@@ -63,19 +63,19 @@ describe.each(["kubernetes.yaml", "raft.yaml"] as const)("%s", (file) => {
   const manifests = renderedManifests(file);
   const { labels, pod, container } = mastersOf(manifests);
 
-  it("has known kinds, each object once", () => {
+  it("uses only supported kinds, and defines no object twice", () => {
     const names = manifests.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
     expect(new Set(names).size).toBe(names.length);
     for (const { apiVersion, kind } of manifests) expect(kinds).toContain(`${apiVersion} ${kind}`);
   });
 
-  it("selects the pods that it creates", () => {
+  it("has selectors that match the labels of the masters' pods", () => {
     const selecting = manifests.filter((manifest) => selectedBy(manifest) !== undefined);
     expect(selecting.length).toBeGreaterThanOrEqual(3);
     for (const manifest of selecting) expect(labels).toMatchObject(selectedBy(manifest) ?? {});
   });
 
-  it("names ports that the container has and the image opens", () => {
+  it("uses only ports that the container declares and the image exposes", () => {
     const ports = new Map(container.ports.map(({ name, containerPort }) => [name, containerPort]));
     const [, exposed = ""] = /^EXPOSE (.*)$/m.exec(dockerfile) ?? [];
     for (const port of ports.values()) expect(exposed.split(" ")).toContain(String(port));
@@ -113,7 +113,7 @@ describe.each(["kubernetes.yaml", "raft.yaml"] as const)("%s", (file) => {
     expect(pod.terminationGracePeriodSeconds).toBeGreaterThan(Number(beforeS) + 2);
   });
 
-  it("gives rights to the account of the pods", () => {
+  it("binds the Role to the service account of the pods", () => {
     const binding = manifests.find(({ kind }) => kind === "RoleBinding");
     const names = manifests.filter(({ kind }) => kind === "Role" || kind === "ServiceAccount");
     for (const { metadata } of names) expect(metadata.name).toBe(pod.serviceAccountName);
@@ -138,7 +138,7 @@ function configOf(manifests: readonly Manifest[]): MasterConfig {
 }
 
 describe("the masters' configuration", () => {
-  it("in kubernetes.yaml needs nothing but the pod", () => {
+  it("in kubernetes.yaml takes the node ID and address from the pod, and has no peers", () => {
     expect(configOf(renderedManifests("kubernetes.yaml"))).toMatchObject({
       controlPlaneMode: "kubernetes",
       bindAddr: "0.0.0.0",
@@ -161,7 +161,7 @@ describe("the masters' configuration", () => {
 });
 
 describe("the chart", () => {
-  it("was rendered after its last change", () => {
+  it("has rendered manifests that are up to date", () => {
     const files = ["Chart.yaml", "values.yaml"].concat(
       readdirSync(`${chartFolder}/templates`)
         .sort()
@@ -176,7 +176,7 @@ describe("the chart", () => {
     }
   });
 
-  it("installs the program's version", () => {
+  it("has the same version as package.json", () => {
     const chart: unknown = parse(readFileSync(`${chartFolder}/Chart.yaml`, "utf8"));
     const { version } = JSON.parse(readFileSync(projectPath("package.json"), "utf8")) as {
       readonly version: string;

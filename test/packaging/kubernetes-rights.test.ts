@@ -181,7 +181,7 @@ function suite(): void {
   it.each([
     ["kubernetes.yaml", [...viewRights, ...stateRights, impliedRight]],
     ["raft.yaml", [...viewRights, ...markRights]],
-  ] as const)("lets the account of %s do its work and nothing more", async (file, rights) => {
+  ] as const)("grants the account of %s only the rights it needs", async (file, rights) => {
     const user = `system:serviceaccount:${namespace}:${await createAccount(file)}`;
     const isAllowed = async (verb: string, what: string): Promise<boolean> => {
       const [, group = "", resource = "", , subresource = "", , name = ""] =
@@ -250,7 +250,7 @@ function suite(): void {
     expect(trial(`${raft},controlPlane.k8s.enabled=true`)).toContain("k8s.enabled=false");
   });
 
-  it("allows every request of a master, and grants little else", async () => {
+  it("allows each request of a master, which uses all but the rarely needed rights", async () => {
     const folder = mkdtempSync(join(tmpdir(), "quidditch-rights-"));
     onTestFinished(() => {
       rmSync(folder, { recursive: true });

@@ -92,7 +92,7 @@ describe("the packages", () => {
     }
   });
 
-  it("have these files and no others", () => {
+  it("contain exactly the expected files", () => {
     const own = /^usr\/(lib\/quidditch-master|share\/doc\/quidditch-master)\//;
     expect(filesBelow("").filter((path) => !own.test(path))).toEqual([...placed].sort());
     expect(readdirSync(join(unpacked, "usr/lib/quidditch-master")).sort()).toEqual(
@@ -116,7 +116,7 @@ describe("the packages", () => {
     expect(dist.filter((path) => /^(demo|packaging)\//.test(path))).toEqual([]);
   });
 
-  it("contain only this platform's code from other packages", () => {
+  it("contain only the code files of dependencies, and native modules only for x64", () => {
     const files = filesBelow("usr/lib/quidditch-master/node_modules");
     expect(files.filter((path) => !/\.(c|m)?js$|\.json$|\.proto$|\.node$/.test(path))).toEqual([]);
     expect(files.filter((path) => path.endsWith(".node"))).toEqual([
@@ -133,7 +133,7 @@ describe("the packages", () => {
     expect(node).toContain(restrictions);
   });
 
-  it("list their parts as npm does, and the runtime", () => {
+  it("have an SBOM with the production dependencies of npm ls, each with a license", () => {
     const listed = readFileSync(
       join(unpacked, "usr/share/doc/quidditch-master/sbom.cdx.json"),
       "utf8",
@@ -149,7 +149,7 @@ describe("the packages", () => {
     expect(components.filter(({ licenses }) => licenses.length === 0)).toEqual([]);
   });
 
-  it("need no newer libraries than they declare", () => {
+  it("need no newer glibc or libstdc++ than they declare", () => {
     const node = readFileSync(join(unpacked, "usr/lib/quidditch-master/dist/node"), "latin1");
     const newest = (symbol: string): string | undefined =>
       [...new Set(node.match(new RegExp(`\\b${symbol}_\\d+(\\.\\d+)+`, "g")))]

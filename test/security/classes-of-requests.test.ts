@@ -152,7 +152,7 @@ describe("Nested or composite request bypasses RBAC: over HTTP", () => {
     }
   });
 
-  it("a list of actions deletes no index that must be named explicitly", async () => {
+  it("remove_index rejects patterns if action.destructive_requires_name is set", async () => {
     const asAdmin = (request: string, body?: unknown): Promise<{ readonly status: number }> =>
       http.ask(request, body, { authorization: "Bearer qm_admin" });
     for (const name of ["a", "b"]) {

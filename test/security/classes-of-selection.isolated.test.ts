@@ -99,21 +99,21 @@ describe("Range widening: an HTTP index expression selects exactly what it names
       .map((one) => (one === alias ? aliased : one))
       .join(",");
 
-  it("to delete indices, where an alias selects nothing", async () => {
+  it("in a deletion, where an alias selects no index", async () => {
     await check(
       (expression) => new Slicer(clock).runAll(selectNamedIndices(expression, {}, state)),
       meant,
     );
   });
 
-  it("to change indices, where an alias selects its indices", async () => {
+  it("in a change, where an alias selects its indices", async () => {
     await check(
       (expression) => new Slicer(clock).runAll(selectIndices(expression, {}, state)),
       (expression) => meant(withoutAlias(expression)),
     );
   });
 
-  it("to read indices, where an alias selects its indices", async () => {
+  it("in a read, where an alias selects its indices", async () => {
     await check(
       (expression) => {
         const view = controlPlane.local();
@@ -202,7 +202,7 @@ describe("Range widening: over gRPC", () => {
     );
   });
 
-  it("a watch has the versions after the one that was named", async () => {
+  it("a watch returns exactly the versions after from_version", async () => {
     const { version: last } = harness.controlPlane.state;
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: 1, max: last - 1 }), async (from_version) => {

@@ -202,7 +202,7 @@ describe.each(listeners)("%s", (_, start) => {
   });
 
   describe("Memory above the message limit", () => {
-    it("a message that is small only while it is compressed", async () => {
+    it("a message that exceeds the limit after decompression is rejected", async () => {
       const before = memoryBytes();
       const client = connect();
       client.send(head(1, server.path, [["grpc-encoding", "gzip"]]));
@@ -218,7 +218,7 @@ describe.each(listeners)("%s", (_, start) => {
   });
 
   describe("Unbounded body", () => {
-    it("a message that announces a size above the limit", async () => {
+    it("a message that announces a size above the limit is rejected", async () => {
       const client = connect();
       const length = server.messageBytesMax + 1;
       client.send(head(1), data(1, message(Buffer.alloc(100), { length })));
@@ -226,7 +226,7 @@ describe.each(listeners)("%s", (_, start) => {
       await othersAreServed();
     });
 
-    it("an endless body", async () => {
+    it("an endless body uses little memory and blocks no other client", async () => {
       const part = data(1, Buffer.alloc(256 * kiB), false);
       await survives(head(1), ...Array<Buffer>(256).fill(part));
     });
@@ -272,7 +272,7 @@ describe.each(listeners)("%s", (_, start) => {
       `http://127.0.0.1${path}`,
       "*",
     ];
-    it("no other spelling of a path leads to its method", async () => {
+    it("a non-canonical spelling of a path does not reach the gRPC method", async () => {
       const client = connect();
       for (const [n, path] of variants(server.path).entries()) {
         const id = 2 * n + 1;

@@ -49,7 +49,7 @@ const readers: readonly (readonly [string, unknown, (body: unknown) => unknown])
   ],
 ];
 
-describe("bodies of requests", () => {
+describe("fuzzed request bodies are parsed or rejected with a client error", () => {
   it.each(readers)("%s", async (_name, sample, read) => {
     await judge({ inputs: disorderedJson(fc.constant(sample)), read, isRefusal, runsCount: 200 });
   });
@@ -71,7 +71,7 @@ describe("bodies of requests", () => {
   });
 });
 
-it("access tokens", async () => {
+it("fuzzed access tokens are accepted or reported as unknown", async () => {
   const secret = newSecret();
   const hash = hashOfSecret(secret);
   const token = { name: "ci", role: "admin", hash, createdBy: "eve" } as const;

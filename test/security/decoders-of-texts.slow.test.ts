@@ -1,4 +1,4 @@
-/** Whatever texts people, files and servers give: read, or refused with the place that is wrong. */
+/** Any text from a user, a file or a server is either parsed or rejected. */
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 
@@ -20,7 +20,7 @@ const isFatal = (thrown: unknown): boolean => thrown instanceof FatalError;
 const isExpected = (thrown: unknown): boolean =>
   thrown instanceof MasterError && thrown.code !== "internal";
 
-describe("configuration", () => {
+describe("fuzzed configuration is loaded or rejected with a FatalError", () => {
   const load = (text: string): unknown =>
     loadConfig({
       argv: ["--config", "m.yml"],
@@ -30,7 +30,7 @@ describe("configuration", () => {
       hostname: "host-a",
     });
 
-  it("files in YAML", async () => {
+  it("YAML files with altered bytes", async () => {
     const files = [
       "node_id: m1\npeers: [10.0.0.1:9300, 10.0.0.2:9300]\nbind_addr: 10.0.0.1\n",
       "tls:\n  ca_file: /a\n  grpc: &all\n    mode: optional\n  http: *all\n  raft: {<<: *all}\n",
@@ -44,7 +44,7 @@ describe("configuration", () => {
     });
   });
 
-  it("a few lines that would expand to a billion values", async () => {
+  it("YAML with deep nesting, or with aliases that expand to a billion values", async () => {
     const names = Array.from({ length: 30 }, (_, n) => `a${String(n)}`);
     const nested = (line: (name: string, before: string | undefined) => string): string =>
       names.map((name, n) => line(name, names[n - 1])).join("\n");
@@ -64,13 +64,13 @@ describe("configuration", () => {
   });
 });
 
-describe("certificates", () => {
+describe("fuzzed TLS files are parsed or rejected with a FatalError", () => {
   const certificates = new Certificates();
   afterAll(() => {
     certificates.remove();
   });
 
-  it("and the other files of a listener", async () => {
+  it("CA, certificate, key and revocation files with altered bytes", async () => {
     const paths = {
       ca: certificates.path("m1", "authority"),
       cert: certificates.path("m1", "certificate"),
@@ -90,7 +90,7 @@ describe("certificates", () => {
     });
   });
 
-  it("with valid encoding and altered content", async () => {
+  it("a CA certificate with valid PEM encoding and altered content", async () => {
     const paths = { ca: certificates.path("m1", "authority") };
     const { ca } = await readTexts(paths);
     const der = Buffer.from(ca.replace(/-----.*-----|\s/g, ""), "base64");
@@ -107,7 +107,7 @@ describe("certificates", () => {
   });
 });
 
-describe("the Kubernetes API", () => {
+describe("fuzzed data from the Kubernetes API is parsed or rejected", () => {
   let answer: (response: ServerResponse) => void = () => undefined;
   let client: KubeClient;
   const server = createServer((_, response) => {
@@ -146,7 +146,7 @@ describe("the Kubernetes API", () => {
     });
   });
 
-  it("watches", async () => {
+  it("watch events", async () => {
     const event = fc.constantFrom("ADDED", "DELETED", "BOOKMARK", "ERROR").map((type) => ({
       type,
       object,
@@ -167,7 +167,7 @@ describe("the Kubernetes API", () => {
     });
   });
 
-  it("indices that users request", async () => {
+  it("settings and mappings of a QuidditchIndex", async () => {
     const { state } = StateFixture.withNodes(2);
     const spec = {
       shards: 1,

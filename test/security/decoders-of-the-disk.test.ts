@@ -49,14 +49,14 @@ function someCluster(): StateFixture["state"] {
   return cluster.state;
 }
 
-describe("snapshots", () => {
+describe("fuzzed snapshots are read or rejected as corrupt", () => {
   const cluster = someCluster();
   const state = { ...emptyMachineState(founders), cluster, hash: hashState(cluster, hashText) };
   const id = { logIndex: 7, term: 2 };
   const storeOn = (disk: MemoryDisk): SnapshotStore =>
     new SnapshotStore({ disk, directory: "/snapshots", clusterUuid });
 
-  it("from another member", async () => {
+  it("a snapshot that is received from another member", async () => {
     const disk = new MemoryDisk();
     await writeSnapshot(storeOn(disk), { ...id, meta: metaOf(state, clusterUuid) }, cluster);
     const whole = disk.bytesOf(`/snapshots/${snapshotId(id)}.snap`);
@@ -73,7 +73,7 @@ describe("snapshots", () => {
     });
   });
 
-  it("with altered content and valid checksums", async () => {
+  it("a snapshot with altered content and valid checksums", async () => {
     const lines = [...(await linesOf(cluster))];
     const meta = metaOf(state, clusterUuid);
     const { directory, ...rest } = meta;
@@ -98,7 +98,7 @@ describe("snapshots", () => {
     });
   });
 
-  it("kept as objects of the Kubernetes API", async () => {
+  it("a snapshot that is stored in objects of the Kubernetes API", async () => {
     const texts: string[] = [];
     for await (const text of textsOf(cluster, pause)) texts.push(text);
     await judge({
@@ -117,7 +117,7 @@ async function linesOf(cluster: StateFixture["state"]): Promise<unknown[]> {
   return lines;
 }
 
-describe("files", () => {
+describe("fuzzed files are read or rejected as corrupt", () => {
   it("segments of the log", async () => {
     const written = wal.writtenDisk();
     const paths = segmentPaths(written);
@@ -142,7 +142,7 @@ describe("files", () => {
     });
   });
 
-  it("small files", async () => {
+  it("small files, such as the identity file", async () => {
     const disk = new MemoryDisk();
     const kind = { name: "identity", version: 1, remedy: "restore it" };
     writeSmallFile(disk, "/identity", kind, { memberId: 7, nodeId: "m1" });
@@ -179,7 +179,7 @@ describe("files", () => {
   });
 });
 
-describe("entries of the log", () => {
+describe("fuzzed log entries are applied or rejected", () => {
   const tag = { member: 1, boot: 1, sequence: 1 };
   const head = { epoch: 1, timeMs: 5, tag, uuid: "u".repeat(22), origin: "someone" };
   const command = encodeEnvelope({
@@ -233,7 +233,7 @@ describe("entries of the log", () => {
     });
   });
 
-  it("in batches of the Kubernetes API", async () => {
+  it("batches of entries that are stored in the Kubernetes API", async () => {
     const batch = Buffer.from(encodeBatch([command, epoch]));
     await judge({
       inputs: disordered(fc.constant(batch)),

@@ -1,4 +1,4 @@
-/** Whatever bytes a connection brings: read or refused; see test/support/fuzz.ts. */
+/** Any bytes on a connection are either parsed or rejected; see test/support/fuzz.ts. */
 import { Duplex } from "node:stream";
 import { crc32, deflateSync, gzipSync } from "node:zlib";
 
@@ -62,7 +62,7 @@ const turn = (): Promise<void> =>
     setImmediate(resolve);
   });
 
-describe("HTTP/2", () => {
+describe("fuzzed HTTP/2 input is parsed or causes a connection error", () => {
   it("frames", async () => {
     const server = new EchoServer();
     const calls = fc.array(
@@ -118,10 +118,10 @@ describe("HTTP/2", () => {
   });
 });
 
-describe("gRPC", () => {
+describe("fuzzed gRPC input", () => {
   const bytesMax = 32 * 1024;
 
-  it("messages, compressed ones as well", async () => {
+  it("is parsed within the size limit or rejected, with or without compression", async () => {
     const encodings = ["identity", "gzip", "deflate"] as const;
     const pack = { identity: (bytes: Buffer) => bytes, gzip: gzipSync, deflate: deflateSync };
     const message = fc
@@ -149,12 +149,12 @@ describe("gRPC", () => {
   });
 });
 
-describe("a server that a leader calls", () => {
+describe("the gRPC client of a leader", () => {
   const deadlineMs = 1_000;
   const same = (bytes: Buffer): Buffer => bytes;
   const method = { path: "/test.Bytes/One", requestSerialize: same, responseDeserialize: same };
 
-  it("response frames", async () => {
+  it("ends each call and leaks no connection if the response frames are fuzzed", async () => {
     const ids = fc.constantFrom(1, 1, 1, 3, 5);
     const frames = fc.oneof(
       { weight: 3, arbitrary: ids.map((id) => answer(id, "an answer")) },
@@ -193,7 +193,7 @@ describe("a server that a leader calls", () => {
   });
 });
 
-describe("members", () => {
+describe("fuzzed messages from other members are decoded or rejected as invalid", () => {
   const { service } = wire.PeerService;
   const frames = fc
     .array(anyMessage, { maxLength: 5 })
@@ -268,7 +268,7 @@ describe("members", () => {
     await judge({ inputs, read, isRefusal: isInvalid, runsCount: 600 });
   });
 
-  it("plain frames, whatever their checksum", async () => {
+  it("frames of the direct protocol, with valid and invalid checksums", async () => {
     const ends = { from: 1, to: 2 };
     const records = fc
       .array(

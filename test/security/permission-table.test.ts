@@ -289,7 +289,7 @@ async function overHttp({ port }: Running, shown: Shown): Promise<Ask> {
 const modes = ["off", "optional", "required"] as const;
 
 describe("Method without authorization check", () => {
-  it("every method of every service has its permission", () => {
+  it("every gRPC method has an entry in the permission table", () => {
     const services = [wire.MasterService, wire.AdminService, wire.AllocationAdmin];
     const methods = services.flatMap(({ service }) => Object.values(service));
     const paths = methods.map(({ path }) => path);
@@ -301,11 +301,11 @@ describe("Method without authorization check", () => {
     expect(ofApi.sort()).toEqual(paths.sort());
   });
 
-  it.each(modes)("gRPC in mode %s", async (mode) => {
+  it.each(modes)("gRPC in TLS mode %s gives each caller exactly its permissions", async (mode) => {
     expect(await wrongCells("gRPC", mode, grpcPermissions)).toEqual([]);
   });
 
-  it.each(modes)("HTTP in mode %s", async (mode) => {
+  it.each(modes)("HTTP in TLS mode %s gives each caller exactly its permissions", async (mode) => {
     expect(await wrongCells("HTTP", mode, httpPermissions)).toEqual([]);
   });
 });

@@ -113,7 +113,7 @@ it.each([
   [["--long", "forecast"], "long run --testTimeout=30000 forecast"],
   [["--all", "--reporter=dot"], "all run --testTimeout=30000 --reporter=dot"],
   [["test/e2e/masters.test.ts"], "named run --testTimeout=30000 test/e2e/masters.test.ts"],
-])("npm test with %j runs the part that it names", (args, expected) => {
+])("npm test with %j selects the matching part of the suite", (args, expected) => {
   const command = [join(folder, "src/bootstrap.mjs"), "test", ...args];
   expect(execFileSync(process.execPath, command, { encoding: "utf8" }).trim()).toBe(expected);
 });

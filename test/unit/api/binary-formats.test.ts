@@ -17,7 +17,7 @@ const formats = [
 ] as const;
 
 describe.each(formats)("%s", (format, toJson) => {
-  it("keeps every value", () => {
+  it("preserves any JSON value in a round trip", () => {
     fc.assert(
       fc.property(fc.jsonValue({ stringUnit: "binary" }), (value) => {
         const text = toJson(encodedWhole(value, format, false));
@@ -54,8 +54,8 @@ describe.each(formats)("%s", (format, toJson) => {
   );
 });
 
-describe("a document of OpenSearch", () => {
-  it.each(["n".repeat(65), "\u00e9".repeat(30)])("in Smile repeats the long name %s", (name) => {
+describe("a document encoded by OpenSearch", () => {
+  it.each(["n".repeat(65), "\u00e9".repeat(30)])("in Smile can repeat the long key %s", (name) => {
     const hex = `3a290a01f8fa34${Buffer.from(name).toString("hex")}fcc28061c4fbfa40c241c4fbf9`;
     const item = { [name]: 1, a: 2 };
     expect(JSON.parse(smileToJson(Buffer.from(hex, "hex")))).toEqual([item, item]);

@@ -1,4 +1,4 @@
-/** Changes that one caller may ask for: more than any cluster makes, and a clear answer beyond. */
+/** The limit on the rate of changes that one caller can request. */
 import { expect, it } from "vitest";
 
 import {
@@ -44,7 +44,7 @@ it("distinguishes unnamed callers by their hosts", () => {
   expect(rates.refusalOf(somebody, "index", elsewhere)).toBeUndefined();
 });
 
-it("remembers a limited number of names, the most recent ones", () => {
+it("keeps the rate limits of only the most recent callers", () => {
   const buckets = new TokenBuckets({ burst: 1, perSecond: 0 });
   expect(buckets.take("first", 0)).toBe(true);
   expect(buckets.take("first", 0)).toBe(false);

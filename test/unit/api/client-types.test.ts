@@ -72,7 +72,7 @@ function comparable(text: string): string {
   );
 }
 
-it("answers as the types of its clients say", async () => {
+it("REST responses and the OpenAPI document match their published TypeScript types", async () => {
   const { answers, document } = await askEveryRoute();
   const ofClient = Object.entries(types).map(([route, type]) => {
     const answer = answers.find((one) => one.route === route);

@@ -54,10 +54,10 @@ async function get<T>(path: string): Promise<T> {
   return (await response.json()) as T;
 }
 
-describe("the page", () => {
+describe("the dashboard page", () => {
   const ofBrowser = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
 
-  it("is what browsers get at the root, allowed to load nothing but its own files", async () => {
+  it("is served to browsers at /, with a policy that allows only its own files", async () => {
     const response = await fetchFrom("/", { accept: ofBrowser });
     expect(response.headers.get("content-type")).toContain("text/html");
     const policy = response.headers.get("content-security-policy") ?? "";
@@ -75,7 +75,7 @@ describe("the page", () => {
     expect((await fetchFrom("/_dashboard/files/..%2Fmain.js")).status).toBe(404);
   });
 
-  it("is read again after a failure, and then kept", async () => {
+  it("is read from disk again after a read error, and then cached", async () => {
     const readdir = vi.spyOn(files, "readdir").mockRejectedValueOnce(new Error("EMFILE"));
     readdir.mockResolvedValueOnce(["index.html"] as never);
     const readFile = vi.spyOn(files, "readFile").mockResolvedValueOnce(Buffer.from("page"));
@@ -90,20 +90,20 @@ describe("the page", () => {
     expect(readdir).toHaveBeenCalledTimes(2);
   });
 
-  it("is not served to programs at the root", async () => {
+  it("is not served at / to clients that accept JSON", async () => {
     const response = await fetchFrom("/", { accept: "application/json" });
     expect(response.headers.get("content-type")).toContain("application/json");
   });
 });
 
-it("is described with commands that exist", () => {
+it("docs/dashboard.md mentions only valid quidditch-admin commands", () => {
   const text = readFileSync(new URL("../../../docs/dashboard.md", import.meta.url), "utf8");
   const lines = [...text.matchAll(/`quidditch-admin ([^`]+)`/g)].map(([, line = ""]) => line);
   expect(lines.length).toBeGreaterThan(7);
   for (const line of lines) expect(() => parseAdminArguments(line.split(" "))).not.toThrow();
 });
 
-it("has exactly the pictures that its page shows", () => {
+it("docs/pictures contains exactly the pictures that docs/dashboard.md shows", () => {
   const docs = new URL("../../../docs/", import.meta.url);
   const text = readFileSync(new URL("dashboard.md", docs), "utf8");
   const shown = [...text.matchAll(/\(pictures\/([^)]+)\)/g)].map(([, name = ""]) => name);
@@ -143,7 +143,7 @@ describe("the overview", () => {
     });
   });
 
-  it("gives the reasons with the command that helps, the worst first", async () => {
+  it("lists findings by severity, with the commands that resolve them", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
     const before = await get<Overview>("overview");
@@ -181,8 +181,8 @@ describe("the overview", () => {
   });
 });
 
-describe("lists", () => {
-  it("have those in trouble first, a page at a time", async () => {
+describe("the dashboard's lists", () => {
+  it("show unhealthy indices and nodes first, with paging and search", async () => {
     scene.nodes("n1", "n2");
     for (let i = 0; i < 30; i += 1) scene.startedIndex(`a${String(i).padStart(2, "0")}`, ["n1"]);
     scene.startedIndex("z", ["n2", "n1"]);
@@ -203,7 +203,7 @@ describe("lists", () => {
     ]);
   });
 
-  it("have a stopped node only if copies or an announced restart wait for it", async () => {
+  it("include a stopped node only if it held copies or has an announced restart", async () => {
     scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     scene.nodes("n1", "n2", "n3", "n4");
     scene.startedIndex("logs", ["n1", "n2"]);
@@ -217,7 +217,7 @@ describe("lists", () => {
     ]);
   });
 
-  it("show where the copies of an index are, of the worst one unless it is named", async () => {
+  it("show the nodes of an index's copies, by default for the least healthy index", async () => {
     scene.nodes("n1", "n2", "n3");
     scene.startedIndex("logs", ["n1", "n2"]);
     scene.sendCopy("logs", "n2", "n3");
@@ -231,7 +231,7 @@ describe("lists", () => {
     expect((await fetchFrom("/_dashboard/shards?index=none")).status).toBe(404);
   });
 
-  it("gather unassigned copies by reason, with advice", async () => {
+  it("group unassigned copies by reason, with advice", async () => {
     scene.nodes("n1", "n2");
     for (const name of ["a", "b", "c"]) scene.startedIndex(name, ["n1", "n2"]);
     scene.commit(indexCreate("new"));

@@ -49,12 +49,12 @@ describe("date math", () => {
     expect(resolveNames(given, nowMs)).toBe(name);
   });
 
-  it("of the last day of a month stays in the month that it leads to", () => {
+  it("clamps March 31 plus or minus one month to the last day of the resulting month", () => {
     const lastDayMs = Date.parse("2026-03-31T12:00:00Z");
     expect(resolveNames("<a-{now-1M}>,<a-{now+1M}>", lastDayMs)).toBe("a-2026.02.28,a-2026.04.30");
   });
 
-  it("counts hours as they pass when the clocks change", () => {
+  it("adds elapsed hours across a daylight saving change", () => {
     const beforeChangeMs = Date.parse("2026-03-29T00:30:00Z");
     const name = "<a-{now+1h{HH.mm|Europe/Berlin}}>";
     expect(resolveNames(name, beforeChangeMs)).toBe("a-03.30");
@@ -119,7 +119,7 @@ describe("long date math", () => {
     expect(() => resolveNames(given, nowMs)).toThrow("at most 16384 characters");
   });
 
-  it("does not count names without date math", () => {
+  it("does not count plain names towards the length limit", () => {
     const plain = "a,".repeat(20_000);
     expect(resolveNames(`${plain}<{now}>`, nowMs)).toBe(`${plain}2026.12.22`);
   });

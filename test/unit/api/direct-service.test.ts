@@ -1,4 +1,4 @@
-/** The service as functions answers as the one behind gRPC does. */
+/** Direct calls of the service return the same results as calls over gRPC. */
 import { status } from "@grpc/grpc-js";
 import { beforeEach, describe, expect, it } from "vitest";
 
@@ -45,7 +45,7 @@ describe("the service without gRPC", () => {
     expect(plane.state.nodes.get("n1")).toMatchObject({ bindAddr: "10.0.0.7", grpcPort: 9303 });
   });
 
-  it("decodes what reads answer as bytes", async () => {
+  it("returns a decoded message for GetClusterState, whose handler produces bytes", async () => {
     await call("RegisterNode", node, caller);
     const request = { include_nodes: true, include_indices: true, include_routing: true };
     expect(await call("GetClusterState", request, caller)).toMatchObject({
@@ -54,7 +54,7 @@ describe("the service without gRPC", () => {
     });
   });
 
-  it("fails with the status of the API", async () => {
+  it("fails with the same status codes as the gRPC API", async () => {
     const missing = call("GetIndexMetadata", { index_name: "none" }, caller);
     await expect(missing).rejects.toMatchObject({
       code: status.NOT_FOUND,
@@ -64,7 +64,7 @@ describe("the service without gRPC", () => {
     await expect(wrong).rejects.toMatchObject({ code: status.INVALID_ARGUMENT });
   });
 
-  it("ends with the caller's deadline in virtual time", async () => {
+  it("fails a write without a leader at the caller's deadline", async () => {
     plane.hasLeader = false;
     const write = call("DeleteIndex", { index_name: "x" }, { ...caller, deadlineMs: 3_000 });
     const outcome = expect(write).rejects.toMatchObject({ code: status.FAILED_PRECONDITION });
@@ -73,7 +73,7 @@ describe("the service without gRPC", () => {
     await outcome;
   });
 
-  it("ends when the caller has gone", async () => {
+  it("fails a waiting write without a change if the caller aborts", async () => {
     plane.hasLeader = false;
     const gone = new AbortController();
     const write = call("DeleteIndex", { index_name: "x" }, { ...caller, signal: gone.signal });
@@ -84,7 +84,7 @@ describe("the service without gRPC", () => {
     expect(plane.state.version).toBe(1);
   });
 
-  it("passes heartbeats on to the leader, once", async () => {
+  it("forwards a heartbeat to the leader, unless it was already forwarded", async () => {
     await call("RegisterNode", node, caller);
     plane.setLeader({ ...plane.leaderView, isSelf: false, grpcAddress: "10.0.0.2:9301" });
     await call("NodeHeartbeat", { node_id: "n1" }, caller);
@@ -93,7 +93,7 @@ describe("the service without gRPC", () => {
     expect(forwarded).toHaveLength(1);
   });
 
-  it("lets the leader answer while its disk accepts no more entries", async () => {
+  it("forwards calls to the leader while this member's disk accepts no entries", async () => {
     plane.fallsBehind = true;
     plane.setLeader({ ...plane.leaderView, isSelf: false, grpcAddress: "10.0.0.2:9301" });
     expect(await call("RegisterNode", node, caller)).toMatchObject({ acknowledged: true });
@@ -102,7 +102,7 @@ describe("the service without gRPC", () => {
     await expect(missing).rejects.toMatchObject({ code: status.NOT_FOUND });
   });
 
-  it("gives a heartbeat on the leader to where liveness is kept", async () => {
+  it("passes a heartbeat to the node reports if this member is the leader", async () => {
     await call("RegisterNode", node, caller);
     await call("NodeHeartbeat", { node_id: "n1", stats: { total_shards: 3 } }, caller);
     expect(deps.nodeReports.heartbeats).toMatchObject([

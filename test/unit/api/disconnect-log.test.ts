@@ -7,7 +7,7 @@ import { FakeLog } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
 describe("the log of disconnected clients", () => {
-  it("has a line of each host now and then, with how often it was", () => {
+  it("logs one line per host and interval, with the number of disconnects", () => {
     const log = new FakeLog();
     const clock = new VirtualClock();
     const disconnects = new DisconnectLog({ log, clock });
@@ -23,7 +23,7 @@ describe("the log of disconnected clients", () => {
     ]);
   });
 
-  it("remembers a bounded number of hosts, the newest", () => {
+  it("forgets the oldest host when there are too many hosts", () => {
     const log = new FakeLog();
     const disconnects = new DisconnectLog({ log, clock: new VirtualClock() });
     for (let n = 0; n <= disconnectHostsMax; n += 1) disconnects.add(`host-${String(n)}:1`, "x");

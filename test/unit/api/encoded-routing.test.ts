@@ -37,7 +37,7 @@ describe.each([
     (numberOfShards * (numberOfReplicas + 1)) / copiesPerStepCountMax,
   );
 
-  it("reaches a watcher whose time is up after each step", () => {
+  it("is complete in a watch event if the encoding pauses after each step", () => {
     let checksCount = 0;
     const isTimeUp = (): boolean => (checksCount += 1) % 2 === 0;
     let pausesCount = -1;

@@ -4,7 +4,7 @@ import { explainShard } from "../../../src/api/operations/explain-shard.js";
 import { stuckIndex, stuckWorld } from "../../support/placement/stuck-situations.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
-it("computes advice between other work", async () => {
+it("explainShard yields to the event loop while it computes advice", async () => {
   const clock = new VirtualClock();
   const leaderQueries = { reportedCopies: () => undefined };
   clock.ticks = true;

@@ -70,7 +70,7 @@ describe("filter_path", () => {
     expect(JSON.parse(text)).toEqual(wanted);
   });
 
-  it.each([undefined, "", ","])("of %j leaves the answer as it is", (path) => {
+  it.each([undefined, "", ","])("of %j leaves the response unchanged", (path) => {
     expect(filtered(answer, path === undefined ? {} : { filter_path: path })).toBe(answer);
   });
 
@@ -78,7 +78,7 @@ describe("filter_path", () => {
     expect(() => filtered(answer, { filter_path: path })).toThrow("[filter_path] can have at most");
   });
 
-  it("with many stars takes no longer", () => {
+  it("with many wildcards does not take exponential time", () => {
     let deep: unknown = "end";
     for (let level = 0; level < 200; level += 1) deep = { a: deep };
     const startMs = performance.now();

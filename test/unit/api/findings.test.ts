@@ -471,7 +471,7 @@ describe("the findings about a cluster", () => {
     expect(headingOf(findings)).toBe(headings[worst] ?? "ok");
   });
 
-  it("say once that a master waits for a cluster, with the reason", () => {
+  it("report a master that waits for a cluster in one finding, with the reason", () => {
     const state = { ...controlPlane.state, clusterUuid: "" };
     const waitsBecause = "this member is in no cluster yet: no response from 10.0.0.2:9300";
     expect(clusterFindings(factsNow({ state, waitsBecause }))).toMatchObject([
@@ -489,7 +489,7 @@ describe("the findings about a cluster", () => {
     expect(finding?.advice).toMatch(advice);
   });
 
-  it("end with the start time that was seen first, which a new leader does not know", () => {
+  it("keep the time when they were first seen, and mark those that predate the leader", () => {
     const times = new StartTimes();
     const finding = (kind: Finding["kind"], startedMs?: number): Finding => ({
       ...{ kind, subjects: ["n1"], severity: "warning", text: "", consequences: [] },

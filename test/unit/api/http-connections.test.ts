@@ -30,7 +30,7 @@ describe("a request for coordination nodes", () => {
   it.each([
     ["GET", "/logs/_search", {}],
     ["POST", "/_search", { body: '{"query":{"match_all":{}}}' }],
-  ])("gets their address: %s %s", async (method, path, init) => {
+  ])("gets status 501 with the coordination URL: %s %s", async (method, path, init) => {
     const headers = { "content-type": "application/json" };
     const response = await fetch(urlOf(path), { method, headers, ...init });
     expect(response.status).toBe(501);
@@ -47,7 +47,7 @@ describe("data after a complete request", () => {
   it.each([
     ["GET /_cluster/health HTTP/1.1\r\nhost: a\r\n\r\n{}", "200 OK"],
     ["{}\r\n\r\n", "400 Bad Request"],
-  ])("does not replace its response: %j", async (sent, status) => {
+  ])("does not change the response to that request: %j", async (sent, status) => {
     const socket = connect(port, "127.0.0.1");
     socket.end(sent);
     const text = (await socket.toArray()).join("");
@@ -72,14 +72,14 @@ describe("a compressed response", () => {
     ["/_cluster/health?level=indices", "*", "gzip"],
     ["/_cluster/health?level=shards", "br, gzip;q=0", null],
     ["/_cluster/health", "gzip", null],
-  ])("of %s for %s is %s", async (path, accepted, coding) => {
+  ])("of %s with Accept-Encoding %s has the encoding %s", async (path, accepted, coding) => {
     const plain = await fetch(urlOf(path), { headers: { "accept-encoding": "identity" } });
     const response = await fetch(urlOf(path), { headers: { "accept-encoding": accepted } });
     expect(response.headers.get("content-encoding")).toBe(coding);
     expect(await response.text()).toBe(await plain.text());
   });
 
-  it("is announced in Vary, also if the client accepts none", async () => {
+  it("has Accept-Encoding in Vary, even if the client accepts no compression", async () => {
     const headers = { "accept-encoding": "identity", origin: new URL(urlOf("/")).origin };
     const response = await fetch(urlOf("/_cluster/health?level=shards"), { headers });
     await response.text();
@@ -91,7 +91,7 @@ describe("a compressed response", () => {
     ["application/yaml, application/json", "application/json"],
     ["text/html, application/yaml;q=0.9", "application/json"],
     ["application/yaml;q=0.5, application/json", "application/yaml"],
-  ])("for the list %s in Accept is %s", async (accept, type) => {
+  ])("for the Accept list %s has the type %s", async (accept, type) => {
     const response = await fetch(urlOf("/_cluster/health"), { headers: { accept } });
     await response.text();
     expect(response.headers.get("content-type")).toContain(type);

@@ -95,13 +95,13 @@ function startReplica(name: string, nodeId: string): void {
 }
 
 describe("probes", () => {
-  it("say that the process lives, whatever the cluster does", async () => {
+  it("/livez and /health return 200 even without a leader", async () => {
     controlPlane.setLeader({ ...controlPlane.leaderView, nodeId: "" });
     expect((await get("/livez")).status).toBe(200);
     expect((await get("/health")).status).toBe(200);
   });
 
-  it("are ready with a leader, and otherwise say why not", async () => {
+  it("/ready and /_health return 200 with a leader, else 503 with the reason", async () => {
     expect(await get("/ready")).toMatchObject({ status: 200, json: { ready: true, reasons: [] } });
     expect(await get("/_health")).toMatchObject({ status: 200, json: { status: "healthy" } });
     controlPlane.setLeader({ ...controlPlane.leaderView, nodeId: "" });
@@ -115,7 +115,7 @@ describe("probes", () => {
     });
   });
 
-  it("say which feature version holds, and whether a newer one could", async () => {
+  it("/_health and /metrics show the feature version and if an upgrade can finish", async () => {
     const view = { featureVersion: 1, newest: 2, waitsFor: [] };
     const upgradeAdmin = { upgrade: () => view, finishUpgrade: () => Promise.resolve(view) };
     const upgrading = { ...testDeps(controlPlane, clock), upgradeAdmin };
@@ -129,7 +129,7 @@ describe("probes", () => {
     expect(text).toContain("\nquidditch_master_cluster_upgrade_can_finish 1\n");
   });
 
-  it("name only the master's own certificate while there is no leader", async () => {
+  it("without a leader, /ready mentions its own certificate but no other hosts", async () => {
     const finding = (kind: Finding["kind"], text: string): Finding => ({
       ...{ kind, text, subjects: [], severity: "warning", consequences: [] },
       ...{ advice: "", commands: [] },
@@ -149,7 +149,7 @@ describe("probes", () => {
     expect((await get("/ready")).json).toEqual({ ready: false, reasons });
   });
 
-  it("are not ready any more while stopping", async () => {
+  it("/ready returns 503 while the member is stopping", async () => {
     server.setStopping();
     expect(await get("/ready")).toMatchObject({
       status: 503,
@@ -222,7 +222,7 @@ describe("/metrics", () => {
     );
   });
 
-  it("says how the cluster is, and how many shards make it red", async () => {
+  it("reports the health status and the number of red shards", async () => {
     const figures = async (): Promise<string[]> =>
       (await get("/metrics")).text
         .split("\n")
@@ -251,7 +251,7 @@ describe("/metrics", () => {
     expect(text).toContain("quidditch_raft_leader_election_duration_seconds_sum 0.7");
   });
 
-  it("keeps the series of the first 1000 indices, and counts the others together", async () => {
+  it("has series for the first 1000 indices, and sums the others as _other", async () => {
     const seriesOf = async (): Promise<string[]> => {
       const lines = (await get("/metrics")).text.split("\n");
       const name = "quidditch_master_cluster_shards{";
@@ -271,7 +271,7 @@ describe("/metrics", () => {
     expect((await seriesOf()).sort()).toEqual([...before, rest].sort());
   });
 
-  it("keeps the series of the first 2000 shards, and counts the others together", async () => {
+  it("has series for the first 2000 shards, and sums the others as _other", async () => {
     deps.nodeReports.figures = Array.from({ length: 2003 }, (_, shard) => ({
       ...{ indexName: "logs", shard, docsCount: 10, sizeBytes: 100 },
     }));
@@ -285,7 +285,7 @@ describe("/metrics", () => {
     expect(lines).toContain("quidditch_master_cluster_documents_total 20030");
   });
 
-  it("counts rare versions together when there are too many", async () => {
+  it("sums rare node versions as _other if there are more than 20 versions", async () => {
     const { attributes } = nodeRegister("n");
     for (let n = 0; n < 30; n += 1) {
       const version = n < 2 ? "9.9.9" : `1.0.${String(n)}`;
@@ -354,7 +354,7 @@ describe("/_cluster/health", () => {
     expect(await delayed(sinceMs + 60_000)).toBe(0);
   });
 
-  it("has index and shard levels", async () => {
+  it("supports level=indices and level=shards", async () => {
     const indices = await get("/_cluster/health?level=indices");
     expect(indices.json).toMatchObject({
       indices: { logs: { status: "yellow", number_of_shards: 2, number_of_replicas: 1 } },
@@ -395,7 +395,7 @@ describe("/_cluster/health", () => {
     ["/_cluster/health?wait_for_events=soon", 400, "illegal_argument_exception"],
     ["/_cluster/health?wait_for_peace=true", 400, "illegal_argument_exception"],
     ["/_cluster/health?filter_path=-", 400, "illegal_argument_exception"],
-  ])("%s is refused in OpenSearch's shape", async (path, status, type) => {
+  ])("%s is rejected in OpenSearch's error format", async (path, status, type) => {
     const { json, status: actual } = await get(path);
     expect(actual).toBe(status);
     expect(json).toMatchObject({ status, error: { type, root_cause: [{ type }] } });
@@ -412,7 +412,7 @@ describe("/_cluster/health", () => {
     ["wait_for_no_relocating_shards=true&wait_for_no_initializing_shards=true", 200],
     ["wait_for_events=languid", 200],
     ["wait_for_status=yellow&wait_for_nodes=2", 408],
-  ])("waits for %s: %i", async (wish, status) => {
+  ])("with %s and timeout=0 returns %i", async (wish, status) => {
     for (const path of ["/_cluster/health", "/_cluster/health/l*s"]) {
       const answer = await get(`${path}?timeout=0&${wish}`);
       expect(answer).toMatchObject({ status, json: { timed_out: status === 408 } });
@@ -468,7 +468,7 @@ describe("/_cluster/health", () => {
     },
   );
 
-  it("waits on when an index is deleted meanwhile, but not for one that a pattern found", async () => {
+  it("keeps waiting for a deleted index only if the path names it explicitly", async () => {
     controlPlane.accept(indexCreate("logs-2"));
     const wish = "wait_for_active_shards=2&timeout=5s";
     const named = get(`/_cluster/health/logs,logs-2?${wish}`);
@@ -481,7 +481,7 @@ describe("/_cluster/health", () => {
     expect(await named).toMatchObject({ status: 408, json: { status: "red" } });
   });
 
-  it("takes names as long as they may be, and long lists of them", async () => {
+  it("accepts a long list of long index names", async () => {
     const names = Array.from({ length: 20 }, (_, n) => `${"x".repeat(250)}-${String(n)}`);
     for (const name of names) controlPlane.accept(indexCreate(name));
     const { status, json } = await get(`/_cluster/health/${names.join(",")}?level=indices`);
@@ -505,7 +505,7 @@ describe("/_cluster/health", () => {
     expect(await of("/_cluster/health?filter_path=nothing")).toEqual({});
   });
 
-  it("reports that there is no leader, and shows the last applied state only on request", async () => {
+  it("returns 503 without a leader, but the local state with local=true", async () => {
     controlPlane.hasLeader = false;
     const waiting = get("/_cluster/health?timeout=1s");
     await controlPlane.someoneWaits();
@@ -541,14 +541,14 @@ async function turn(): Promise<void> {
   });
 }
 
-describe("tables", () => {
+describe("_cat tables", () => {
   beforeEach(() => {
     controlPlane.accept(nodeRegister("n1"));
     controlPlane.accept(indexCreate("logs", { numberOfShards: 2 }));
     startPrimary("logs", 0, "n1");
   });
 
-  it("are JSON for programs", async () => {
+  it("are JSON with format=json or Accept: application/json", async () => {
     const { json } = await get("/_cat/shards/?format=json");
     expect(json).toMatchObject([
       { index: "logs", shard: "0", prirep: "p", state: "STARTED", node: "n1", ip: "10.0.0.1" },
@@ -568,18 +568,18 @@ describe("tables", () => {
     ]);
   });
 
-  it("name the node of a copy by its id, in a move that of its source", async () => {
+  it("show the node ID of a copy in the column id, and null if it is unassigned", async () => {
     const ids = async (): Promise<unknown> => (await get("/_cat/shards?h=id&format=json")).json;
     expect(await ids()).toEqual([{ id: "n1" }, { id: null }]);
   });
 
-  it("are text for people", async () => {
+  it("are aligned text by default", async () => {
     const { text, type } = await get("/_cat/shards?h=index,state,node&v");
     expect(type).toContain("text/plain");
     expect(text).toBe("index state      node\nlogs  STARTED    n1\nlogs  UNASSIGNED\n");
   });
 
-  it("have OpenSearch's columns for programs, of which some are not known here", async () => {
+  it("have the default columns and column aliases of OpenSearch", async () => {
     const names = async (path: string): Promise<string[]> => {
       const [row] = (await get(`${path}?format=json`)).json as [Record<string, unknown>];
       return Object.keys(row);
@@ -619,7 +619,7 @@ describe("tables", () => {
 
 const urlOf = (path: string): string => `http://127.0.0.1:${String(port)}${path}`;
 
-describe("a format", () => {
+describe("the response format", () => {
   beforeEach(() => {
     controlPlane.accept(nodeRegister("n1"));
     controlPlane.accept(indexCreate("logs", { numberOfShards: 2, numberOfReplicas: 1 }));
@@ -658,7 +658,7 @@ describe("a format", () => {
     }
   });
 
-  it("that does not exist is ignored", async () => {
+  it("is the default if the requested format is unknown", async () => {
     for (const path of ["/_cat/shards", "/_cluster/health"]) {
       expect((await get(`${path}?format=csv`)).text).toBe((await get(path)).text);
     }
@@ -705,13 +705,13 @@ describe("an unsupported request", () => {
     ["PUT", "/_cluster/health/logs", "GET"],
     ["DELETE", "/_cluster/health/", "GET"],
     ["POST", "/metrics?x", "GET, HEAD"],
-  ])("with the wrong method: %s %s lists the allowed methods", async (method, path, methods) => {
+  ])("with the wrong method, %s %s, gets a 405 with Allow", async (method, path, methods) => {
     const { status, allow, json } = await ask(method, path);
     expect({ status, allow }).toEqual({ status: 405, allow: methods });
     expect(json).toEqual({ error: expect.stringContaining(`[${method}]`) as string, status: 405 });
   });
 
-  it("lists the methods of a path on request", async () => {
+  it("with OPTIONS gets the allowed methods of the path", async () => {
     expect(await ask("OPTIONS", "/_cat/nodes")).toMatchObject({ status: 200, allow: "GET" });
   });
 
@@ -721,7 +721,7 @@ describe("an unsupported request", () => {
     ["GET", "/_count"],
     ["PUT", "/logs/_doc/1"],
     ["GET", "/_script_context"],
-  ])("is known of OpenSearch: %s %s says that others serve it", async (method, path) => {
+  ])("that OpenSearch supports, %s %s, gets a 501 with a hint", async (method, path) => {
     const type = "unsupported_operation_exception";
     // The body is never read, so its format and its errors do not matter.
     const body = method === "GET" ? {} : { body: "{]", headers: { "content-type": "text/x" } };
@@ -751,7 +751,7 @@ describe("the error for an unserved path suggests an alternative", () => {
   });
 });
 
-describe("long answers", () => {
+describe("long responses", () => {
   beforeEach(() => {
     controlPlane.accept(nodeRegister("n1"));
     for (const name of ["a", "b"]) {
@@ -764,7 +764,7 @@ describe("long answers", () => {
     "/_cluster/health?level=shards",
     "/_cat/shards?format=json&pretty",
     "/_cat/shards?v",
-  ])("%s leaves in slices between other work, and is complete", async (path) => {
+  ])("%s is sent in slices between other work, and is complete", async (path) => {
     const { answer, turnsCount } = await withTurns(path);
     const { status, text, json, type } = answer;
     expect(status).toBe(200);
@@ -775,7 +775,7 @@ describe("long answers", () => {
     if (path.includes("level")) expect(text.match(/"primary_active"/g)).toHaveLength(2_000);
   });
 
-  it("are not needed for patterns to be sought in slices as well", async () => {
+  it("index patterns are matched in slices even if the response is short", async () => {
     for (let n = 0; n < 500; n += 1) controlPlane.accept(indexCreate(`i${String(n)}`));
     const { answer, turnsCount } = await withTurns("/_cluster/health/i*");
     expect(answer.json).toMatchObject({ unassigned_shards: 500 });
@@ -808,7 +808,7 @@ describe("?pretty", () => {
     },
   );
 
-  it("leaves tables alone", async () => {
+  it("does not change text tables", async () => {
     controlPlane.accept(nodeRegister("n1"));
     const path = "/_cat/nodes?h=name,status";
     expect((await get(`${path}&pretty`)).text).toBe((await get(path)).text);
@@ -816,7 +816,7 @@ describe("?pretty", () => {
 });
 
 describe("/_dangling", () => {
-  it("lists shards without an explanation, by index", async () => {
+  it("lists the dangling shards, grouped by index", async () => {
     for (const nodeId of ["n1", "n2"]) {
       controlPlane.accept(nodeRegister(nodeId));
       const dangling = [{ indexName: "old", indexUuid: "", shard: 4 }];

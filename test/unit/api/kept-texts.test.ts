@@ -21,7 +21,7 @@ function ask(name: string, records: readonly unknown[], text = name): Uint8Array
   });
 }
 
-it("builds a part once for the same records, and rebuilds it for others", () => {
+it("TextCache reuses a text for the same records, and rebuilds it for other records", () => {
   const [one, other] = [{}, {}];
   expect(ask("a", [one], "first")).toEqual(bytesOf("first"));
   expect(ask("a", [one], "second")).toEqual(bytesOf("first"));
@@ -30,7 +30,7 @@ it("builds a part once for the same records, and rebuilds it for others", () => 
   expect(madeCount).toBe(3);
 });
 
-it("drops unused entries and keeps those in use", () => {
+it("TextCache drops unused entries and keeps those in use", () => {
   const record = {};
   ask("used", [record]);
   ask("unused", [record]);
@@ -43,7 +43,7 @@ it("drops unused entries and keeps those in use", () => {
   expect(madeCount).toBe(3);
 });
 
-it("stays within its capacity", () => {
+it("TextCache does not store texts beyond its capacity", () => {
   const half = "x".repeat(keptTextsLengthMax / 2);
   for (let round = 0; round < 2; round += 1) {
     for (const name of ["a", "b", "c"]) ask(name, [], half);

@@ -43,15 +43,15 @@ async function turn(): Promise<void> {
   await new Promise((resolve) => setImmediate(resolve));
 }
 
-describe("large answers", () => {
-  it("do not delay small answers or answers that are not bytes", () => {
+describe("large responses", () => {
+  it("do not delay small responses, unencoded responses or cancelled calls", () => {
     const call = { origin: "a", signal: new AbortController().signal };
     expect(answers.waitToSend(Buffer.alloc(largeAnswerBytes - 1), call)).toBeUndefined();
     expect(answers.waitToSend({ acknowledged: true }, call)).toBeUndefined();
     expect(answers.waitToSend(large, { ...call, signal: AbortSignal.abort() })).toBeUndefined();
   });
 
-  it("are sent one per iteration, skipping connections that have not read theirs", async () => {
+  it("are sent one per iteration, skipping connections with unread responses", async () => {
     for (const origin of ["a", "a", "a", "b", "c"]) answer(origin);
     await Promise.resolve();
     expect(gone).toEqual(["a"]);
@@ -68,7 +68,7 @@ describe("large answers", () => {
     expect(gone).toHaveLength(10);
   });
 
-  it("wait for those that were not read, as long as their callers do", async () => {
+  it("wait until an earlier one is read, and are dropped if the call is cancelled", async () => {
     const [read, , giveUp] = [answer("a"), answer("a"), answer("a"), answer("a")];
     for (let n = 0; n < 5; n += 1) await turn();
     expect(gone).toHaveLength(2);
@@ -80,7 +80,7 @@ describe("large answers", () => {
     expect(gone).toHaveLength(3);
   });
 
-  it("cost a connection its life that does not read them", async () => {
+  it("cause a disconnect if the client does not read them in time", async () => {
     const [slow] = [answer("slow"), answer("dead")];
     for (let n = 0; n < 5; n += 1) await turn();
     clock.advanceSync(answerUnreadMaxMs - 1);
@@ -104,7 +104,7 @@ describe("a client that does not read", () => {
     await harness.stop();
   });
 
-  it("uses little memory, blocks no other caller, and is cut off", async () => {
+  it("uses little memory, blocks no other caller, and is disconnected", async () => {
     const session = connect(`http://127.0.0.1:${String(harness.port)}`);
     onTestFinished(() => {
       session.destroy();

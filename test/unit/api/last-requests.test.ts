@@ -47,7 +47,7 @@ function ask(path: string, through = agent): Promise<Answer> {
   });
 }
 
-it("are answered on a connection that was idle, which then closes", async () => {
+it("a stopping server answers one more request on an idle connection, then closes it", async () => {
   expect((await ask("/livez")).connection).toBe("keep-alive");
   const stopped = server.stop(5000);
   const last = await ask("/livez");
@@ -57,7 +57,7 @@ it("are answered on a connection that was idle, which then closes", async () => 
   await expect(ask("/livez")).rejects.toThrow("ECONNREFUSED");
 });
 
-it("are answered if they began before the stop", async () => {
+it("a stopping server answers a request that began before the stop", async () => {
   const { socket: idle } = await ask("/livez");
   controlPlane.hasLeader = false;
   const slow = ask("/_cluster/state", new Agent());
@@ -69,7 +69,7 @@ it("are answered if they began before the stop", async () => {
   await stopped;
 });
 
-it("end with the connection if no answer comes in time", async () => {
+it("a stopping server disconnects a request that exceeds the grace period", async () => {
   controlPlane.hasLeader = false;
   const slow = ask("/_cluster/state").catch(String);
   await controlPlane.someoneWaits();

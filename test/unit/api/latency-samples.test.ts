@@ -39,7 +39,7 @@ it.each([
   expect(median === null ? null : Math.round(median)).toBe(expected);
 });
 
-it("records each interval separately and drops the oldest", async () => {
+it("LatencySamples records one sample per interval and drops the oldest samples", async () => {
   const clock = new VirtualClock();
   const metrics = createMetrics();
   const controlPlane = new FakeControlPlane(clock);

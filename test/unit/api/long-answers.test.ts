@@ -44,7 +44,7 @@ afterEach(async () => {
   await app.close();
 });
 
-it("ends unread answers so that waiting requests can run", async () => {
+it("unread long responses time out, so that a waiting request can run", async () => {
   const slow = await Promise.all(Array.from({ length: longAnswersMax }, () => fetch(url)));
   expect(slow.map(({ status }) => status)).toEqual(slow.map(() => 200));
   const next = fetch(url);
@@ -55,7 +55,7 @@ it("ends unread answers so that waiting requests can run", async () => {
   await (await next).body?.cancel();
 });
 
-it("ends them when their callers leave, including those that wait", async () => {
+it("running and waiting long responses free their slots if clients disconnect", async () => {
   const aborter = new AbortController();
   const { signal } = aborter;
   const ask = (): Promise<Response> => fetch(url, { signal });
@@ -70,7 +70,7 @@ it("ends them when their callers leave, including those that wait", async () => 
   await next.body?.cancel();
 });
 
-it("refuses when too many wait", async () => {
+it("a request gets status 429 if too many long responses are waiting", async () => {
   const aborter = new AbortController();
   const { signal } = aborter;
   const count = longAnswersMax + longAnswersWaitingCountMax;

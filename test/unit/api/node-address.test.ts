@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { hostOf } from "../../../src/base/host-port.js";
 import { resolveNodeHost } from "../../../src/api/operations/node-registration.js";
 
-describe("the host of a node that registers", () => {
+describe("the host that is stored for a registering node", () => {
   const remote = { peerHost: "10.1.2.3", advertiseHost: "10.1.2.1" };
   it.each([
     ["a claimed address", { claimed: "10.9.9.9", ...remote }, "10.9.9.9"],

@@ -39,23 +39,23 @@ it.each([
   ["data:false", ""],
   ["_all,data:false", "m1 m2 proxy"],
   ["_all,-m*", "data-1 data-2 proxy"],
-])("%j selects %j", (expression, ids) => {
+])("the node filter %j selects %j", (expression, ids) => {
   const found = runToEnd(selectNodes(nodes, expression)).map(({ id }) => id);
   expect(found.join(" ")).toBe(ids);
 });
 
-it("rejects a role that is neither true nor false", () => {
+it("a role filter is rejected if its value is neither true nor false", () => {
   expect(() => runToEnd(selectNodes(nodes, "data:yes"))).toThrow(
     "only [true] or [false] are allowed",
   );
 });
 
-it.each([2, 100_000])("treats %i leading dashes as one", (count) => {
+it.each([2, 100_000])("%i leading dashes in a node filter count as one", (count) => {
   const found = runToEnd(selectNodes(nodes, `_all,${"-".repeat(count)}m*`));
   expect(found.map(({ id }) => id)).toEqual(["data-1", "data-2", "proxy"]);
   expect(runToEnd(selectNodes(nodes, "-".repeat(count)))).toEqual([]);
 });
 
-it("can pause after each part of a list", () => {
+it("node selection can pause after each part of a comma-separated list", () => {
   expect(countedSteps(selectNodes(nodes, "a*,".repeat(100))).stepsCount).toBe(100);
 });

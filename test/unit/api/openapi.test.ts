@@ -46,7 +46,7 @@ function operations(): readonly (readonly [route: string, Operation])[] {
 }
 
 describe("the OpenAPI document", () => {
-  it("has every route but those of the page", () => {
+  it("has every route except those of the dashboard", () => {
     const served = [...httpPermissions.keys()]
       .filter((route) => !route.includes(" /_dashboard"))
       .map((route) => route.replace(/:(\w+)/g, "{$1}"));
@@ -93,7 +93,7 @@ describe("the OpenAPI document", () => {
     }
   });
 
-  it("refers to nothing that it does not have", () => {
+  it("has no reference to a missing component", () => {
     const named = [...JSON.stringify(document).matchAll(/"#\/components\/(\w+)\/(\w+)"/g)];
     expect(named.length).toBeGreaterThan(100);
     for (const [text, group = "", name = ""] of named) {
@@ -101,7 +101,7 @@ describe("the OpenAPI document", () => {
     }
   });
 
-  it("gives the schema of every answer", async () => {
+  it("has a schema that matches the real response of every route", async () => {
     expect(answers.map(({ route }) => route).sort()).toEqual(
       operations()
         .map(([route]) => route)

@@ -87,7 +87,7 @@ describe("a request of OpenSearch's API", () => {
     expect(status, JSON.stringify(json)).toBe(200);
   });
 
-  it("does what its parameters say", async () => {
+  it("applies expand_wildcards, forbid_closed_indices, index and ignore_unavailable", async () => {
     const ask = async (path: string): Promise<unknown> => (await http.ask(`GET ${path}`)).json;
     const indices = async (path: string): Promise<string[]> => {
       return Object.keys(((await ask(path)) as { indices: object }).indices);
@@ -120,7 +120,7 @@ it.each([
   ["hidden", "expand_wildcards=all", 12],
   ["closed", "", 0],
   ["", "expand_wildcards=none", 0],
-])("a search of an index that is %j, with %j, counts %i", async (kind, query, value) => {
+])("a search of a %j index with the query %j counts %i documents", async (kind, query, value) => {
   const own = new HttpWrites();
   await own.start();
   onTestFinished(() => own.stop());

@@ -20,7 +20,7 @@ function sent(pieces: readonly Piece[]): { readonly text: string; readonly count
   return { text, count: taken.length };
 }
 
-describe("portions", () => {
+describe("the chunks of a ChunkBuffer", () => {
   it.each<[string, readonly Piece[]]>([
     ["nothing", []],
     ["an empty text", [""]],
@@ -30,19 +30,19 @@ describe("portions", () => {
     ["a text longer than a portion", ["a", long.repeat(10), "b"]],
     ["bytes longer than a portion", ["a", Buffer.from(long.repeat(10)), "b"]],
     ["many long texts", Array.from({ length: 50 }, (_, at) => `${String(at)}${long}`)],
-  ])("have %s whole and in order", (_, pieces) => {
+  ])("contain %s completely and in order", (_, pieces) => {
     const expected = Buffer.concat(pieces.map((piece) => Buffer.from(piece))).toString();
     expect(sent(pieces).text).toBe(expected);
   });
 
-  it("leave when they are full", () => {
+  it("are sent only when they are full", () => {
     const line = "x".repeat(1_000);
     const lines = Array.from({ length: 1_000 }, () => line);
     const most = Math.ceil((lines.length * line.length) / answerPortionLength);
     expect(sent(lines).count).toBe(most);
   });
 
-  it("give a short text as it is", () => {
+  it("return a single short text as a string", () => {
     const portion = new ChunkBuffer();
     portion.add("short");
     expect(portion.take()).toBe("short");

@@ -20,7 +20,7 @@ it.each([
   { term: { "title.keyword": "a" } },
   { terms: { "book.title.keyword": ["a"] } },
   { exists: { field: "title.keyword" } },
-])("checks nested paths beside a query of a multi-field: %j", (query) => {
+])("nested paths of an alias filter are checked beside a query on a multi-field: %j", (query) => {
   const title = { type: "text", fields: { keyword: { type: "keyword" } } };
   const nested = { nested: { path: "comments", query: { match_all: {} } } };
   const filter = JSON.stringify({ bool: { must: [query, nested] } });

@@ -5,8 +5,8 @@ import { selectIndices } from "../../../src/api/opensearch/requests/index-select
 import { indexCreate } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 
-describe("parameters", () => {
-  it("are read, the last of repeated ones counts, unknown ones are refused", () => {
+describe("query parameters", () => {
+  it("use the last value if they are repeated, and are rejected if they are unknown", () => {
     expect(queryOf({ level: ["a", "b"], pretty: "" }, ["level"])).toEqual({
       level: "b",
       pretty: "",
@@ -14,20 +14,20 @@ describe("parameters", () => {
     expect(() => queryOf({ levle: "x" }, ["level"])).toThrow("unrecognized parameter: [levle]");
   });
 
-  it("are refused before anything happens if a flag is neither true nor false", () => {
+  it("are rejected if a boolean has a value other than true or false", () => {
     expect(queryOf({ pretty: "false", dry_run: "true" }, ["dry_run"])).toHaveProperty("dry_run");
     for (const name of ["pretty", "dry_run", "ignore_unavailable"]) {
       expect(() => queryOf({ [name]: "nope" }, [name])).toThrow("only [true] or [false]");
     }
   });
 
-  it("are one of the choices, or absent", () => {
+  it("with choices ignore case, may be absent, and reject other values", () => {
     expect(choiceOf({ s: "Green" }, "s", ["green", "red"])).toBe("green");
     expect(choiceOf({}, "s", ["green", "red"])).toBeUndefined();
     expect(() => choiceOf({ s: "blue" }, "s", ["green", "red"])).toThrow("[blue]");
   });
 
-  it("are flags when present and not false", () => {
+  it("that are booleans count as true if they are present and not false", () => {
     expect([flagOf({ v: "" }, "v"), flagOf({ v: "true" }, "v")]).toEqual([true, true]);
     expect([flagOf({ v: "false" }, "v"), flagOf({}, "v")]).toEqual([false, false]);
   });
@@ -40,11 +40,11 @@ describe("parameters", () => {
     ["5S", 5_000],
     ["-1", Infinity],
     ["-1ms", Infinity],
-  ])("are durations: %s", (text, ms) => {
+  ])("accept the duration %s", (text, ms) => {
     expect(durationMsOf({ timeout: text }, "timeout")).toBe(ms);
   });
 
-  it.each(["", "30", "-2s", "1.5s", "soon"])("are no durations: %s", (text) => {
+  it.each(["", "30", "-2s", "1.5s", "soon"])("reject the duration %s", (text) => {
     expect(() => durationMsOf({ timeout: text }, "timeout")).toThrow("time value");
   });
 });
@@ -78,13 +78,13 @@ describe("index expressions", () => {
     expect(select(expression, names)).toEqual(selected);
   });
 
-  it("with many stars take no longer", () => {
+  it("with many wildcards do not take exponential time", () => {
     const name = "a".repeat(200);
     expect(select(`${"*a".repeat(60)}*b`, [name])).toEqual([]);
     expect(select(`${"*a".repeat(60)}*`, [name])).toEqual([name]);
   });
 
-  it("report names that do not exist", () => {
+  it("throw an error for an index that does not exist", () => {
     expect(() => select("metrics,nothing", names)).toThrow("no such index [nothing]");
   });
 });

@@ -1,4 +1,4 @@
-/** When a read that asked for nothing gets the last applied state. */
+/** Tests when a read with the default consistency returns the last applied state. */
 import { describe, expect, it } from "vitest";
 
 import { Reader } from "../../../src/api/read-policy.js";
@@ -13,7 +13,7 @@ class HastyClock extends VirtualClock {
 }
 
 describe("a default read without a leader", () => {
-  it("is stale after its patience even when the timer fires a little early", async () => {
+  it("returns the stale state after its wait, even if the timer fires a little early", async () => {
     const clock = new HastyClock();
     const controlPlane = new FakeControlPlane(clock);
     controlPlane.hasLeader = false;

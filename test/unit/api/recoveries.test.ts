@@ -36,11 +36,11 @@ it.each([
   ],
   ["stale primary initializing", ["primary >n3 EXISTING_STORE runs"]],
   ["empty primary initializing", ["primary >n3 EMPTY_STORE runs"]],
-] as const)("copies in the situation [%s]", (situation, texts) => {
+] as const)("the situation [%s] lists the expected recoveries", (situation, texts) => {
   expect(recoveriesIn(situation, () => undefined)).toEqual(texts);
 });
 
-it("a moved copy came from its former node, and a moved replica from the primary", () => {
+it("a moved primary recovers from its previous node, and a moved replica from the primary", () => {
   expect(recoveriesIn("primary moving", completeMove)).toEqual([
     "replica n3>n2 PEER done",
     "primary n1>n3 PEER done",
@@ -51,7 +51,7 @@ it("a moved copy came from its former node, and a moved replica from the primary
   ]);
 });
 
-it("a promoted copy came from the former primary", () => {
+it("the recovery source of a promoted replica is the previous primary", () => {
   const lose = (cluster: StateFixture): void => {
     cluster.ok(nodeOffline("n1"));
   };
@@ -64,7 +64,7 @@ it.each([
     [1, 0],
     ["primary >n1 EMPTY_STORE done", "replica n1>n2 PEER done"],
   ],
-])("copies keep their sources after swaps to the slots %j", (slots, texts) => {
+])("recovery sources stay the same after primary swaps to the slots %j", (slots, texts) => {
   const swap = (cluster: StateFixture): void => {
     for (const slot of slots) cluster.ok(cluster.decide("logs", { action: "swapPrimary", slot }));
   };

@@ -6,7 +6,7 @@ import { messages } from "../../../src/net/protocol/load.js";
 import { limits } from "../../../src/state/limits.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 
-it("leaves a message as it is that has few fields, or is none", () => {
+it("firstFields returns a message unchanged if it has few fields or is malformed", () => {
   for (const bytes of [
     messages.ClusterStateResponse.serialize({ version: 2 ** 40, cluster_name: "a".repeat(300) }),
     Buffer.from([0x09, 1, 2, 3, 4, 5, 6, 7, 8, 0x0d, 1, 2, 3, 4]),
@@ -18,7 +18,7 @@ it("leaves a message as it is that has few fields, or is none", () => {
   }
 });
 
-it("stops at the limit on fields of any kind", () => {
+it("firstFields cuts a message after the given number of fields, of any wire type", () => {
   const fields = [
     [0x08, 0x80, 0x01],
     [0x12, 0x02, 0x08, 0x08],
@@ -33,7 +33,7 @@ it("stops at the limit on fields of any kind", () => {
   }
 });
 
-it("rejects a request with too many items at any level, and accepts the largest index", async () => {
+it("CreateIndex rejects too many nested items, but accepts the largest valid mapping", async () => {
   const harness = new GrpcHarness();
   await harness.start();
   const fields = (count: number): Record<string, { type: string }> =>

@@ -51,7 +51,7 @@ afterEach(async () => {
   await server.stop(0);
 });
 
-describe("the root", () => {
+describe("GET /", () => {
   it("identifies the server in the form that clients check", async () => {
     const { json, headers } = await ask("/");
     const three = expect.stringMatching(/^\d+\.\d+\.\d+$/) as string;
@@ -102,7 +102,7 @@ describe("indices", () => {
   });
 });
 
-describe("the state", () => {
+describe("/_cluster/state", () => {
   it("contains only the requested parts", async () => {
     const { json } = await ask("/_cluster/state/master_node,routing_table,blocks/logs");
     expect(Object.keys(json)).toEqual([
@@ -127,7 +127,7 @@ describe("the state", () => {
     expect(Object.keys(none.json)).toEqual(["cluster_name", "cluster_uuid"]);
   });
 
-  it("shows every copy by its node, and closed indices as blocked", async () => {
+  it("groups the copies by node, and shows closed indices as blocked", async () => {
     controlPlane.accept({ kind: "index.state", name: "other", state: "closed" });
     const { json } = await ask("/_cluster/state");
     expect(json).toMatchObject({
@@ -140,7 +140,7 @@ describe("the state", () => {
     expect(unassigned).toHaveLength(4);
   });
 
-  it("is waited for by its version", async () => {
+  it("waits for wait_for_metadata_version, and reports a timeout", async () => {
     const { version } = controlPlane.state;
     const path = `/_cluster/state/version?wait_for_metadata_version=${String(version + 1)}`;
     const waiting = ask(`${path}&wait_for_timeout=5s`);
@@ -190,13 +190,13 @@ describe("the health of a pattern", () => {
     ["wait_for_status=yellow", 408],
     ["wait_for_status=red", 200],
     ["wait_for_no_relocating_shards=true", 200],
-  ])("is red if it must match but does not, so %s gives %i", async (condition, status) => {
+  ])("is red if allow_no_indices=false finds none, so %s gives %i", async (condition, status) => {
     const got = await ask(`/_cluster/health/none-*?allow_no_indices=false&timeout=0&${condition}`);
     expect(got).toMatchObject({ status, json: { status: "red", timed_out: status === 408 } });
   });
 });
 
-describe("numbers", () => {
+describe("statistics", () => {
   it("of copies are grouped by the awareness labels", async () => {
     const changes = { "cluster.routing.allocation.awareness.attributes": "zone" };
     controlPlane.accept({ kind: "cluster.settings", changes });
@@ -209,7 +209,7 @@ describe("numbers", () => {
     expect(json).toMatchObject({ awareness_attributes: { zone } });
   });
 
-  it("of the cluster are those of its indices and nodes", async () => {
+  it("of the cluster sum up its indices and nodes", async () => {
     expect((await ask("/_cluster/stats")).json).toMatchObject({
       status: "yellow",
       indices: {
@@ -242,7 +242,7 @@ describe("numbers", () => {
     );
   });
 
-  it("of an index on a node leave out recovering copies, as those of the node do", async () => {
+  it("of a node omit recovering copies, both in total and per index", async () => {
     const scene = new AllocationScene(controlPlane);
     scene.nodes("n2");
     scene.assign("logs", 1, "n2");
@@ -264,8 +264,8 @@ describe("numbers", () => {
   });
 });
 
-describe("an explanation", () => {
-  it("names the request and the errors in its body", async () => {
+describe("/_cluster/allocation/explain", () => {
+  it("rejects an incomplete body, and explains the named or an unassigned copy", async () => {
     const wrong = await post("/_cluster/allocation/explain", { index: "logs", shard: 0 });
     const type = "action_request_validation_exception";
     expect(wrong).toMatchObject({ status: 400, json: { error: { type } } });
@@ -285,7 +285,7 @@ describe("an explanation", () => {
 });
 
 describe("a search", () => {
-  it("counts documents, and is for other nodes otherwise", async () => {
+  it("with size 0 returns the document count, and with a query returns 501", async () => {
     const { status, json } = await post("/_search", { size: 0 });
     expect(status).toBe(200);
     expect(json).toMatchObject({ hits: { total: { value: 12, relation: "eq" }, hits: [] } });
@@ -308,7 +308,7 @@ it.each([
   expect(json).toMatchObject(body);
 });
 
-it("has a row in each table, or none, and names its columns", async () => {
+it("every _cat table returns JSON and lists its columns with ?help", async () => {
   const { text } = await ask("/_cat");
   const paths = text.split("\n").filter((path) => path !== "" && !path.includes("{"));
   expect(paths.length).toBeGreaterThan(15);
@@ -320,7 +320,7 @@ it("has a row in each table, or none, and names its columns", async () => {
   }
 });
 
-it("is described by an OpenAPI document that has every route with its parameters", async () => {
+it("/_openapi.json lists the routes with their parameters and summaries", async () => {
   const { json } = await ask("/_openapi.json");
   const paths = json["paths"] as Readonly<Record<string, { get?: { parameters: object[] } }>>;
   expect(json["openapi"]).toBe("3.1.0");

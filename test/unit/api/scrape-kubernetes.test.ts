@@ -33,7 +33,7 @@ async function samples(
   return lines.filter((line) => line.startsWith(prefix));
 }
 
-it("masters on the Kubernetes API have no figures of Raft, its log and its disk", async () => {
+it("Kubernetes mode exports its own metrics, and none of Raft, the WAL or the disk", async () => {
   const own = { kubernetesFigures: () => figures };
   for (const prefix of ["quidditch_master_raft", "quidditch_master_wal", "quidditch_data_disk"]) {
     expect(await samples(prefix, own)).toEqual([]);
@@ -50,7 +50,7 @@ it("masters on the Kubernetes API have no figures of Raft, its log and its disk"
   ]);
 });
 
-it("they have no values before the member takes part", async () => {
+it("the Kubernetes metrics have no samples before the master has joined", async () => {
   const own = { kubernetesFigures: () => undefined };
   expect(await samples("quidditch_master_kubernetes", own)).toEqual([]);
 });

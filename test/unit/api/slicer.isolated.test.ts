@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { prioritizeWrite, Slicer } from "../../../src/api/slicer.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
-it("gives one task a slice in each iteration of the event loop, in order", async () => {
+it("Slicer runs one slice per event loop iteration, and tasks take turns", async () => {
   const clock = new VirtualClock();
   clock.ticks = true;
   const slices: string[] = [];
@@ -26,7 +26,7 @@ it("gives one task a slice in each iteration of the event loop, in order", async
   expect(slices.map((slice) => slice[0]).join("")).toBe("abcabcabc");
 });
 
-it("lets short work overtake long work, which still progresses", async () => {
+it("Slicer prefers short tasks, but long tasks still progress", async () => {
   const clock = new VirtualClock();
   clock.ticks = true;
   const ended: string[] = [];
@@ -48,7 +48,7 @@ it("lets short work overtake long work, which still progresses", async () => {
   expect(shortBefore).toBeLessThan(120);
 });
 
-it("starts only a few tasks per iteration, however many arrive at once", async () => {
+it("Slicer starts only a few tasks per iteration, however many arrive at once", async () => {
   const clock = new VirtualClock();
   clock.ticks = true;
   const countsByTurn = new Map<number, number>();
@@ -70,7 +70,7 @@ it("starts only a few tasks per iteration, however many arrive at once", async (
   expect(Math.max(...countsByTurn.values())).toBeLessThan(10);
 });
 
-it("pauses between two slices while changes are in progress", async () => {
+it("Slicer waits extra iterations between slices while a write is in progress", async () => {
   const clock = new VirtualClock();
   clock.ticks = true;
   let turnsCount = 0;

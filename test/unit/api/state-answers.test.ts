@@ -54,7 +54,7 @@ function withCopies(record: IndexRecord, copies: readonly ShardCopy[]): IndexRec
   return { ...record, shards: record.shards.map((shard) => ({ ...shard, copies })) };
 }
 
-describe("the routing of an index", () => {
+describe("the encoded routing of an index", () => {
   const base = { slot: 0, role: "primary" as const, allocationId: "a" };
   const states: [string, ShardCopy, string, string][] = [
     ["started", { ...base, state: "STARTED", nodeId: "n1" }, "n1", "STARTED"],
@@ -89,7 +89,7 @@ describe("the routing of an index", () => {
     ],
   ];
 
-  it.each(states)("is read by a general decoder when %s", (_what, copy, nodeId, state) => {
+  it.each(states)("is valid protobuf if a copy is %s", (_what, copy, nodeId, state) => {
     const original = largeState({ indices: 1, shardsPerIndex: 300, nodes: 3 });
     const record = original.indices.get(indexNameOf(0));
     if (record === undefined) throw new Error("the index was made");
@@ -107,11 +107,11 @@ describe("the routing of an index", () => {
   });
 });
 
-describe("the size of an answer", () => {
+describe("a GetClusterState response", () => {
   it.each([
     [100, 1_000],
     [10_000, 10],
-  ])("fits existing clients with %i indices of %i shards", async (indices, shardsPerIndex) => {
+  ])("fits the clients' limit with %i indices of %i shards", async (indices, shardsPerIndex) => {
     const state = largeState({ indices, shardsPerIndex, nodes: 100 });
     const { answers, near } = newAnswers();
     const bytes = await answers.answer(viewOf(state), all);
@@ -122,7 +122,7 @@ describe("the size of an answer", () => {
     expect(near.some((isNear) => isNear)).toBe(bytes.length >= answerBytesMax * 0.8);
   });
 
-  it("is refused clearly when it is too large, unless the client pages", async () => {
+  it("that is too large fails with a hint at page_token, and can be read in pages", async () => {
     const state = largeState({ indices: 300, shardsPerIndex: 1_000, nodes: 100 });
     const { answers } = newAnswers();
     for (let tries = 0; tries < 2; tries += 1) {
@@ -152,8 +152,8 @@ describe("the size of an answer", () => {
   });
 });
 
-describe("a kept answer", () => {
-  it("is the very same bytes until something changes", async () => {
+describe("a cached GetClusterState response", () => {
+  it("is reused until the state or the stale flag changes", async () => {
     const state = largeState({ indices: 5, shardsPerIndex: 3, nodes: 2 });
     const { answers } = newAnswers();
     const first = await answers.answer(viewOf(state), all);

@@ -31,7 +31,7 @@ function fieldCounts(events: Iterable<Buffer | undefined> = []): Record<string, 
   );
 }
 
-it("sends each index with its own mapping, to each watcher", () => {
+it("watch events carry the right mapping for each index, for every watcher", () => {
   const plane = new FakeControlPlane(new VirtualClock());
   plane.accept({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
   const counts = Object.fromEntries(
@@ -50,7 +50,7 @@ it("sends each index with its own mapping, to each watcher", () => {
   expect(fieldCounts(snapshotEvents(after))).toEqual(counts);
 }, 30_000);
 
-it.each([1, 1000])("keeps no state in memory for the events of %i fields", async (fieldsCount) => {
+it.each([1, 1000])("cached events of %i fields retain no cluster state", async (fieldsCount) => {
   const encoded = (): { changes: unknown; states: WeakRef<object>[] } => {
     const { state: before } = new FakeControlPlane(new VirtualClock());
     const command = { ...indexCreate("logs"), mappings: keywordFields(fieldsCount) };

@@ -29,8 +29,8 @@ describe("assertions", () => {
   });
 });
 
-describe("orders", () => {
-  it("sort by code unit and by value", () => {
+describe("sort functions", () => {
+  it("sort strings by code unit and numbers by value", () => {
     expect(sortedStrings(["b", "B", "ä", "a", "10", "9", ""])).toEqual([
       "",
       "10",
@@ -47,7 +47,7 @@ describe("orders", () => {
     expect(compareNumbers(3, 1)).toBe(2);
   });
 
-  it("copy, and keep equal ones in place", () => {
+  it("are stable and do not change their input", () => {
     const list = [
       { key: "b", n: 1 },
       { key: "a", n: 2 },

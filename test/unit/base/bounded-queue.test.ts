@@ -5,7 +5,7 @@ import { AssertionError } from "../../../src/base/assert.js";
 import { BoundedQueue } from "../../../src/base/bounded-queue.js";
 
 describe("BoundedQueue", () => {
-  it("is an array with a limit", () => {
+  it("behaves like an array with a maximum length under random operations", () => {
     const operation = fc.constantFrom("push", "push", "push", "shift", "shift", "drain");
     fc.assert(
       fc.property(
@@ -33,7 +33,7 @@ describe("BoundedQueue", () => {
     );
   });
 
-  it("stays in order while far more passes through than it holds", () => {
+  it("keeps FIFO order after many more pushes than its capacity", () => {
     const queue = new BoundedQueue<number>(100);
     for (let n = 0; n < 100; n += 1) queue.push(n);
     for (let n = 100; n < 10_000; n += 1) {
@@ -46,7 +46,7 @@ describe("BoundedQueue", () => {
     expect(queue.size).toBe(0);
   });
 
-  it("holds at least one item", () => {
+  it("rejects a capacity that is not a positive integer", () => {
     for (const capacity of [0, -1, 1.5, Number.NaN]) {
       expect(() => new BoundedQueue(capacity)).toThrow(AssertionError);
     }

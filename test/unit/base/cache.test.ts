@@ -40,13 +40,13 @@ describe("Cache", () => {
     expect(await source.get()).toBe(2);
   });
 
-  it("always loads a value that is fast to load, without a time to live", async () => {
+  it("reloads a fast value on every call if ttlMs is 0", async () => {
     const source = new Source({ ttlMs: 0, loadPercentMax: 5 });
     expect(await source.get()).toBe(1);
     expect(await source.get()).toBe(2);
   });
 
-  it("limits the share of time for loading", async () => {
+  it("spends at most loadPercentMax of the time on loading", async () => {
     const source = new Source({ ttlMs: 0, loadPercentMax: 5 }, 100);
     for (let n = 0; n < 1_000; n += 1) {
       await source.get();
@@ -80,7 +80,7 @@ describe("Cache", () => {
     expect(await source.cache.get("a", (last) => Promise.resolve((last ?? 0) + 10))).toBe(11);
   });
 
-  it("drops the value that was loaded first when there are too many", async () => {
+  it("evicts the oldest value if there are more than countMax", async () => {
     const source = new Source({ ttlMs: 100, countMax: 2 });
     for (const key of ["a", "b", "c"]) await source.get(key);
     expect(await source.get("c")).toBe(3);

@@ -7,6 +7,6 @@ it.each([
   ["virtiofs, whose reads are best made in 1 MiB", { bsize: 1_048_576, frsize: 4096 }, 4096],
   ["a system that tells one size", { bsize: 4096, frsize: 0 }, 4096],
   ["a runtime that tells one size", { bsize: 4096 }, 4096],
-])("on %s", (_name, sizes, bytes) => {
+])("countedBlockBytes returns the block size of the free space on %s", (_name, sizes, bytes) => {
   expect(countedBlockBytes(sizes)).toBe(bytes);
 });

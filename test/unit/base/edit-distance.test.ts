@@ -11,7 +11,7 @@ it.each([
   expect([editDistance(a, b), editDistance(b, a)]).toEqual([distance, distance]);
 });
 
-it("a maximum changes only the distances above it", () => {
+it("a distance above the given maximum is Infinity, and other distances are unchanged", () => {
   const words = fc.string({ unit: fc.constantFrom("a", "b", "c"), maxLength: 8 });
   const property = fc.property(words, words, fc.nat(10), (a, b, halves) => {
     const distance = editDistance(a, b);

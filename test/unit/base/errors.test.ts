@@ -41,7 +41,7 @@ const rows: readonly (readonly [ErrorCode, keyof typeof grpcStatus, number, bool
 ];
 
 describe("errorTable", () => {
-  it("has exactly these codes", () => {
+  it("has exactly the expected error codes", () => {
     expect(Object.keys(errorTable)).toEqual(rows.map(([code]) => code));
   });
 
@@ -50,7 +50,7 @@ describe("errorTable", () => {
     expect(errorTable[code].type).toMatch(/^[a-z_]+$/);
   });
 
-  it("lets FAILED_PRECONDITION through only when nothing was proposed", () => {
+  it("uses FAILED_PRECONDITION only for errors that occur before a proposal", () => {
     const repeated = rows.filter(([, grpc]) => grpc === "failedPrecondition").map(([code]) => code);
     expect(repeated).toEqual(["not_leader", "no_leader", "stopping"]);
   });
@@ -76,12 +76,12 @@ describe("MasterError", () => {
 });
 
 describe("FatalError", () => {
-  it("names its exit code", () => {
+  it("carries its exit status and details", () => {
     const error = new FatalError(exitCode.dataRefused, "damaged", { file: "wal" });
     expect(error).toMatchObject({ name: "FatalError", exit: 79, details: { file: "wal" } });
   });
 
-  it("has the exit codes that service files are written against", () => {
+  it("uses the exit statuses that the service files rely on", () => {
     expect(exitCode).toEqual({
       clean: 0,
       bug: 1,

@@ -6,7 +6,7 @@ it.each([
   ["10.0.0.1", "10.0.0.1:9301"],
   ["m1.example", "m1.example:9301"],
   ["::1", "[::1]:9301"],
-])("an address at %s is %s", (host, text) => {
+])("the host %s with port 9301 is written as %s", (host, text) => {
   expect(hostPortText({ host, port: 9301 })).toBe(text);
 });
 
@@ -32,6 +32,6 @@ it.each([
   ["localhost.example:9300", false],
   ["127.example:9300", false],
   ["[::2]:9300", false],
-])("%s leads every host to itself: %s", (address, expected) => {
+])("%s is a loopback address: %s", (address, expected) => {
   expect(isLoopback(address)).toBe(expected);
 });

@@ -18,7 +18,7 @@ const numberText = fc
   .map((parts) => parts.join(""));
 
 describe("numbers", () => {
-  it("keep every digit, wherever they are", () => {
+  it("keep every digit at the top level, in arrays and in objects", () => {
     fc.assert(
       fc.property(numberText, (number) => {
         for (const text of [
@@ -44,14 +44,14 @@ describe("numbers", () => {
   });
 });
 
-it("a fraction of zeros does not matter where an integer is expected", () => {
+it("asInteger drops a fraction of zeros, as in 1.0, and leaves other values unchanged", () => {
   const texts = ["1.0", "-20.00", "9007199254740993.0", "1.5", "1e2", '"1.0"'];
   expect(JSON.stringify(texts.map((text) => asInteger(parseJson(text))))).toBe(
     '[1,-20,9007199254740993,1.5,1e2,"1.0"]',
   );
 });
 
-describe("a fault", () => {
+describe("a JSON syntax error", () => {
   it("is found exactly in the texts that JSON.parse rejects", () => {
     const edits = fc.array(
       fc.tuple(
@@ -107,13 +107,13 @@ describe("a fault", () => {
     expect(fault && faultText(fault)).toBe(expected);
   });
 
-  it("is the level beyond the limit, however deep the text is", () => {
+  it("is reported at the first level beyond the nesting limit, however deep the text is", () => {
     const nested = (levels: number): string => `${"[".repeat(levels)}${"]".repeat(levels)}`;
     expect(findJsonFault(nested(levelsMax), levelsMax)).toBeUndefined();
     expect(findJsonFault(nested(1_000_000), levelsMax)).toMatchObject({ line: 1, column: 101 });
   });
 
-  it("is not the same key in two objects", () => {
+  it("is not reported for the same key in two different objects", () => {
     expect(findJsonFault('[{"a":1},{"a":{"a":1}}]', levelsMax)).toBeUndefined();
   });
 });
@@ -127,7 +127,7 @@ function isJson(text: string): boolean {
   }
 }
 
-it("a text with exact numbers has the same other values as in JSON.parse", () => {
+it("parseJson returns the same values as JSON.parse beside an exact number", () => {
   const special = '{"__proto__":{"a":1},"b":1,"2":[],"b":{"":"\\\\"}}';
   fc.assert(
     fc.property(fc.json({ stringUnit: "binary" }), (text) => {

@@ -58,7 +58,7 @@ function manyKeys(count: number): Record<string, number> {
   );
 }
 
-describe("the check of a canonical text", () => {
+describe("the check for canonical JSON", () => {
   it("accepts exactly the texts that parsing and writing leave unchanged", () => {
     const insertions = fc.constantFrom(
       ...[
@@ -102,7 +102,7 @@ describe("the check of a canonical text", () => {
 });
 
 describe("a large value", () => {
-  it("gets the same canonical text in steps", () => {
+  it("has the same canonical text whether it is written in steps or at once", () => {
     const long = "x".repeat(smallJsonLength);
     const property = fc.property(objects, objects, (one, other) => {
       const value = { ...one, z: [other, undefined, { ...other, long }], omitted: undefined };
@@ -123,7 +123,7 @@ describe("a large value", () => {
       expect(stepsCount).toBeGreaterThan(15);
   });
 
-  it("keeps its list of keys after it was parsed, without duplicates", () => {
+  it("has a cached key list without duplicates after it was parsed", () => {
     const text = JSON.stringify(manyKeys(5_000)).replace(/\}$/, ',"k1":0,"__proto__":0}');
     const value = runToEnd(parseJsonSteps(text)) as object;
     const expected = Object.keys(value);

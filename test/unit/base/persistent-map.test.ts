@@ -44,12 +44,12 @@ function sortedPairs(pairs: Iterable<readonly [string, number]>): (readonly [str
 }
 
 describe("PersistentMap", () => {
-  it("has keys of one hash to be tried with", () => {
+  it("is tested with keys whose hashes really collide", () => {
     for (const group of groups) expect(new Set(group.map(hashOf)).size).toBe(1);
     expect(new Set(colliding.map(hashOf)).size).toBe(groups.length);
   });
 
-  it("is a Map that keeps its earlier versions", () => {
+  it("behaves like a Map, and leaves earlier versions unchanged", () => {
     fc.assert(
       fc.property(operations, (list) => {
         const plain = new Map<string, number>();
@@ -115,7 +115,7 @@ describe("PersistentMap", () => {
     }
   });
 
-  it("takes the later of two pairs of one key", () => {
+  it("keeps the last value if from() gets a key twice", () => {
     const map = PersistentMap.from([
       ["a", 1],
       ["a", 2],
@@ -123,7 +123,7 @@ describe("PersistentMap", () => {
     expect([...map.entries()]).toEqual([["a", 2]]);
   });
 
-  it("holds many keys", () => {
+  it("stores 20,000 keys and deletes half of them correctly", () => {
     const many = Array.from({ length: 20_000 }, (_, n): [string, number] => [String(n), n]);
     let map = PersistentMap.from(many);
     expect(map.size).toBe(20_000);
@@ -134,7 +134,7 @@ describe("PersistentMap", () => {
     ).toBe(true);
   });
 
-  it("has no place for undefined", () => {
+  it("rejects undefined as a value", () => {
     const map = PersistentMap.empty<number | undefined>();
     expect(() => map.set("a", undefined)).toThrow(AssertionError);
   });

@@ -9,7 +9,7 @@ function sequence(seed: number, count = 16): number[] {
 }
 
 describe("createRandom", () => {
-  it("repeats from its seed and differs for seeds nearby", () => {
+  it("gives the same sequence for the same seed, and different ones for adjacent seeds", () => {
     const seeds = [0, 1, 2, 3, 2 ** 32, 2 ** 32 + 1, Number.MAX_SAFE_INTEGER];
     const sequences = seeds.map((seed) => sequence(seed).join());
     expect(seeds.map((seed) => sequence(seed).join())).toEqual(sequences);
@@ -22,7 +22,7 @@ describe("createRandom", () => {
     expect(Math.max(...numbers)).toBeGreaterThan(2 ** 31);
   });
 
-  it("gives each value below a bound about as often", () => {
+  it("distributes the values below a bound evenly", () => {
     const random = createRandom(42);
     const counts = new Array<number>(10).fill(0);
     for (let n = 0; n < 10_000; n += 1) {
@@ -34,7 +34,7 @@ describe("createRandom", () => {
     expect(Math.max(...counts)).toBeLessThan(1_150);
   });
 
-  it("takes bounds from 1 to 2^32 only", () => {
+  it("accepts only integer seeds, and integer bounds from 1 to 2^32", () => {
     const random = createRandom(1);
     expect(random.below(1)).toBe(0);
     expect(random.below(2 ** 32)).toBeLessThan(2 ** 32);

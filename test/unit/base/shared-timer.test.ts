@@ -23,7 +23,7 @@ describe("a shared timer", () => {
     expect(fired).toEqual(["50", "300", "8000"]);
   });
 
-  it("does not fire what was cancelled, also by another alarm of the same moment", () => {
+  it("does not fire a cancelled alarm, even if a simultaneous alarm cancelled it", () => {
     const { clock, timer, fired } = harness();
     timer.after(10, () => {
       fired.push("first");
@@ -35,7 +35,7 @@ describe("a shared timer", () => {
     expect(fired).toEqual(["first"]);
   });
 
-  it("takes new alarms from one that fires, and after all have fired", () => {
+  it("fires alarms that are set inside a callback, or after all others have fired", () => {
     const { clock, timer, fired } = harness();
     timer.after(10, () => {
       timer.after(5, () => fired.push("from within"));

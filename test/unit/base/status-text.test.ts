@@ -8,7 +8,7 @@ describe("the text of a status", () => {
     ["a word", "no such index [logs]"],
     ["long and plain", "x".repeat(statusTextBytesMax)],
     ["short in another script", "索引".repeat(200)],
-  ])("stays as it is when it is %s", (_name, text) => {
+  ])("is unchanged if it is %s", (_name, text) => {
     expect(statusText(text)).toBe(text);
   });
 
@@ -19,7 +19,7 @@ describe("the text of a status", () => {
     expect(text.length % character.length).toBe(0);
   });
 
-  it("has nothing that cannot be encoded", () => {
+  it("has lone surrogates replaced with U+FFFD", () => {
     expect(statusText("a\ud800b")).toBe("a\ufffdb");
   });
 });

@@ -27,7 +27,7 @@ class Leadership {
 }
 
 describe("WhileLeading", () => {
-  it("runs one session for each epoch of this member", () => {
+  it("runs one session for each epoch in which this member is the leader", () => {
     const events: string[] = [];
     const leadership = new Leadership();
     const sessions = new WhileLeading(leadership, (epoch) => {

@@ -11,13 +11,13 @@ function standing(p50Ms: number, perSecond: number): Standing {
   };
 }
 
-describe("bars", () => {
+describe("performance targets", () => {
   it.each([
     { name: "at every limit", ours: standing(1.5, 2500), met: [true, true, true] },
     { name: "slower alone", ours: standing(1.51, 2500), met: [false, true, true] },
     { name: "under the rate", ours: standing(1.5, 2499), met: [true, false, true] },
     { name: "under the floor", ours: standing(1.5, 999), met: [true, false, false] },
-  ])("of writes: $name", ({ ours, met }) => {
+  ])("for writes are judged correctly: $name", ({ ours, met }) => {
     const verdicts = judgeWrites(ours, standing(1.25, 2500));
     expect(verdicts.map((verdict) => verdict.met)).toEqual(met);
   });
@@ -26,12 +26,12 @@ describe("bars", () => {
     { name: "at every limit", ours: standing(0.7, 5200), met: [true, true] },
     { name: "slower alone", ours: standing(0.71, 5200), met: [false, true] },
     { name: "under the rate", ours: standing(0.7, 5199), met: [true, false] },
-  ])("of reads: $name", ({ ours, met }) => {
+  ])("for reads are judged correctly: $name", ({ ours, met }) => {
     const verdicts = judgeReads(ours, standing(0.7, 5200));
     expect(verdicts.map((verdict) => verdict.met)).toEqual(met);
   });
 
-  it("counts a bar as missed if it needs a peer and there is none", () => {
+  it("count as missed if they need a peer's result and there is none", () => {
     const met = [
       ...judgeWrites(standing(1, 1000), undefined),
       ...judgeReads(standing(1, 1000), undefined),
@@ -41,7 +41,7 @@ describe("bars", () => {
 });
 
 describe("reports", () => {
-  it("aligns names left and figures right, and bears short rows", () => {
+  it("align names left and numbers right, and accept rows with missing cells", () => {
     const table = formatTable(["name", "ms"], [["a", "10.25"], ["longer", "1"], ["none"]]);
     expect(table).toEqual([
       "name       ms",
@@ -52,7 +52,7 @@ describe("reports", () => {
     ]);
   });
 
-  it("says of each bar whether it is met", () => {
+  it("show for each target whether it is met", () => {
     const verdict = { bar: "bar", measured: "1 ms" };
     const table = formatVerdicts([{ ...verdict, met: true }, { ...verdict, met: false }, verdict]);
     expect(table.slice(2)).toEqual([
@@ -62,7 +62,7 @@ describe("reports", () => {
     ]);
   });
 
-  it("shows a dash instead of a ratio to nothing", () => {
+  it("show a dash for a ratio with the divisor 0", () => {
     expect(ratio(1, 2)).toBe("0.50x");
     expect(ratio(1, 0)).toBe("-");
   });

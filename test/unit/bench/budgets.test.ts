@@ -1,4 +1,4 @@
-/** One more in any count exceeds the budget. Values that vary between runs are not. */
+/** One more in any count exceeds the budget. Values that vary between runs have a margin. */
 import { describe, expect, it } from "vitest";
 
 import { budgetsFor, judgeWork } from "../../bench/work/budgets.js";
@@ -15,12 +15,12 @@ describe("budgets of work", () => {
     { name: "many more bytes", now: { ...counts, "write: allocated bytes": 53_000 }, over: [1] },
     { name: "one more timer", now: { ...counts, "read: timers": 2.1 }, over: [2] },
     { name: "something new", now: { ...counts, "read: syncs": 1 }, over: [3] },
-  ])("$name", ({ now, over }) => {
+  ])("flag only the counts that exceed them: $name", ({ now, over }) => {
     const verdicts = judgeWork(now, budgets);
     expect(verdicts.flatMap(({ met }, i) => (met === true ? [] : [i]))).toEqual(over);
   });
 
-  it("fails for a figure that is no longer counted", () => {
+  it("fail if a budgeted figure is no longer counted", () => {
     expect(judgeWork({ "write: messages": 6 }, budgets).map(({ met }) => met)).toEqual([
       true,
       false,

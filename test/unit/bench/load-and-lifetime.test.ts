@@ -40,7 +40,7 @@ describe("a warm-up", () => {
 });
 
 describe("a lifetime", () => {
-  it("closes the newest first, once, and all of them when one fails", async () => {
+  it("closes each resource once, newest first, even if one of them fails", async () => {
     const closed: string[] = [];
     const lifetime = new Lifetime();
     lifetime.add({ close: () => void closed.push("first") });
@@ -55,7 +55,7 @@ describe("a lifetime", () => {
     expect(closed).toEqual(["second", "first"]);
   });
 
-  it("ends at once what can be ended at once", () => {
+  it("calls killNow on the resources that support it", () => {
     let killed = 0;
     const lifetime = new Lifetime();
     lifetime.add({ close: () => undefined });

@@ -24,13 +24,13 @@ describe("percentile", () => {
     expect(percentile(values, percent)).toBe(expected);
   });
 
-  it("leaves the given values in their order", () => {
+  it("does not reorder its input", () => {
     const values = [3, 1, 2];
     percentile(values, 50);
     expect(values).toEqual([3, 1, 2]);
   });
 
-  it("refuses nothing to count and percentages outside its range", () => {
+  it("rejects an empty list and a percentage outside (0, 100]", () => {
     expect(() => percentile([], 50)).toThrow("at least one value");
     expect(() => percentile([1], 0)).toThrow("above 0");
     expect(() => percentile([1], 101)).toThrow("at most 100");
@@ -46,7 +46,7 @@ describe("median", () => {
     expect(median(values)).toBe(expected);
   });
 
-  it("refuses nothing", () => {
+  it("rejects an empty list", () => {
     expect(() => median([])).toThrow("at least one value");
   });
 });
@@ -63,7 +63,7 @@ describe("figures of a load", () => {
 });
 
 describe("medians over rounds", () => {
-  it("handles each figure separately, so that one bad round decides none of them", () => {
+  it("are computed for each figure separately, so one bad round affects no result", () => {
     const rounds = [
       { p50Ms: 1, p99Ms: 9, perSecond: 100 },
       { p50Ms: 50, p99Ms: 3, perSecond: 1 },
@@ -74,12 +74,12 @@ describe("medians over rounds", () => {
 });
 
 describe("a ratio by round", () => {
-  it("compares measurements taken under the same noise", () => {
+  it("is the median of the ratios within each round", () => {
     const ratio = ratioByRound([10, 200, 31], [10, 100, 30], (ms) => ms);
     expect(ratio).toBeCloseTo(31 / 30);
   });
 
-  it("refuses contenders with unequal rounds", () => {
+  it("rejects lists with different numbers of rounds", () => {
     expect(() => ratioByRound([1], [1, 2], (ms) => ms)).toThrow("the same rounds");
   });
 });

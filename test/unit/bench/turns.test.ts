@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 
 import { Turns } from "../../bench/turns.js";
 
-it("alternates between tasks, and continues after one has failed", async () => {
+it("Turns alternates between tasks, and continues after a task has failed", async () => {
   const turns = new Turns();
   let trace = "";
   const task = (name: string, stepsCount: number): Promise<void> =>

@@ -1,4 +1,4 @@
-/** That members of a chaos run that are ended by several faults at once are not blamed for it. */
+/** A chaos run reports unexpected exits, but not exits that overlapping faults cause. */
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -33,7 +33,7 @@ afterEach(async () => {
   rmSync(directory, { recursive: true });
 });
 
-it("lets a member finish its requested stop before it is removed permanently", async () => {
+it("ChaosCluster lets a stopping member exit cleanly before it discards the member", async () => {
   const member = cluster.join(place);
   await eventually("it runs", () => member.process.log().includes("ready") || undefined);
   const stopped = cluster.takeDown(member, "SIGTERM");
@@ -42,7 +42,7 @@ it("lets a member finish its requested stop before it is removed permanently", a
   expect(cluster.findings).toEqual([]);
 });
 
-it("detects an unexpected exit", async () => {
+it("ChaosCluster reports a member's unexpected exit as a finding", async () => {
   const member = cluster.join(place);
   await eventually("it runs", () => member.process.log().includes("ready") || undefined);
   member.process.signal("SIGTERM");

@@ -14,7 +14,7 @@ describe("a member's log", () => {
     ["error", "peer-state-differs"],
     ["error", "states-differ"],
     ["error", "grpc-call-failed"],
-  ])("reports a problem: %s %s", (level, event) => {
+  ])("yields a finding for the line %s %s", (level, event) => {
     const bad = line(level, event);
     expect(logFindings([line("info", "starting"), bad, ""].join("\n"))).toEqual([bad]);
   });
@@ -26,11 +26,11 @@ describe("a member's log", () => {
     ["error", "removed"],
     ["fatal", "fatal"],
     ["warn", "peer-silent"],
-  ])("reports an injected fault: %s %s", (level, event) => {
+  ])("yields no finding for %s %s, which injected faults cause", (level, event) => {
     expect(logFindings(line(level, event))).toEqual([]);
   });
 
-  it("is read beyond a line that a kill has cut", () => {
+  it("is still checked after a line that a kill has truncated", () => {
     const bad = line("error", "suspect");
     expect(logFindings(`${line("info", "joined").slice(0, 40)}${bad}`)).toHaveLength(1);
   });

@@ -27,7 +27,7 @@ const index = (version: number, mark: string): { a: IndexView } => ({
   a: { uuid: "u", version, mark },
 });
 
-describe("acknowledged writes", () => {
+describe("the check for lost acknowledged writes", () => {
   it.each([
     ["is there", [created], index(5, "c")],
     ["was changed by a later write", [updated, created], index(7, "d")],
@@ -40,7 +40,7 @@ describe("acknowledged writes", () => {
       index(10, "x"),
     ],
     ["is not asked of names without acknowledged writes", [lostUpdate], {}],
-  ])("%s: nothing is lost", (_, operations, catalogue) => {
+  ])("reports no loss in the case: %s", (_, operations, catalogue) => {
     expect(lostWrites({ operations }, catalogue)).toEqual([]);
   });
 
@@ -51,7 +51,7 @@ describe("acknowledged writes", () => {
     ["an update, though a later one may have come", [created, updated, lostUpdate], index(6, "x")],
     ["a create, though an update may have come", [created, lostUpdate], {}],
     ["a create, for a mark that was never written", [created, lostUpdate], index(8, "y")],
-  ])("is lost: %s", (_, operations, catalogue) => {
+  ])("reports the loss of %s", (_, operations, catalogue) => {
     const problems = lostWrites({ operations }, catalogue);
     expect(problems).toHaveLength(1);
     expect(problems[0]).toMatch(/^a: .* was acknowledged at version \d+, and .* is there$/);

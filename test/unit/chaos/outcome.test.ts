@@ -12,12 +12,12 @@ describe("a failed call", () => {
     [status.ALREADY_EXISTS, "exists"],
     [status.NOT_FOUND, "missing"],
     [status.ABORTED, "conflict"],
-  ])("with status %i is the answer %s", (code, kind) => {
+  ])("with status %i counts as the result %s", (code, kind) => {
     const outcome = outcomeOfError(failure(code), false);
     expect(outcome).toEqual({ kind: "answered", output: { kind } });
   });
 
-  it("of a get that finds nothing is a read", () => {
+  it("with NOT_FOUND counts as a successful read if the call was a get", () => {
     expect(outcomeOfError(failure(status.NOT_FOUND), true)).toEqual({
       kind: "answered",
       output: { kind: "read", version: undefined, index: undefined },
@@ -34,7 +34,7 @@ describe("a failed call", () => {
     [status.CANCELLED, "", "unknown"],
     [status.INTERNAL, "Received RST_STREAM with code 2 (Internal server error)", "unknown"],
     [status.UNKNOWN, "No status information received", "unknown"],
-  ])("with status %i (%s) has %s", (code, details, kind) => {
+  ])("with status %i (%s) has the outcome %s", (code, details, kind) => {
     const outcome = outcomeOfError(failure(code, details), false);
     expect(outcome.kind).toBe(kind);
     expect(outcome).not.toHaveProperty("isFinding");
@@ -49,7 +49,7 @@ describe("a failed call", () => {
     expect(outcome).toHaveProperty("status", `${status[code]}: why`);
   });
 
-  it("that is none of the API's is not swallowed", () => {
+  it("with an error that is not a gRPC status rethrows the error", () => {
     const bug = new TypeError("a bug");
     expect(() => outcomeOfError(bug, false)).toThrow(bug);
     const system = Object.assign(new Error("gone"), { code: "ENOENT" });

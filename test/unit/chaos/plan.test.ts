@@ -11,7 +11,7 @@ describe("a plan of faults", () => {
     expect(planFaults(8, minuteMs)).not.toEqual(planFaults(7, minuteMs));
   });
 
-  it("has every kind within 75 seconds, in order of time, within the run", () => {
+  it("of 75 seconds has every kind of fault, sorted by time and ending within the run", () => {
     fc.assert(
       fc.property(fc.nat(), (seed) => {
         const durationMs = 75_000;
@@ -54,7 +54,7 @@ describe("a plan of faults", () => {
     }
   });
 
-  it("omits what is excluded", () => {
+  it("omits excluded kinds, and fails if all kinds are excluded", () => {
     const plan = planFaults(1, 5 * minuteMs, new Set(["replace", "transfer"]));
     const kinds = new Set(plan.map((fault) => fault.kind));
     expect(kinds.has("replace") || kinds.has("transfer")).toBe(false);

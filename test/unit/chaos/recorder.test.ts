@@ -50,7 +50,7 @@ describe("the recorder", () => {
     expect(recorder.findings).toEqual([]);
   });
 
-  it("reports a forbidden answer once, from a write or a read", () => {
+  it("reports an unexpected status once, even if a write and a read both get it", () => {
     const recorder = new Recorder();
     const bug = { kind: "unknown", status: "INTERNAL: a bug", isFinding: true } as const;
     recorder.record({ client: 1, calledAt: 0, input: create }, bug);

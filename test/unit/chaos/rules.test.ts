@@ -2,8 +2,8 @@ import { describe, expect, it } from "vitest";
 
 import { delayArguments, droppedCount, firewall } from "../../chaos/rules.js";
 
-describe("network faults as rules", () => {
-  it("are all in force at once, each on its side", () => {
+describe("network faults as firewall rules", () => {
+  it("apply together, each in the input or the output chain", () => {
     const text = firewall([
       { kind: "deaf", to: ["10.0.0.1", "10.0.0.2"] },
       { kind: "mute", for: ["10.0.0.3"] },
@@ -35,7 +35,7 @@ describe("network faults as rules", () => {
     expect(droppedCount("chain input {\n}")).toBe(0);
   });
 
-  it("delay by time where the kernel can, else by a link that is slower the longer the delay", () => {
+  it("delay packets with netem if available, otherwise with a lower tbf rate", () => {
     expect(delayArguments(100, true)).toEqual(["netem", "delay", "100ms", "50ms"]);
     const rates = [20, 100, 300].map((milliseconds) => {
       const [kind, , rate = ""] = delayArguments(milliseconds, false);

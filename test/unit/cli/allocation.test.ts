@@ -204,7 +204,7 @@ describe("node", () => {
     }
   });
 
-  it("remove forgets one that is gone", async () => {
+  it("remove deletes an offline node, and rejects a healthy one", async () => {
     scene.nodes("n1", "n2");
     const refused = await failure("node remove n1");
     expect(refused.exit).toBe(1);
@@ -232,7 +232,7 @@ describe("node", () => {
     expect(JSON.stringify(parsed)).not.toContain('"_');
   });
 
-  it("safe-to-restart says which, and fails when the named ones may not", async () => {
+  it("safe-to-restart lists the nodes that can stop, and fails if a named one cannot", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1", "n2"]);
     scene.startedIndex("alone", ["n2"]);
@@ -307,7 +307,7 @@ describe("node drain --wait", () => {
     expect(await done).toContain("node n1 is empty");
   });
 
-  it("ends with its time, and says that the drain continues", async () => {
+  it("fails at --timeout, and says that the drain continues", async () => {
     scene.nodes("n1");
     scene.startedIndex("a", ["n1"]);
     const late = await failure("node drain n1 --wait --timeout 1s");
@@ -402,7 +402,7 @@ describe("shard", () => {
     expect(line).toMatch(/^\[logs\]\[0\]\/2 +replica +n2 +n3 +n1 +25% +2 KiB +\d{4}-/);
   });
 
-  it("orders are carried out, or only tried", async () => {
+  it("move and cancel are executed, and --dry-run changes nothing", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
     expect(await run("shard move logs 0 n1 n2 --dry-run")).toContain(
@@ -416,7 +416,7 @@ describe("shard", () => {
     expect(scene.copiesOf("logs")).toEqual(["primary STARTED n1"]);
   });
 
-  it("orders about replicas and lost primaries arrive as they were meant", async () => {
+  it("allocate-replica, swap-primary and allocate-stale-primary take effect", async () => {
     scene.nodes("n1", "n2", "n3");
     scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     await run("shard allocate-replica logs 0 n2");
@@ -431,7 +431,7 @@ describe("shard", () => {
     expect(scene.copy("lost", 0)).toMatchObject({ state: "INITIALIZING", source: "stale" });
   });
 
-  it("an order that is refused fails with the rule, and in JSON too", async () => {
+  it("a rejected move fails with the violated rule, also with --json", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1", "n2"]);
     const refused = await failure("shard move logs 0 n1 n2");
@@ -455,7 +455,7 @@ describe("shard", () => {
 });
 
 describe("plan", () => {
-  it("shows the moves, and apply lets them happen", async () => {
+  it("shows the moves, and plan apply starts them only once", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
     const text = await run("plan --drain n1");
@@ -471,7 +471,7 @@ describe("plan", () => {
     expect(again.message).toContain("is out of date");
   });
 
-  it("supposes nodes, zones and settings", async () => {
+  it("simulates added nodes, removed nodes and zones, and changed settings", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
     const added = await run("plan --add-nodes 1,tier=hot,zone=b,disk=1073741824 --limit 0");
@@ -504,7 +504,7 @@ describe("settings", () => {
 });
 
 describe("index create", () => {
-  it("sends its settings with the call, and waits no longer than that", async () => {
+  it("applies --shards, --replicas and --set, and returns even if no shard starts", async () => {
     scene.nodes("n1");
     const filter = "index.analysis.filter.f";
     const flags = `--shards 3 --replicas 0 --set index.codec=default --set ${filter}=a=b`;
@@ -520,7 +520,7 @@ describe("index create", () => {
     });
   });
 
-  it("also accepts both counts as settings, and defaults to one replica", async () => {
+  it("accepts number_of_shards with --set but not twice, and defaults to one replica", async () => {
     expect(await run("index create a --set number_of_shards=2 --json")).toContain('"index_uuid"');
     expect(harness.controlPlane.state.indices.get("a")?.settings).toMatchObject({
       numberOfShards: 2,
@@ -569,7 +569,7 @@ describe("index create", () => {
 });
 
 describe("index list and index show", () => {
-  it("say how indices are, and where their copies are", async () => {
+  it("show the health of the indices and the nodes of their copies", async () => {
     expect(await run("index list")).toContain("no indices.");
     scene.nodes("n1");
     scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
@@ -596,7 +596,7 @@ describe("index list and index show", () => {
 });
 
 describe("index", () => {
-  it("has settings that are shown and changed, and is deleted", async () => {
+  it("settings shows and changes settings, and delete removes the index", async () => {
     scene.nodes("n1");
     scene.startedIndex("logs", ["n1"]);
     expect(await run("index settings logs")).toMatch(/^index.number_of_replicas +0$/m);
@@ -613,7 +613,7 @@ describe("index", () => {
     expect((await failure("index settings logs")).message).toContain("index not found: logs");
   });
 
-  it("accepts the changes that advice suggests", async () => {
+  it("settings accepts the command that shard explain suggests", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     await run("index settings logs index.routing.allocation.total_shards_per_node=1");
@@ -623,7 +623,7 @@ describe("index", () => {
     expect(await run("shard explain logs")).toContain("the next plan places it on n2");
   });
 
-  it("is closed and opened", async () => {
+  it("close and open change an index's state, and close fails for an unknown index", async () => {
     scene.nodes("n1");
     scene.startedIndex("logs", ["n1"]);
     expect(await run("index close logs")).toBe("closed index logs");
@@ -634,7 +634,7 @@ describe("index", () => {
 });
 
 describe("an unreachable member", () => {
-  it("is passed over for one that can", async () => {
+  it("is skipped, and the command fails only if no endpoint is reachable", async () => {
     const [port] = await freePorts(1);
     scene.nodes("n1");
     const dead = `127.0.0.1:${String(port)}`;
@@ -649,7 +649,7 @@ describe("an unreachable member", () => {
     ]);
   });
 
-  it("leaves the outcome of a change unknown when it says nothing of it", async () => {
+  it("causes a warning that the change may have been made if the leader is lost", async () => {
     harness.controlPlane.failures.push(new MasterError("leader_lost", "the leader went away"));
     const unknown = await failure("settings set note=x");
     expect(unknown.exit).toBe(exitCode.temporary);

@@ -53,26 +53,26 @@ describe("a command on members", () => {
     });
   });
 
-  it("takes endpoints as other tools write them", () => {
+  it("accepts endpoints as URLs and as comma-separated lists", () => {
     const line = "status --endpoint http://m1:9301/,HTTPS://m2 --endpoint m3/ --ca x";
     expect(parse(line)).toMatchObject({
       connection: { endpoints: ["m1:9301", "m2:9301", "m3:9301"] },
     });
   });
 
-  it("prints JSON on request", () => {
+  it("accepts --json", () => {
     expect(parse("member list --json")).toMatchObject({ json: true });
   });
 });
 
-it("takes help and version as words, too", () => {
+it("help and version are the same as --help and --version", () => {
   expect(parse("help")).toEqual(parse("--help"));
   expect(parse("help member add")).toEqual(parse("member add --help"));
   expect(parse("version")).toEqual(parse("--version"));
 });
 
 describe("TLS", () => {
-  it("takes files from flags, else from variables", () => {
+  it("file paths come from flags, or else from environment variables", () => {
     const variables = { ca: "a", cert: "b", key: "c" };
     const tls = (line: string): unknown => {
       const parsed = parseAdminArguments(line.split(" "), variables);
@@ -88,7 +88,7 @@ describe("TLS", () => {
     expect(refusal("status --cert y --key z").message).toContain("--cert needs --ca");
   });
 
-  it("gives the authority its orders", () => {
+  it("commands init and issue parse their arguments and reject invalid ones", () => {
     expect(parse("tls init")).toMatchObject({
       options: { directory: "quidditch-tls", cluster: "quidditch-cluster" },
     });
@@ -182,7 +182,7 @@ describe("a wrong command line", () => {
     ["member lst", "member --help"],
     ["--jsn", "--help"],
     ["lst", "--help"],
-  ])("'%s' is answered with the name of the help: %s", (line, help) => {
+  ])("'%s' gets an error that refers to %s", (line, help) => {
     expect(refusal(line).message).toMatch(new RegExp(`; see 'quidditch-admin ${help}'$`));
   });
 
@@ -190,7 +190,7 @@ describe("a wrong command line", () => {
     expect(() => parseAdminArguments(["member", "remove", ""])).toThrow("an argument is empty");
   });
 
-  it("limits the number of endpoints to what can be queried", () => {
+  it("is rejected if it has too many endpoints", () => {
     const flags = Array.from({ length: endpointsCountMax + 1 }, (_, n) => `--endpoint m${n}`);
     expect(refusal(`member list ${flags.join(" ")}`).message).toContain("endpoints");
     const fewer = parse(`member list ${flags.slice(1).join(" ")}`);
@@ -234,7 +234,7 @@ describe("a setting without an equals sign", () => {
     ["index settings logs index.x 2", "write index.x=2"],
     ["index create logs --set index.x 2", "perhaps --set index.x=2"],
     ["index create logs index.x=2", "perhaps --set index.x=2"],
-  ])("is shown with one: %s", (line, text) => {
+  ])("gets an error that shows the correct form: %s", (line, text) => {
     expect(refusal(line).message).toContain(text);
   });
 });
@@ -248,14 +248,14 @@ describe("units", () => {
     ["90 minutes", 5_400_000],
     ["1h30m", 5_400_000],
     ["45sec", 45_000],
-  ])("of a duration are those that people write: %s", (text, ms) => {
+  ])("of a duration can be short or spelled out: %s", (text, ms) => {
     const drain = ["node", "drain", "n1", "--expires", text];
     expect(parseAdminArguments(drain)).toMatchObject({ options: { expiresInMs: ms } });
     const token = ["token", "create", "ci", "--role", "reader", "--expires", text];
     expect(parseAdminArguments(token)).toMatchObject({ options: { expiresInMs: ms } });
   });
 
-  it("of other amounts, too", () => {
+  it("are accepted in --days and disk sizes, and an unknown unit is rejected", () => {
     expect(parse("tls issue client eve --days 30d")).toMatchObject({
       options: { request: { days: 30 } },
     });
@@ -303,12 +303,12 @@ describe("help", () => {
     expect(overviewText("wal")).not.toContain("member list");
   });
 
-  it("takes precedence over the version, which needs no command", () => {
+  it("is not shown for --version, which needs no command", () => {
     expect(parse("--version")).toEqual({ kind: "version" });
   });
 });
 
-it("lists exit status 3 only in the help of the command that has it", () => {
+it("only the help of node rollout lists exit status 3", () => {
   const withStatus = commands.filter((one) => /^exit status: .*\n {2}3 /m.test(helpText(one)));
   expect(withStatus.map(({ name }) => name)).toEqual(["rollout"]);
 });

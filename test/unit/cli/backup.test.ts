@@ -116,7 +116,7 @@ async function read(...endpoints: readonly string[]): Promise<string> {
   return Buffer.concat(parts).toString();
 }
 
-it("uses the next master if the first one's release cannot create backups", async () => {
+it("a backup uses the next master if the first one's release cannot create backups", async () => {
   const bytes = Buffer.from("the state");
   const facts = { clusterUuid: "c", clusterName: "library", version: 7, takenAtMs: 1 };
   const backup = { ...facts, itemsCount: 1, pieces: [{ bytes, itemsCount: 1 }] };
@@ -127,7 +127,7 @@ it("uses the next master if the first one's release cannot create backups", asyn
   expect(await read(await startOlder(), newer)).toBe("the state");
 });
 
-it("fails permanently, with the reason, if no master can create backups", async () => {
+it("a backup exits with status 1 and the reason if no master can create backups", async () => {
   const older = await startOlder();
   const message = `refused: ${older} runs an older release without backups. Use a master with the new release`;
   await expect(read(await startOlder(), older)).rejects.toMatchObject({ exit: 1, message });

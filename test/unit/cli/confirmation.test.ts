@@ -105,7 +105,7 @@ describe("a command that cannot be undone", () => {
     expect(questions).toEqual([]);
   });
 
-  it("is in the table above, or offers no --yes", () => {
+  it("has a row in finalCommands if it offers --yes", () => {
     const tested = finalCommands.map(([line]) => line.split(" ").slice(0, 2).join(" "));
     const asking = commands.filter(({ flags }) => flags.includes("yes"));
     // revival.slow.test.ts has the data directories that this command needs.

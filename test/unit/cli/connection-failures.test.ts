@@ -101,14 +101,14 @@ describe.each(["member list", "index create logs", "api get /_cluster/health"])(
           ["TLS HTTP", true, /use the gRPC port of the master \(9301/],
         ] as const)),
   ];
-  it.each(cases)("to the port %s, with certificates: %s", async (port, withTls, says) => {
+  it.each(cases)("explains port %s, with certificates: %s", async (port, withTls, says) => {
     const lines = await said(call, port, withTls);
     expect(lines).toEqual([expect.stringMatching(says)]);
     expect(lines.join()).not.toMatch(raw);
   });
 });
 
-it("shortens errors of gRPC and OpenSSL that have no sentence", () => {
+it("connectionReason shortens unrecognized errors of gRPC and OpenSSL", () => {
   const openssl =
     "No connection established. Last error: Error: 407D6880F57F0000:error:0A0000C6:SSL routines:" +
     "ssl_cipher:unknown cipher:../deps/openssl/ssl/record.c:77:\n. Resolution note: ";
@@ -116,7 +116,7 @@ it("shortens errors of gRPC and OpenSSL that have no sentence", () => {
   expect(connectionReason("something else happened.")).toBe("something else happened");
 });
 
-it("names the command that renews the expired certificate of a master", () => {
+it("connectionReason suggests tls issue if a master's certificate has expired", () => {
   const details = "No connection established. Last error: Error: certificate has expired.";
   expect(connectionReason(details)).toContain("'quidditch-admin tls issue master NAME'");
 });

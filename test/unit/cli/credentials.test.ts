@@ -121,7 +121,7 @@ it("names a missing intermediate certificate after a connection has failed", asy
   expect(await unknownCaWarning({ tls }, systemClock)).toBeUndefined();
 });
 
-it("files count however they were saved, as by PowerShell in UTF-16", async () => {
+it("certificate and token files can be in UTF-16 with CRLF, as PowerShell saves them", async () => {
   const { ca, cert, key } = filesOf("client");
   const saved = (path: string, text: string): string => {
     const copy = `${path}.utf16`;

@@ -69,7 +69,7 @@ describe("events", () => {
     }
   });
 
-  it("prints one JSON document a line", async () => {
+  it("prints one JSON document per line with --json", async () => {
     scene.nodes("n1");
     const { stdout } = await events("--json");
     const documents = stdout.map((line) => JSON.parse(line) as { type: string });
@@ -132,7 +132,7 @@ describe("events", () => {
     expect(json.stdout.join("\n")).toContain('"differences":["index template t created"]');
   });
 
-  it("continues with new events", async () => {
+  it("prints new events with --follow", async () => {
     const terminal = new RecordedTerminal();
     const ended = events("--follow --timeout 2s", terminal);
     while (!terminal.stdout.join("\n").includes("node n7 joined")) {

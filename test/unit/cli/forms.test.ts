@@ -20,8 +20,8 @@ function printed(document: unknown, form: OutputForm): string[] {
   return terminal.stdout;
 }
 
-describe("output forms", () => {
-  it("print names, every field, or YAML", () => {
+describe("output formats", () => {
+  it("name, wide and yaml print the names, a table of the fields, and YAML", () => {
     expect(printed(nodes, "name")).toEqual(["n1", "n2"]);
     expect(printed(nodes, "wide")).toEqual([
       "NODE_ID  ADDRESS        SHARDS",
@@ -43,7 +43,7 @@ describe("output forms", () => {
     ]);
   });
 
-  it("take a document without a list as one row, and an empty list as none", () => {
+  it("treat a document without a list as one row, and an empty list as no rows", () => {
     expect(printed({ name: "logs", shards: 2 }, "name")).toEqual(["logs"]);
     expect(printed({ indices: [], cluster_version: 7 }, "name")).toEqual([]);
     expect(printed({ index_name: "logs", warnings: [] }, "name")).toEqual(["logs"]);
@@ -72,7 +72,7 @@ describe("output forms", () => {
     expect(() => parseAdminArguments(["cluster", "revive", "d", "-o", "json"])).toThrow("no flag");
   });
 
-  it("leave notes for an interrupt with the terminal behind them", () => {
+  it("pass the interrupt note on to the underlying terminal", () => {
     const terminal = new RecordedTerminal();
     withOutputFormat(terminal, "yaml").interruptNote = "it goes on";
     expect(terminal.interruptNote).toBe("it goes on");

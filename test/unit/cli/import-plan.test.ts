@@ -47,14 +47,14 @@ function plan(
   return planIndex(index, { ours, nodes, dataNodes: { countDocuments } });
 }
 
-describe("an index", () => {
-  it("is taken from the node that the Go master names, whatever other nodes have", async () => {
+describe("an index of a Go master", () => {
+  it("is imported from the nodes that the Go master names, whatever other nodes have", async () => {
     const nodes = nodesOf({ a: { "logs/0": 1 }, b: { "logs/0": 900, "logs/1": 0 }, c: undefined });
     const places = ["a", "b", "c"];
     expect(await plan(indexOf("logs", places), nodes)).toEqual({ action: "take", nodeIds: places });
   });
 
-  it("with replicas is taken from the node that has documents, even if it lost their count", async () => {
+  it("with replicas is imported from the node where a search finds documents", async () => {
     const nodes = nodesOf({ a: { "logs/0": 0 }, b: { "logs/0": 0 } });
     const index = indexOf("logs", ["a"], 1);
     const found = { a: 0, b: 7 };
@@ -62,7 +62,7 @@ describe("an index", () => {
     expect(await plan(index, nodes, { a: 0, b: 0 })).toEqual({ action: "take", nodeIds: ["a"] });
   });
 
-  it("that is here stays", async () => {
+  it("is skipped if it was already imported", async () => {
     expect(await plan(indexOf("here", ["a"]), nodesOf({}))).toEqual({ action: "here" });
   });
 
@@ -121,7 +121,7 @@ describe("a data node", () => {
     return { nodeId, shards: new Map(shards.map((shard) => [shard, 1])) };
   };
 
-  it("is registered once, at the address that it gave or the operator says", async () => {
+  it("is registered once, at the address from the Go master or from --node", async () => {
     expect(await planned(go("x"), [])).toMatchObject({ action: "register", at: at("x") });
     expect(await planned(go("x"), [known("x", "NODE_STATUS_HEALTHY")])).toMatchObject({
       action: "here",
@@ -130,7 +130,7 @@ describe("a data node", () => {
     expect(await planned(go(undefined), [], {}, named)).toMatchObject({ at: at("y") });
   });
 
-  it("that is known by another address is the same one if it has the same shards", async () => {
+  it("that is registered at another address counts as the same if its shards match", async () => {
     const here = [known("10.0.0.1", "NODE_STATUS_HEALTHY")];
     const shown = { x: node("a", "logs/0"), "10.0.0.1": node("a", "logs/0") };
     expect(await planned(go("x"), here, shown)).toMatchObject({ action: "here" });
@@ -143,7 +143,7 @@ describe("a data node", () => {
     expect(await planned(go("x"), gone, shown)).toMatchObject({ action: "register" });
   });
 
-  it("without an address, or with another one's, is refused with the flag that helps", async () => {
+  it("is rejected with a hint at --node if its address is missing or wrong", async () => {
     const nowhere = await planned(go(undefined), []);
     expect(nowhere?.problem).toContain("--node a=HOST:9303");
     const wrong = await planned(go("x"), [], { x: node("b") });

@@ -87,7 +87,7 @@ async function stateOf(
   };
 }
 
-it("rescans if an index was created or deleted meanwhile, and repeats no step", async () => {
+it("import rescans if the Go master's indices change meanwhile, and repeats no step", async () => {
   const [before, after] = [await stateOf(7, "logs", "gone"), await stateOf(9, "logs", "late")];
   const { harness, run } = await start([before, { ...after, nodes: before.nodes ?? [] }]);
   const first = await run();
@@ -107,7 +107,7 @@ it("rescans if an index was created or deleted meanwhile, and repeats no step", 
   expect(report.indices.map(({ outcome }) => outcome)).toEqual(["here", "here"]);
 });
 
-it("changes nothing in a dry run, and nothing before the upgrade is finished", async () => {
+it("import changes nothing with --dry-run, or before the upgrade is finished", async () => {
   const states = [await stateOf(7, "logs")];
   const dry = await start(states);
   expect((await dry.run("--dry-run")).stdout.join("\n")).toMatch(
@@ -120,20 +120,20 @@ it("changes nothing in a dry run, and nothing before the upgrade is finished", a
   for (const { harness } of [dry, early]) expect(harness.controlPlane.proposals).toEqual([]);
 });
 
-it("rejects a source master of this kind, and an index that does not exist", async () => {
+it("import rejects a source that is not a Go master, and an unknown --index", async () => {
   const own = await start([{ ...(await stateOf(7)), cluster_uuid: "c" }]);
   await expect(own.run()).rejects.toThrow(/is not a Go master/);
   const { run } = await start([await stateOf(7, "logs")]);
   await expect(run("--index", "books")).rejects.toThrow(/has no index books/);
 });
 
-it("names the flag that is wrong when no Go master listens", async () => {
+it("the error mentions --from if the Go master refuses the connection", async () => {
   const [port = 0] = await freePorts(1);
   const read = readGoCluster({ host: "127.0.0.1", port }, 5_000);
   await expect(read).rejects.toThrow(/connection refused; .* --from for another one\n/);
 });
 
-it("prints the shards of a node in JSON, under their unchanged names", () => {
+it("the JSON report of an import keeps the shard names of a node unchanged", () => {
   const shown = {
     nodeId: "data-1",
     shards: new Map([
@@ -146,7 +146,7 @@ it("prints the shards of a node in JSON, under their unchanged names", () => {
   });
 });
 
-it("lists the copies of a refused index as dangling, but not those of an imported one", async () => {
+it("import lists the copies of a rejected index as left over, but no others", async () => {
   const { harness, run, terminals } = await start([await stateOf(7, "Old", "logs")]);
   await run("--index", "logs");
   const { controlPlane } = harness;
@@ -158,7 +158,7 @@ it("lists the copies of a refused index as dangling, but not those of an importe
   expect(report).toMatchObject({ left_over: ["Old (data-1)"] });
 });
 
-it("does not count existing indices as imported", async () => {
+it("the import summary counts existing indices separately from imported ones", async () => {
   const { run } = await start([await stateOf(7, "books", "films", "logs")]);
   const summary = async (...flags: readonly string[]): Promise<string | undefined> =>
     (await run(...flags)).stderr.at(-1);

@@ -61,14 +61,14 @@ describe("commands on members", () => {
     expect(admin.operations).toEqual([]);
   });
 
-  it("move leadership", async () => {
+  it("transfer the leadership", async () => {
     await run("member transfer m2");
     expect(terminal.stdout[0]).toBe("m2 (id 102) is now the leader");
   });
 });
 
 describe("cluster rewrite", () => {
-  it("says where the new log begins", async () => {
+  it("prints the position and version at which the new log begins", async () => {
     await run("cluster rewrite", {
       rewriteLog: () => Promise.resolve({ position: 9000, version: 77 }),
     });
@@ -94,7 +94,7 @@ describe("cluster rewrite", () => {
     expect(await refusalOf("cluster rewrite", whole)).toBe("refused: the log is whole");
   });
 
-  it("is refused by masters that have disks", async () => {
+  it("is rejected in Raft mode, with a hint at cluster revive", async () => {
     expect(await refusalOf("cluster rewrite")).toContain("`quidditch-admin cluster revive`");
   });
 });
@@ -111,7 +111,7 @@ describe("cluster move", () => {
     };
   }
 
-  it("names its move in each repeat, so that a repeat cannot start another move", async () => {
+  it("sends the move ID in each repeated call, so that no second move can start", async () => {
     const calls: unknown[] = [];
     await run("cluster move --to kubernetes", undefined, recording(calls));
     expect(calls).toEqual([undefined, 7, 7]);

@@ -133,7 +133,7 @@ describe("member list", () => {
     expect(rows.map((line) => line.split(" ")[0])).toEqual(["m1"]);
   });
 
-  it("says where the cluster went when it has left these masters", async () => {
+  it("warns if the cluster has moved to masters in Kubernetes mode", async () => {
     harness = await startHarness(admin);
     const { controlPlane } = harness;
     controlPlane.leaderView = { ...controlPlane.leaderView, movedTo: "kubernetes" };
@@ -183,7 +183,7 @@ describe("member list", () => {
     expect(parsed).toMatchObject({ own_views: [{ seen_by: "m1", members: [{}, {}, {}] }] });
   });
 
-  it("prints the API's own answer as one JSON document", async () => {
+  it("prints the API response as one JSON document with --json", async () => {
     await run("member list --json");
     expect(terminal.stdout).toHaveLength(1);
     const parsed: unknown = JSON.parse(terminal.stdout[0] ?? "");
@@ -198,8 +198,8 @@ describe("member list", () => {
 
 const noLimit = { deadlineMs: undefined };
 
-describe("which member answers", () => {
-  it("is the first that does, whatever the others say", async () => {
+describe("the choice among several endpoints", () => {
+  it("skips unreachable and leaderless members, and uses the first that succeeds", async () => {
     const leaderless = new FakeMemberAdmin();
     leaderless.failures.push(new MasterError("no_leader", "no leader is known"));
     const first = await startHarness(leaderless);
@@ -210,13 +210,13 @@ describe("which member answers", () => {
     expect(admin.listedCount).toBe(1);
   });
 
-  it("is not one that takes connections and is silent", async () => {
+  it("skips an endpoint that accepts connections but never responds", async () => {
     harness = await startHarness(admin);
     await run("member list --timeout 600ms", [await silentEndpoint(), endpointOf(harness)]);
     expect(admin.listedCount).toBe(1);
   });
 
-  it("is no port of another kind, such as the one for other members", async () => {
+  it("skips Raft and HTTP ports, and explains them if no other endpoint is left", async () => {
     harness = await startHarness(admin);
     const others = [await strangeEndpoint(), await httpEndpoint()];
     await run("member list", [...others, endpointOf(harness)]);
@@ -231,7 +231,7 @@ describe("which member answers", () => {
     ]);
   });
 
-  it("is none of them: the error shows each member's reason", async () => {
+  it("fails with the reason for each endpoint if none succeeds", async () => {
     admin.failures.push(new MasterError("no_leader", "no leader is known for 5 s"));
     harness = await startHarness(admin);
     const [dead, silent] = [await deadEndpoint(), await silentEndpoint()];
@@ -246,21 +246,21 @@ describe("which member answers", () => {
     expect(lines[4]).toMatch(/^ {2}no-such-host.invalid:9301: no (such host|answer)/);
   });
 
-  it("must know the service", async () => {
+  it("fails with status 1 if the server does not manage members", async () => {
     harness = await startHarness();
     const { exit, message } = await failure("member list", [endpointOf(harness)]);
     expect(exit).toBe(1);
     expect(message).toContain("does not manage the members");
   });
 
-  it("also receives the change after it answered the read", async () => {
+  it("sends the change to the member that answered the preceding read", async () => {
     harness = await startHarness(admin);
     await run("member remove m3", [await deadEndpoint(), endpointOf(harness)]);
     expect(admin.operations).toEqual([{ kind: "remove", memberId: 103 }]);
   });
 });
 
-describe("a change", () => {
+describe("a membership change", () => {
   it.each([
     ["member promote m3 --no-wait", { kind: "promote", memberId: 103 }],
     ["member remove 103", { kind: "remove", memberId: 103 }],
@@ -315,7 +315,7 @@ describe("a change", () => {
       exitCode.temporary,
       "may have been made. Before you repeat it, run: quidditch-admin member list",
     ],
-  ] as const)("that fails with %s ends with %i and is not repeated", async (code, exit, text) => {
+  ] as const)("that fails with %s exits with %i and is not repeated", async (code, exit, text) => {
     admin.onList = () => admin.failures.push(new MasterError(code, "the figures"));
     const failed = await failure("member remove m3");
     expect(failed.exit).toBe(exit);
@@ -413,7 +413,7 @@ describe("a change with an unknown outcome", () => {
     "member add m3",
     "member add m4",
     "member replace m3 m4",
-  ])("'%s' stays unknown when nothing shows", async (line) => {
+  ])("'%s' stays unknown if the member list shows no effect", async (line) => {
     admin.edit(103, { suffrage: "learner" });
     lose({ isDone: false });
     const { exit, message } = await failure(line);
@@ -451,7 +451,7 @@ describe("the name of a member", () => {
     expect((await failure("member promote 99")).message).toContain("was removed permanently");
   });
 
-  it("that could be two members' is not guessed", async () => {
+  it("that matches two members is rejected", async () => {
     admin.edit(102, { nodeId: "103" });
     const { exit, message } = await failure("member remove 103");
     expect(exit).toBe(1);
@@ -459,7 +459,7 @@ describe("the name of a member", () => {
     expect(admin.operations).toEqual([]);
   });
 
-  it("may be the id where two members share a node id", async () => {
+  it("can be the member ID if two members share a node ID", async () => {
     admin.edit(102, { nodeId: "m3" });
     expect((await failure("member remove m3")).message).toContain("use its member ID");
     await run("member remove 102");
@@ -467,7 +467,7 @@ describe("the name of a member", () => {
   });
 });
 
-describe("waiting for a vote", () => {
+describe("waiting for a new member to become a voter", () => {
   /** Runs an action at each read. The first read precedes the change. */
   function atLook(steps: Readonly<Record<number, () => void>>): void {
     admin.onList = () => {
@@ -475,7 +475,7 @@ describe("waiting for a vote", () => {
     };
   }
 
-  it("follows a new member until it votes", async () => {
+  it("prints the progress until the member is a voter", async () => {
     atLook({
       3: () => {
         admin.edit(201, { lagEntriesCount: 1 });
@@ -500,7 +500,7 @@ describe("waiting for a vote", () => {
     ]);
   });
 
-  it("gives figures now and then while they change", async () => {
+  it("prints a changing lag at intervals, not at every poll", async () => {
     let lag = 100_000;
     admin.onList = () => {
       if (admin.listedCount === 1) return;
@@ -513,7 +513,7 @@ describe("waiting for a vote", () => {
     expect(count).toBeLessThanOrEqual(5);
   });
 
-  it("follows a replacement until both halves of the change are done", async () => {
+  it("ends for a replacement when the new member votes and the old one is removed", async () => {
     atLook({
       2: () => {
         admin.edit(201, { suffrage: "voter", promotes: false, replaces: 0 });
@@ -534,7 +534,7 @@ describe("waiting for a vote", () => {
     ]);
   });
 
-  it("has nothing to wait for when a voter is promoted", async () => {
+  it("is skipped if the promoted member is already a voter", async () => {
     admin.administer = (operation) => {
       admin.operations.push(operation);
       return Promise.resolve({ memberId: 103, after: admin.view });
@@ -599,7 +599,7 @@ describe("waiting for a vote", () => {
     expect(message).toContain("was removed before it became a voter");
   });
 
-  it("prints one document and keeps progress apart with --json", async () => {
+  it("with --json prints one document to stdout and the progress to stderr", async () => {
     atLook({
       3: () => {
         admin.promoteCaughtUp(201);
@@ -617,7 +617,7 @@ describe("waiting for a vote", () => {
     expect(terminal.stderr.at(-1)).toBe("m4 (id 201) is now a voter; removed m3 permanently");
   });
 
-  it("tracks at each moment what an interrupt would leave behind", async () => {
+  it("updates the Ctrl-C message before, during and after the change", async () => {
     const notes: string[] = [];
     admin.onList = () => {
       notes.push(terminal.interruptNote);

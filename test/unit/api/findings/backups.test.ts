@@ -39,7 +39,7 @@ describe("backupFindings", () => {
     expect(findingsAfter(overdueHours + minute, backups)).toHaveLength(1);
   });
 
-  it("has nothing to report about a cluster without backups", () => {
+  it("reports nothing for a cluster without backups", () => {
     expect(findingsAfter(10_000, [])).toEqual([]);
   });
 

@@ -149,7 +149,7 @@ it.each([
   ["is down", { heartbeatAgeMs: 60_000 }, ""],
   ["was killed 5 s ago", { heartbeatAgeMs: 5_000 }, ""],
   ["was down when the leader was elected", { hasSentHeartbeat: false }, ""],
-])("knows the remedy for a node that %s", (_name, changes, advice) => {
+])("unreachableAdvice advises only if the node runs: a node that %s", (_name, changes, advice) => {
   const access = { ...healthy, isReachable: false, ...changes };
   const dataNodes = new Map([["n1", { access }]]);
   const found = unreachableAdvice({ dataNodes }, [node("n1")]);
@@ -157,7 +157,7 @@ it.each([
   else expect(found).toContain(advice);
 });
 
-it("takes no heartbeat from before the loss of a node for a sign of life", () => {
+it("unreachableAdvice ignores a heartbeat from before the node was lost", () => {
   const dataNodes = new Map([
     ["n1", { access: { ...healthy, isReachable: false, heartbeatAgeMs: 2_500 } }],
   ]);
@@ -184,7 +184,7 @@ describe("a pair of data nodes", () => {
     expect(found[0]?.text).toContain("n1 reports that n2 has a firewall");
   });
 
-  it("is named by the failure reports of released data nodes", () => {
+  it("is named in a finding if only the report of a failed copy shows the problem", () => {
     const nodes = [node("n1"), node("n2", { capabilities: ["fencing", "peer_recovery", "tls"] })];
     const [found, ...others] = findings({ nodes, failures: [failure] });
     expect(others).toEqual([]);

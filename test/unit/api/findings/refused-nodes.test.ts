@@ -46,7 +46,7 @@ it.each([
     "warning",
     "rejected the certificate of this master",
   ],
-] as const)("names %s", (...row) => {
+] as const)("a finding reports repeated refused connections from %s", (...row) => {
   const [, peer, subjects, severity, text] = row;
   const found = refusedAfter(3, peer).refused.findings([node as NodeRecord]);
   expect(found).toMatchObject([{ kind: "node_cannot_register", subjects, severity }]);
@@ -61,17 +61,17 @@ it.each([
     5,
     { reason: "revoked", subject: "quidditch://c/client/ann" },
   ],
-])("does not name %s", (_name, times, peer) => {
+])("no finding reports refused connections from %s", (_name, times, peer) => {
   expect(refusedAfter(times, peer).refused.findings([node as NodeRecord])).toEqual([]);
 });
 
-it("forgets a node that no longer tries", () => {
+it("the finding ends 31 s after the node's last connection attempt", () => {
   const { refused, clock } = refusedAfter(3, plain);
   clock.nowMs = 31_000;
   expect(refused.findings([node as NodeRecord])).toEqual([]);
 });
 
-it("names a node whose registration or role is rejected, until it registers", () => {
+it("a finding names a node whose registration is rejected, until the node registers", () => {
   const { refused } = refusedAfter(0, plain);
   const error = { message: "node [n3] still answers at its registered address" };
   const denied = { name: "RegisterNode", peer: "10.0.0.3:4711", caller: { nodeId: "n3" }, error };

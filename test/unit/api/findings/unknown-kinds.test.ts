@@ -4,7 +4,7 @@ import { fromMessage, toMessage } from "../../../../src/api/findings-report.js";
 import { hasFlag } from "../../../../src/base/finding-kinds.js";
 import type { Finding__Output } from "../../../../src/generated/quidditch/master/Finding.js";
 
-it.each(["kind_of_a_newer_release", "constructor"])("passes on the unknown kind %s", (kind) => {
+it.each(["kind_of_a_newer_release", "constructor"])("a finding keeps the new kind %s", (kind) => {
   const content = { kind, subjects: ["m1"], text: "New", advice: "Wait", since_ms: 7 };
   const message = { ...content, consequences: [], commands: [], severity: "SEVERITY_NEW" };
   const finding = fromMessage(message as unknown as Finding__Output);

@@ -45,7 +45,7 @@ async function refused(request: string, body?: unknown): Promise<string> {
 }
 
 describe("POST /_aliases", () => {
-  it("does all of its actions or none", async () => {
+  it("applies all actions or none", async () => {
     for (const name of ["a1", "a2", "old"]) await create(name);
     const add = { add: { index: "a*", alias: "a", filter: { term: { x: 1 } }, is_hidden: true } };
     const swap = [{ remove_index: { index: "old" } }, { add: { index: "a1", alias: "old" } }];
@@ -77,14 +77,14 @@ describe("POST /_aliases", () => {
     [{ actions: [{ add: { alias: "x" } }] }, "One of [index] or [indices] is required"],
     [{ actions: [{ add: { index: "a" } }] }, "One of [alias] or [aliases] is required"],
     [{ actions: [{ add: { index: "a", alias: "x", rooting: 1 } }] }, "unknown field [rooting]"],
-  ])("refuses %j by name", async (body, text) => {
+  ])("rejects %j and names the wrong or missing field", async (body, text) => {
     await create("a");
     expect(await refused("POST /_aliases", body)).toContain(text);
   });
 });
 
 describe("/{index}/_alias/{name}", () => {
-  it("adds and removes one", async () => {
+  it("adds aliases with PUT and removes them with DELETE", async () => {
     await create("a");
     await done("PUT /a/_alias/x", { routing: "r" });
     await done("PUT /a/_alias/y");
@@ -119,7 +119,7 @@ describe("an index template", () => {
     await done("PUT /_index_template/low", low);
   });
 
-  it("applies with its components, and the request last", async () => {
+  it("is merged with its components, and the request overrides both", async () => {
     const made = await create("logs-1", {
       settings: { refresh_interval: "1s" },
       mappings: { properties: { id: { type: "long" }, n: { type: "text" } } },
@@ -157,7 +157,7 @@ describe("an index template", () => {
     expect(toMappingTree(index("logs-grpc").mappings)).toEqual(component.template.mappings);
   });
 
-  it("is simulated", async () => {
+  it("can be simulated by index name, by template name, or from a body", async () => {
     const simulated = {
       template: {
         settings: {
@@ -184,7 +184,7 @@ describe("an index template", () => {
     });
   });
 
-  it("is rejected if it would fail when it is applied", async () => {
+  it("request is rejected for a conflict, a missing part or an unknown setting", async () => {
     const rival = { ...template, index_patterns: ["*-1"] };
     expect(await refused("PUT /_index_template/rival", rival)).toContain(
       "matching patterns from existing templates [logs] with patterns (logs => [logs-*]) that have " +
@@ -203,7 +203,7 @@ describe("an index template", () => {
     expect(await refused("PUT /_component_template/c", wrong)).toContain("[index.shards]");
   });
 
-  it("of the old kind counts only where no other does", async () => {
+  it("of the legacy kind applies only if no composable template matches", async () => {
     await done("DELETE /_index_template/low");
     const old = { order: 1, settings: { number_of_shards: 3 }, aliases: { "{index}-all": {} } };
     await done("PUT /_template/old", { ...old, index_patterns: ["*"] });
@@ -230,7 +230,7 @@ describe("patterns", () => {
     ["logs-*", "logs", false],
     ["a*b*c", "ac", false],
     ["*", "", true],
-  ])("%s and %s share a name: %s", (one, other, expected) => {
+  ])("%s and %s can match the same name: %s", (one, other, expected) => {
     expect([doOverlap(one, other), doOverlap(other, one)]).toEqual([expected, expected]);
   });
 });

@@ -20,7 +20,7 @@ it.each([
   ["read_only", ["DELETE /a", "DELETE /*", "POST /a/_close", "PUT /a/_alias/x"], "GET /a"],
   ["metadata", ["DELETE /a", "GET /a", "GET /a/_alias", "GET /_cat/indices"], "GET /b"],
   ["write", [], "DELETE /a"],
-])("%s rejects %j, and allows %s", async (block, rejected, allowed) => {
+])("the index block %s rejects %j, and allows %s", async (block, rejected, allowed) => {
   expect((await http.ask(`PUT /a/_block/${block}`)).json).toEqual({
     acknowledged: true,
     shards_acknowledged: true,

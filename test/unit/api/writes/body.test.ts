@@ -27,7 +27,7 @@ function refusal(text: string | Uint8Array, type?: string): string {
   return "taken";
 }
 
-describe("a body", () => {
+describe("a request body", () => {
   it.each([
     ["curl -d", '{"settings":{"number_of_shards":2}}', json],
     ["Kibana's console", '{\n  "settings": {\n    "number_of_shards": 2\n  }\n}\n', json],
@@ -54,7 +54,7 @@ describe("a body", () => {
     ["", json],
     ["", undefined],
     [" \r\n", json],
-  ])("that is empty is none: %j as %j", (text, type) => {
+  ])("that is empty counts as absent: %j with the type %j", (text, type) => {
     expect(parse(text, type)).toBeUndefined();
   });
 
@@ -98,7 +98,7 @@ describe("comments in JSON", () => {
     ['{"a":1/2}', "line 1, column 7: unexpected `/`; start a comment with"],
     ['{"a":1 # x\n}', "line 1, column 8: unexpected `#`; remove the comment"],
     ['{"a":1, /*\n*/ }', "line 2, column 4: unexpected `}`; remove the comma before it"],
-  ])("keep the position of the error in %j", (text, reason) => {
+  ])("keep the position of a syntax error in %j", (text, reason) => {
     expect(refusal(text, json)).toContain(reason);
   });
 });
@@ -165,7 +165,7 @@ describe("YAML", () => {
     }
   });
 
-  it("has one position in an error", () => {
+  it("syntax errors name exactly one line and column", () => {
     expect(refusal("a:\n  b: [1,,2]", yaml)).toMatch(/^400 [^:]*: line 2, column 9: [^:]*$/);
   });
 
@@ -204,7 +204,7 @@ describe("a large body", () => {
   });
 
   it.each(["cbor", "smile"] as const)(
-    "in %s cannot expand through control characters",
+    "in %s is rejected if its control characters make the JSON too large",
     (format) => {
       const text = "\u0001".repeat(1_000_000);
       for (const value of [{ v: text }, { [text]: 1 }]) {

@@ -92,7 +92,7 @@ describe("POST /_cluster/reroute", () => {
     expect(copyState()).toBe("UNASSIGNED");
   });
 
-  it("without a body only reads, or retries failed copies", async () => {
+  it("without a body returns the routing, and accepts retry_failed", async () => {
     const looked = await http.ask("POST /_cluster/reroute");
     expect(looked).toMatchObject({
       status: 200,
@@ -102,7 +102,7 @@ describe("POST /_cluster/reroute", () => {
     expect((await http.ask("POST /_cluster/reroute?retry_failed=true")).status).toBe(200);
   });
 
-  it("says why an order is refused, as an error or as an explanation", async () => {
+  it("explains a rejected command in an error, or in a decision with ?explain", async () => {
     const { status, json } = await http.ask("POST /_cluster/reroute", onto("n1"));
     expect({ status, json }).toMatchObject({
       status: 400,
@@ -125,7 +125,7 @@ describe("POST /_cluster/reroute", () => {
       { commands: [{ cancel: { index: "logs", shard: 0, node: "a", force: true } }] },
       "unknown key [force] in [commands[0].cancel]",
     ],
-  ])("refuses %j by its place", async (body, text) => {
+  ])("rejects %j and names the path of the error", async (body, text) => {
     const { status, json } = await http.ask("POST /_cluster/reroute", body);
     expect([status, JSON.stringify(json)]).toEqual([400, expect.stringContaining(text)]);
   });

@@ -55,7 +55,7 @@ it.each([
   expect([indices.size, tombstones.size]).toEqual([0, 0]);
 });
 
-it("nothing is deleted until every master supports it", async () => {
+it("DELETE /_dangling is rejected below feature version 6", async () => {
   const server = await start(1);
   const answer = await server.ask("DELETE /_dangling/lost?accept_data_loss=true");
   expect(answer.status).toBe(400);

@@ -53,7 +53,7 @@ describe("the default number of replicas over HTTP", () => {
     expect(replicasOf("a")).toBe(replicas);
   });
 
-  it("applies where a template gives none, or null", async () => {
+  it("applies if the template omits number_of_replicas or sets it to null", async () => {
     const settings = (replicas: unknown): object => ({
       settings: { number_of_replicas: replicas },
     });
@@ -68,7 +68,7 @@ describe("the default number of replicas over HTTP", () => {
     expect(["a", "b", "c", "d", "b2"].map(replicasOf)).toEqual([1, 2, 1, 1, 1]);
   });
 
-  it("returns when the setting of an index is set to null", async () => {
+  it("applies again if number_of_replicas of an index is set to null", async () => {
     await ask(`PUT /a${now}`, { settings: { number_of_replicas: 3 } });
     for (const body of [
       { index: { number_of_replicas: null } },
@@ -81,7 +81,7 @@ describe("the default number of replicas over HTTP", () => {
     }
   });
 
-  it("is that of the cluster's setting", async () => {
+  it("comes from cluster.default_number_of_replicas if that is set", async () => {
     const setting = "cluster.default_number_of_replicas";
     expect(await ask("PUT /_cluster/settings", { persistent: { [setting]: 2 } })).toBe("");
     await ask(`PUT /a${now}`);
@@ -138,7 +138,7 @@ describe("the default number of replicas over HTTP", () => {
     });
   });
 
-  it("does not replace a value that cannot be read", async () => {
+  it("is not used for an empty setting value, which is rejected", async () => {
     await ask(`PUT /a${now}`);
     for (const settings of [{ number_of_replicas: "" }, { "blocks.write": "" }]) {
       expect((await http.ask("PUT /a/_settings", settings)).status).toBe(400);

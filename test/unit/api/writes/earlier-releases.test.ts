@@ -60,7 +60,7 @@ describe("a stored template with an invalid part", () => {
     await accepted("GET /_template/legacy");
   });
 
-  it("can sort its indices by a text field", async () => {
+  it("still creates indices if it sorts by a text field", async () => {
     await http.start();
     const mappings = { properties: { a: { type: "text" } } };
     store("legacy", "sorted", {
@@ -124,7 +124,7 @@ describe("stored cluster settings", () => {
     expect(http.controlPlane.state.settings).toEqual({ [enable]: "none" });
   });
 
-  it("that an earlier release set as transient are explained after the upgrade", async () => {
+  it("get a hint to use persistent if they are reset as transient after the upgrade", async () => {
     await http.start();
     set({ [enable]: "none" });
     const reset = { transient: { [enable]: null } };

@@ -16,7 +16,7 @@ import type { TokenVerdict } from "../../../../src/security/access/tokens.js";
 import { httpPermissions, isChange } from "../../../support/api/http-permissions.js";
 import { HttpWrites } from "../../../support/api/http-writes.js";
 
-describe("a caller is on this host", () => {
+describe("isFromThisHost", () => {
   it.each([
     ["127.0.0.1", "localhost:9400", true],
     ["127.0.0.1", "localhost", true],
@@ -31,17 +31,17 @@ describe("a caller is on this host", () => {
     ["127.0.0.1", "127.0.0.1.evil.example:9400", false],
     ["127.0.0.1", undefined, false],
     ["", "localhost", false],
-  ])("from %s asking for %s: %s", (peer, host, expected) => {
+  ])("for the peer %s and the Host header %s is %s", (peer, host, expected) => {
     expect(isFromThisHost({ peer, headers: { host } })).toBe(expected);
   });
 
-  it("unless a proxy forwards the request for another client", () => {
+  it("is false if the request has X-Forwarded-For", () => {
     const headers = { host: "localhost:9400", "x-forwarded-for": "10.0.0.9" };
     expect(isFromThisHost({ peer: "127.0.0.1", headers })).toBe(false);
   });
 });
 
-describe("a page is our own", () => {
+describe("isOwnPage", () => {
   it.each([
     ["http://localhost:9400", "localhost:9400", true],
     ["http://10.1.2.3:9400", "10.1.2.3:9400", true],
@@ -53,7 +53,7 @@ describe("a page is our own", () => {
     ["http://localhost:8080", "localhost:9400", false],
     ["null", "localhost:9400", false],
     ["http://localhost:9400", undefined, false],
-  ])("from %s at %s: %s", (origin, host, expected) => {
+  ])("for the Origin %s and the Host header %s is %s", (origin, host, expected) => {
     expect(isOwnPage(origin, host, { advertiseHost: "m1.example.org" })).toBe(expected);
   });
 });
@@ -111,7 +111,7 @@ describe("DNS rebinding, Host header: the HTTP port", () => {
   const put = "PUT /a?wait_for_active_shards=0";
   const page = "https://tools.example.org";
 
-  it("accepts changes only from its own host, and names the setting that allows others", async () => {
+  it("accepts changes only from localhost, unless http_writes is set", async () => {
     expect((await ask(put, { host: "localhost" })).status).toBe(200);
     for (const host of ["master-1:9400", "evil.example"]) {
       const { status, text } = await ask(put, { host });
@@ -145,7 +145,7 @@ describe("DNS rebinding, Host header: the HTTP port", () => {
     expect(server.controlPlane.state).toBe(state);
   });
 
-  it("answers pages of other places only if they are listed", async () => {
+  it("answers requests from other origins only if they are in http_cors_origins", async () => {
     const foreign = { host: "localhost", origin: "http://evil.example" };
     for (const what of [put, "GET /_cluster/health", "OPTIONS /a"]) {
       const { status, text } = await ask(what, foreign, { takesWrites: true });
@@ -163,7 +163,7 @@ describe("DNS rebinding, Host header: the HTTP port", () => {
   });
 });
 
-it("records who made a change, and from where", async () => {
+it("a change over HTTP records the caller's name and address as its origin", async () => {
   const ann = { name: "ann", via: "token", roles: ["admin"] } as const;
   const tokenOf = (): TokenVerdict => ({ kind: "caller", caller: ann });
   const http = new HttpWrites(undefined, new Admission({ plainRoles: [], tokenOf }));

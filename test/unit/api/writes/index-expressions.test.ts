@@ -52,7 +52,7 @@ describe("an alias stands for its indices", () => {
     ["*,-bo*", ["c"]],
     ["*,-on*", ["a", "b"]],
     ["one", ["c"]],
-  ])("in /%s", async (expression, indices) => {
+  ])("in reads and changes of /%s", async (expression, indices) => {
     await ok(`PUT /${expression}/_settings`, { "index.refresh_interval": "7s" });
     await ok(`PUT /${expression}/_mapping`, { properties: { at: { type: "date" } } });
     const changed = names().filter((name) => {
@@ -74,7 +74,7 @@ describe("an alias stands for its indices", () => {
     expect(states()).toEqual([]);
   });
 
-  it("except where an index is deleted or gets an alias", async () => {
+  it("except in requests that delete an index or add an alias", async () => {
     const actions = [{ remove_index: { index: "one" } }];
     const refused: readonly (readonly [string, unknown])[] = [
       ["DELETE /one", undefined],
@@ -91,7 +91,7 @@ describe("an alias stands for its indices", () => {
     expect(names()).toEqual(["a", "b", "c"]);
   });
 
-  it("of which write_index_only changes the one that takes writes", async () => {
+  it("but write_index_only=true changes only the mapping of the write index", async () => {
     const mapping = { properties: { at: { type: "date" } } };
     const path = "/both/_mapping?write_index_only=true";
     expect((await http.ask(`PUT ${path}`, mapping)).status).toBe(400);
@@ -105,8 +105,8 @@ describe("an alias stands for its indices", () => {
   });
 });
 
-describe("date math names indices", () => {
-  it("in every kind of request", async () => {
+describe("date math in index names", () => {
+  it("is resolved in every kind of request", async () => {
     const today = logsOf(0);
     expect(await ok(`PUT /<logs-{now/d}>${now}`)).toMatchObject({ index: today });
     await ok(`PUT /<logs-{now/d-1d}>${now}`);
@@ -135,7 +135,7 @@ describe("date math names indices", () => {
     expect(names()).toEqual(["other"]);
   });
 
-  it("but not patterns of templates, which would never match", async () => {
+  it("is rejected in template patterns, like other patterns that can never match", async () => {
     for (const pattern of ["<logs-{now/d}>", "a b", "_a*", "a,b", "a#b"]) {
       for (const kind of ["_index_template", "_template"]) {
         const { status, json } = await http.ask(`PUT /${kind}/t`, { index_patterns: [pattern] });
@@ -145,7 +145,7 @@ describe("date math names indices", () => {
     }
   });
 
-  it("or is refused with its place", async () => {
+  it("is rejected with a parse_exception if it is invalid", async () => {
     const { status, json } = await http.ask(`GET /${encodeURIComponent("<a-{soon}>")}`);
     expect({ status, json }).toMatchObject({
       status: 400,

@@ -33,7 +33,7 @@ async function create(...created: readonly string[]): Promise<void> {
 }
 
 describe("PUT /{index}", () => {
-  it("makes an index with all that the body says", async () => {
+  it("creates an index with the settings, mappings and aliases of the body", async () => {
     const body = {
       settings: { index: { number_of_shards: "2", number_of_replicas: 1, codec: "zstd" } },
       mappings: {
@@ -59,7 +59,7 @@ describe("PUT /{index}", () => {
     expect(aliasOptions).toEqual({ mine: { indexRouting: "1", searchRouting: "1" } });
   });
 
-  it("takes a body of YAML, and none", async () => {
+  it("accepts a YAML body, or no body", async () => {
     const yaml = { method: "PUT", headers: { "content-type": "application/yaml" } };
     const url = `http://127.0.0.1:${String(http.port)}/a${now}`;
     const response = await fetch(url, { ...yaml, body: "settings:\n  number_of_shards: 3\n" });
@@ -149,7 +149,7 @@ describe("DELETE /{index}", () => {
     expect(names()).toEqual(left);
   });
 
-  it("rejects missing indices and aliases, and then deletes nothing", async () => {
+  it("deletes nothing if the path names a missing index or an alias", async () => {
     await create("a");
     await http.ask(`PUT /b${now}`, { aliases: { also: {} } });
     const missing = await http.ask("DELETE /a,none");
@@ -209,7 +209,7 @@ describe("existing indices", () => {
     expect((await http.ask("PUT /logs/_settings", refresh)).status).toBe(200);
   });
 
-  it("take settings in every form, and take them back", async () => {
+  it("accept nested and flat settings, resets with null, and preserve_existing", async () => {
     await create("a1", "a2");
     const path = "/a*/_settings";
     for (const body of [
@@ -235,7 +235,7 @@ describe("existing indices", () => {
     expect([kept, added]).toEqual([1, { "index.priority": "3" }]);
   });
 
-  it("keep their settings when one of several cannot take a change", async () => {
+  it("reject a change of number_of_shards, and an empty settings body", async () => {
     await http.ask(`PUT /two${now}`, { settings: { number_of_shards: 2 } });
     await create("one");
     const { status, json } = await http.ask("PUT /one,two/_settings", { number_of_shards: 2 });
@@ -254,7 +254,7 @@ describe("existing indices", () => {
     ["doc_values", { type: "binary" }, { type: "binary", doc_values: true }],
     ["doc_values", { type: "binary", doc_values: true }, { type: "binary" }],
     ["doc_values", { type: "wildcard" }, { type: "wildcard", doc_values: true }],
-  ])("keep %s of a field or multi-field %j", async (key, before, after) => {
+  ])("reject a change of %s in the field or multi-field %j", async (key, before, after) => {
     const both = (field: object, raw: object): object => ({
       properties: { field, title: { type: "text", fields: { raw } } },
     });
@@ -270,7 +270,7 @@ describe("existing indices", () => {
     }
   });
 
-  it("get further fields, of which none changes its type", async () => {
+  it("accept new fields, but reject a change of a field's type", async () => {
     await http.ask(`PUT /a${now}`, { mappings: { properties: { id: { type: "keyword" } } } });
     const added = { properties: { text: { type: "text" } } };
     expect((await http.ask("PUT /a/_mapping", added)).json).toEqual({ acknowledged: true });

@@ -46,7 +46,7 @@ it.each([
   ["PUT /_component_template/t", { template: { mappings } }],
   ["PUT /_template/t", { index_patterns: ["x"], mappings }],
   ["GET /_openapi.json?filter_path=**.none", undefined],
-])("%s pauses for each item", async (request, body) => {
+])("%s yields to other work after each item", async (request, body) => {
   expect(await pausesOf(request, body)).toBeGreaterThanOrEqual(count);
 });
 
@@ -54,7 +54,7 @@ it.each([
   ...["/logs", "/logs/_mapping?filter_path=**.type", "/logs/_mapping/field/x*", "/logs/_alias"],
   ...["/_cat/aliases/x*", "/_cluster/state/metadata/logs", "/_template/t"],
   "/_cluster/state/metadata?filter_path=metadata.templates",
-])("GET %s pauses within one index or template", async (path) => {
+])("GET %s yields to other work within one large index or template", async (path) => {
   await http.ask(create, { mappings, aliases });
   await http.ask("PUT /_template/t", { index_patterns: ["x"], mappings });
   expect(await pausesOf(`GET ${path}`)).toBeGreaterThanOrEqual(count);
@@ -94,7 +94,7 @@ it.each([
     { actions: [{ add: { index: "logs", alias: "a", filter } }] },
     "an alias filter has more than",
   ],
-])("%s checks sizes first", async (request, body, message) => {
+])("%s checks size limits before it validates the content", async (request, body, message) => {
   const { status, text } = await http.send(request, JSON.stringify(body));
   expect([status, text]).toEqual([400, expect.stringContaining(message)]);
 });
@@ -107,14 +107,14 @@ it("only the first unknown parameters get a suggestion", async () => {
   expect(reason).toContain("[prettyk9]");
 });
 
-it("the pauses of long checks do not use up the time to wait for the leader", async () => {
+it("the time spent on a long validation does not count towards master_timeout", async () => {
   const propose = vi.spyOn(http.controlPlane, "propose");
   const startMs = http.clock.monotonicMs();
   await pausesOf("PUT /_template/t?master_timeout=30s", { index_patterns: ["x"], mappings });
   expect(propose.mock.calls[0]?.[1].deadlineMs).toBeGreaterThan(startMs + 30_000 + count);
 });
 
-it("a reroute pauses between its commands", async () => {
+it("a reroute yields to other work between its commands", async () => {
   const commands = Array.from({ length: count }, (_, at) => ({
     allocate_replica: { index: "logs", shard: 0, node: `none-${String(at)}` },
   }));

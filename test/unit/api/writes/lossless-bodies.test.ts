@@ -62,7 +62,7 @@ describe("numbers in a body", () => {
     expect(await accepted("GET /docs/_mapping?filter_path=*.mappings._meta.n")).toContain(numbers);
   });
 
-  it("of a template reach its indices, its simulations, and the state of the cluster", async () => {
+  it("of a template keep their digits in indices, simulations and the cluster state", async () => {
     await accepted("PUT /_component_template/c", `{"template":${part},"version":9007199254740993}`);
     await accepted(
       "PUT /_index_template/i",
@@ -86,7 +86,7 @@ describe("numbers in a body", () => {
     }
   });
 
-  it("are the same text in settings and routings", async () => {
+  it("keep their digits in settings and routing values", async () => {
     const key = "cluster.routing.allocation.disk.watermark.low";
     await accepted("PUT /_cluster/settings", `{"persistent":{"${key}":0.850}}`);
     expect(await accepted("GET /_cluster/settings?flat_settings")).toContain(`"${key}":"0.850"`);
@@ -110,7 +110,7 @@ describe("numbers in a body", () => {
     );
   });
 
-  it("are rejected, not rounded, until all masters can keep them", async () => {
+  it("that would be rounded are rejected below feature version 7", async () => {
     await http.stop();
     http = new HttpWrites();
     await http.start(6);
@@ -135,7 +135,7 @@ describe("numbers in a body", () => {
     expect([...itemsOf(http.controlPlane.state)]).toEqual(before);
   });
 
-  it("are read as in older releases until then if their value stays the same", async () => {
+  it("are normalized below feature version 7 if that does not change their value", async () => {
     await http.stop();
     http = new HttpWrites();
     await http.start(6);
@@ -146,7 +146,7 @@ describe("numbers in a body", () => {
   });
 });
 
-describe("a key that an object has twice", () => {
+describe("a duplicate key in a JSON object", () => {
   it.each([
     [`PUT /a?${now}`, '{"settings":{},"settings":{}}', 16, "settings"],
     [`PUT /a?${now}`, '{"mappings":{"properties":{"f":{"type":"long"},"f":{}}}}', 48, "f"],
@@ -168,7 +168,7 @@ describe("a key that an object has twice", () => {
   });
 });
 
-it("the body of a GET request counts", async () => {
+it("the body of a GET request is parsed and checked like any other body", async () => {
   await accepted(`PUT /docs?${now}`, '{"settings":{"number_of_shards":2}}');
   const path = "/_cluster/allocation/explain";
   const explained = async (body: string): Promise<unknown> => {
@@ -216,7 +216,7 @@ describe("a compressed body", () => {
   });
 });
 
-it.each([",", "a, b,", " ", '[","]'])("the text %j of an analyzer stays a text", async (text) => {
+it.each([",", "a, b,", " ", '[","]'])("the analysis value %j stays a string", async (text) => {
   const analysis = {
     tokenizer: { t: { type: "pattern", pattern: text } },
     char_filter: { c: { type: "pattern_replace", pattern: "x", replacement: text } },

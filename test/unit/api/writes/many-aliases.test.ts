@@ -31,7 +31,7 @@ function holdersCount(alias: string): number {
   return [...indexNamesOfAlias(http.controlPlane.state, alias)].length;
 }
 
-it("switches an alias of 5000 indices in one version", async () => {
+it("one request switches an alias of 5000 indices in a single state version", async () => {
   await http.start();
   createAll(numbered("logs-", 5000));
   const filter = { terms: { user: numbered("user-", 20) } };
@@ -43,7 +43,7 @@ it("switches an alias of 5000 indices in one version", async () => {
   expect(http.controlPlane.state.version).toBe(version + 1);
 });
 
-it("stores aliases of one index up to the limit, and names the limit", async () => {
+it("an index accepts aliases up to the limit, and the error names that limit", async () => {
   await http.start();
   createAll(["shared"]);
   const count = limits.aliasesPerIndexCountMax;
@@ -56,7 +56,7 @@ it("stores aliases of one index up to the limit, and names the limit", async () 
   expect(http.controlPlane.state.indices.get("shared")?.aliases).toEqual({});
 });
 
-it("keeps the lower limits while an older master may be a member", async () => {
+it("the lower alias limits apply until the upgrade is finished", async () => {
   await http.start(featureVersions.manyAliases - 1);
   createAll(numbered("logs-", 1001));
   const { status, json } = await change({ add: { index: "logs-*", alias: "all" } });

@@ -58,7 +58,7 @@ async function fill(): Promise<void> {
   await Promise.all(names.slice(16).map(create));
 }
 
-it("rejects each kind of growth, but accepts deletions and changes of shards", async () => {
+it("at the memory limit, growth is rejected, but deletions and replica changes pass", async () => {
   await fill();
   const { state } = http.controlPlane;
   expect(stateBytes(state)).toBeLessThanOrEqual(capacityBytes);
@@ -82,7 +82,7 @@ it("rejects each kind of growth, but accepts deletions and changes of shards", a
 });
 
 it.each([1, 100, 400])(
-  "counts the mapping that a new index of %i shards shares with a deleted one",
+  "a new index of %i shards does not purge a deleted index whose mapping it shares",
   async (shardsCount) => {
     const put = (name: string, count: number): ReturnType<HttpWrites["ask"]> =>
       http.ask(`PUT /${name}?wait_for_active_shards=0`, {
@@ -103,7 +103,7 @@ it.each([1, 100, 400])(
   },
 );
 
-it("accepts more replicas and short settings only a little beyond the capacity", async () => {
+it("more replicas and short settings may exceed the memory limit only slightly", async () => {
   await fill();
   const { controlPlane } = http;
   controlPlane.accept(indexCreate("wide", { numberOfShards: 1000, numberOfReplicas: 0 }));
@@ -116,7 +116,7 @@ it("accepts more replicas and short settings only a little beyond the capacity",
   expect(await statusOf({ number_of_replicas: 31, "index.plugins.a": "b" })).toBe(200);
 }, 30_000);
 
-it("counts the replicas that index.auto_expand_replicas adds", async () => {
+it("the memory limit counts the replicas that index.auto_expand_replicas adds", async () => {
   const settings = { number_of_shards: 100, number_of_replicas: 0 };
   const expanding = { auto_expand_replicas: "0-all" };
   capacities = [{ nodeId: "m2", bytes: 150 * copyBytes }];
@@ -153,7 +153,7 @@ it.each<Command>([
   { kind: "index.settings", name: "a", patch: { custom: long(8000) } },
   indexAdopt("b", ["n1"], { mappings: `{"_meta":{"pad":"${pad}"}}` }),
   { kind: "index.mappings", name: "a", mapping: `{"_meta":{"pad":"${pad}"}}` },
-])("predicts and counts what command %# adds to the stored items", (command) => {
+])("growthBytes and stateBytes cover the stored bytes that command %# adds", (command) => {
   const { controlPlane } = http;
   const storedLength = (): number => [...itemsOf(controlPlane.state)].join("").length;
   controlPlane.accept(indexCreate("a"));
@@ -164,7 +164,7 @@ it.each<Command>([
   expect(stateBytes(controlPlane.state) - stateBytes(before.state)).toBeGreaterThan(0.9 * added);
 });
 
-it("counts no growth for an alias that moves, and a repeated removal once", () => {
+it("growthBytes is 0 for a moved alias, and counts a repeated removal only once", () => {
   const { controlPlane } = http;
   for (const name of ["a", "b", "c"]) controlPlane.accept(indexCreate(name));
   controlPlane.accept(indexAliases(aliasAdd("a", "x")));
@@ -174,7 +174,7 @@ it("counts no growth for an alias that moves, and a repeated removal once", () =
   expect(growthBytes(controlPlane.state, twice)).toBeGreaterThan(0);
 });
 
-it("purges the oldest deleted index if a new one needs its memory, but not for a peak", async () => {
+it("a new index purges the oldest deleted one for memory, but not in a short peak", async () => {
   const { controlPlane } = http;
   for (const name of ["old", "new"]) {
     await create(name);
@@ -203,7 +203,7 @@ it("purges the oldest deleted index if a new one needs its memory, but not for a
   expect(rebuilt.ok && stateBytes(rebuilt.state)).toBe(stateBytes(controlPlane.state));
 });
 
-it("shares equal mappings between indices, also after a restart", () => {
+it("indices with equal mappings share one object after a restart", () => {
   const field = { type: "keyword", index: true, store: false, analyzer: "", properties: {} };
   const fields = Object.fromEntries(["a", "b", "c", "d", "e"].map((name) => [name, field]));
   for (const name of ["one", "two"])
@@ -219,17 +219,17 @@ it.each([
   { heap: 1048, cgroup: 2048, capacity: 693 },
   { heap: 280, cgroup: 256, capacity: 16 },
   { heap: 4120, cgroup: 0, capacity: 2844 },
-])("holds $capacity MiB with a heap of $heap MiB and a cgroup of $cgroup MiB", (one) => {
+])("the capacity is $capacity MiB with a heap of $heap MiB and a cgroup of $cgroup MiB", (one) => {
   const limits = { heapBytes: one.heap * mebibyte, cgroupBytes: one.cgroup * mebibyte };
   expect(Math.abs(stateCapacityBytes(limits) / mebibyte - one.capacity)).toBeLessThan(1);
 });
 
-it("counts two bytes for each character of a mapping that needs them", async () => {
+it("stateBytes counts two bytes per character for a mapping that is not Latin-1", async () => {
   await http.ask("PUT /a?wait_for_active_shards=0", { mappings: { _meta: { a: `${pad}名` } } });
   expect(stateBytes(http.controlPlane.state)).toBeGreaterThan(2 * pad.length);
 });
 
-it("lowers the capacity while the heap stays fuller than the state explains", () => {
+it("the capacity drops while the heap stays fuller than the state size explains", () => {
   const capacity = new MeasuredCapacity({ heapBytes: 280 * mebibyte, cgroupBytes: 0 });
   const after = (liveMib: number): number => {
     capacity.note(liveMib * mebibyte, () => 100 * mebibyte, 0);
@@ -238,7 +238,7 @@ it("lowers the capacity while the heap stays fuller than the state explains", ()
   expect([240, 60, 240, 234, 244, 120].map(after)).toEqual([156, 156, 156, 90, 90, 156]);
 });
 
-it("lowers the lasting capacity only after the heap was full for a minute", () => {
+it("the lasting capacity drops only after the heap was full for a minute", () => {
   const capacity = new MeasuredCapacity({ heapBytes: 280 * mebibyte, cgroupBytes: 0 });
   const lasting = [234, 234, 234, 234, 120, 234, 234].map((liveMib, step) => {
     capacity.note(liveMib * mebibyte, () => 100 * mebibyte, step * 25_000);

@@ -73,7 +73,7 @@ function exampleOf(kind: string): string {
 }
 
 it.each(["balanse", "awareness.balanse", "awareness.zone", "disk.nothing", "includes"])(
-  "never suggests a filter for %s",
+  "the hint for the unknown routing setting %s never suggests an allocation filter",
   (end) => {
     for (const scope of scopes) {
       const problem = checkSetting(scope, `${scope}.routing.allocation.${end}`, "1") as string;
@@ -98,7 +98,7 @@ it.each(["127.0.0.0/8", "10.0.0.1,10.1.0.0/16", "fe80::/10", "300.0.0.1"])(
 );
 
 it.each(["_ip", "_host", "_host_ip", "_publish_ip"])(
-  "rejects a range for %s in each API",
+  "checkSetting rejects a CIDR range in the allocation filter %s",
   (name) => {
     const key = `cluster.routing.allocation.require.${name}`;
     expect(checkSetting("cluster", key, "10.0.0.0/8")).toContain("matches no node");
@@ -118,7 +118,7 @@ it.each([
   ["index", "index.max_result_window", "500"],
   ["index", "index.blocks.read", "true"],
   ["index", "index.default_pipeline", "p"],
-] as const)("says that quidditch-node reads the %s setting %s", async (scope, key, value) => {
+] as const)("a warning names quidditch-node for the %s setting %s", async (scope, key, value) => {
   const { headers } = await change(scope, { [key]: value });
   expect(headers.get("warning")).toContain("quidditch-node");
 });

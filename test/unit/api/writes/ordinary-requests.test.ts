@@ -71,7 +71,7 @@ it.each([
   ["GET /_index_template", undefined],
   ["GET /_component_template", undefined],
   ["GET /_template", undefined],
-])("%s pauses for other work if there are many templates", async (request, body) => {
+])("%s yields to other work if there are many templates", async (request, body) => {
   for (const name of names) {
     const index_patterns = [name];
     const bodies = [

@@ -58,14 +58,14 @@ it.each([
   expect(await create("books")).toBe("200");
 });
 
-it("rejects only new indices with the block create_index", async () => {
+it("cluster.blocks.create_index rejects new indices and allows other changes", async () => {
   await start();
   await set({ "cluster.blocks.create_index": true });
   expect(await create("books")).toBe("403 index_create_block_exception");
   for (const [request, body] of changes.slice(1)) expect(await outcome(request, body)).toBe("200");
 });
 
-it("limits the copies of open indices", async () => {
+it("cluster.max_shards_per_node limits the shard copies of open indices", async () => {
   await start();
   const exceeded = "400 validation_exception";
   await outcome("PUT /logs/_settings", { number_of_replicas: 1 });
@@ -83,7 +83,7 @@ it.each([
   ["cluster.blocks.read_only_allow_delete", "true"],
   ["cluster.blocks.create_index", "true"],
   ["cluster.max_shards_per_node", "1"],
-])("gives an older value of %s its effect only when it is set again", async (key, value) => {
+])("%s from before the upgrade takes effect only when it is set again", async (key, value) => {
   await start(featureVersions.protections - 1);
   const { headers } = await http.ask("PUT /_cluster/settings", { persistent: { [key]: value } });
   expect(headers.get("warning")).toContain("upgrade finish");
@@ -98,7 +98,7 @@ it.each([
   expect(kinds).not.toContain("setting_without_effect");
 });
 
-it("accepts long lists and filters after the upgrade", async () => {
+it("long setting values and alias filters are accepted only after the upgrade", async () => {
   await start(featureVersions.longValues - 1);
   const words = Array.from({ length: 2000 }, (_, at) => `event.field_number_${String(at)}`);
   const requests = (): Promise<string[]> =>
@@ -134,7 +134,7 @@ it.each([
   }
 });
 
-it("rejects a template whose parts do not fit into one change of the log together", async () => {
+it("a template is rejected if its merged components exceed the size of one log entry", async () => {
   await start();
   const put = (name: string, template: object): Promise<string> =>
     outcome(`PUT /_component_template/${name}`, { template });
@@ -150,7 +150,7 @@ it("rejects a template whose parts do not fit into one change of the log togethe
   expect(await create("t1")).toBe("200");
 }, 30_000);
 
-it("limits the total length of the settings", async () => {
+it("new index settings are rejected once their total length exceeds the limit", async () => {
   await start();
   const results = new Set<string>();
   for (let at = 0; at < 17; at += 1) {
@@ -160,7 +160,7 @@ it("limits the total length of the settings", async () => {
   expect([...results]).toEqual(["200", "400 validation_exception"]);
 });
 
-it("records a rollover in the old index", async () => {
+it("a rollover is recorded in rollover_info of the old index", async () => {
   await start();
   await outcome("PUT /logs/_alias/write");
   const conditions = { max_docs: 0, max_size: "5gb" };
@@ -175,7 +175,7 @@ it.each([
   ["read_only", "6"],
   ["create_index", "10"],
   ["read_only_allow_delete", "13"],
-])("lists %s as the global block %s", async (name, id) => {
+])("/_cluster/state lists %s as the global block %s", async (name, id) => {
   await start();
   await set({ [`cluster.blocks.${name}`]: true });
   const { json } = await http.ask("GET /_cluster/state/blocks");
@@ -185,7 +185,7 @@ it.each([
 it.each([
   ["index.routing.allocation.exclude._ip", "10.0.0.0/8", "matches no node"],
   ["index.sort.field", "missing", "unknown index sort field"],
-])("only warns of %s in a template that an earlier release stored", async (key, value, text) => {
+])("an invalid %s in an older template only causes a warning", async (key, value, text) => {
   await start();
   const body = `{"index_patterns":["old-*"],"template":{"settings":{"${key}":"${value}"}}}`;
   const template = { template: "index", name: "t", body, mustBeNew: false } as const;

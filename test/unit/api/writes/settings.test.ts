@@ -21,7 +21,7 @@ describe("settings of an index", () => {
     expect(Object.fromEntries(indexSettingsOf(given, "settings"))).toEqual(same);
   });
 
-  it("need a multiple of the shards as routing shards, unless those are null", () => {
+  it("require number_of_routing_shards to be null or a multiple of number_of_shards", () => {
     const check = (routing: number | null) => (): unknown =>
       newSettings(indexSettingsOf({ number_of_shards: 2, number_of_routing_shards: routing }, ""));
     expect(check(null)).not.toThrow();
@@ -29,7 +29,7 @@ describe("settings of an index", () => {
     expect(check(3)).toThrow("must be a factor of [3]");
   });
 
-  it("may be lists, and nothing", () => {
+  it("may have lists and null as values", () => {
     const given = {
       "routing.allocation.include._tier_preference": ["hot", "warm"],
       analysis: { char_filter: { comma: { mappings: ["a,b => c", "d => e"] } } },
@@ -53,7 +53,7 @@ describe("settings of an index", () => {
     [{ sort: [{ field: 1 }] }, 'setting [sort] does not take [{"field":1}]'],
     [[], "[settings] must be an object, not [[]]"],
     ["x", '[settings] must be an object, not ["x"]'],
-  ])("are refused by name: %j", (given, text) => {
+  ])("are rejected with the name of the invalid key: %j", (given, text) => {
     expect(() => indexSettingsOf(given, "settings")).toThrow(text);
   });
 });
@@ -64,14 +64,14 @@ describe("names of settings", () => {
   const known = (given: unknown): unknown =>
     Object.fromEntries(changeableSettings(flatSettings(given, "transient"), cluster));
 
-  it("with * at the end reset what is set", () => {
+  it("that end in * reset all matching stored settings", () => {
     expect(known({ "cluster.routing.*": null, "search.*": null, "x.*": null })).toEqual({
       "cluster.routing.allocation.enable": null,
       "search.max_buckets": null,
     });
   });
 
-  it("of OpenSearch and its plugins are kept, and what is stored can be reset", () => {
+  it("of OpenSearch and its plugins are accepted, and any stored name can be reset", () => {
     const given = { search: { max_keep_alive: "24h" }, plugins: { index_state_management: "x" } };
     expect(known({ ...given, "made.up": null })).toEqual({
       "search.max_keep_alive": "24h",
@@ -91,8 +91,8 @@ describe("names of settings", () => {
   });
 });
 
-describe("settings in answers", () => {
-  it("nest at their dots, but for names that have a value themselves", () => {
+describe("settings in responses", () => {
+  it("are nested at their dots, except below a name that has its own value", () => {
     const flat = { "a.b": "1", "a.b.c": "2", "a.d.e": "3", f: "4" };
     expect(nestedSettings(flat)).toEqual({ a: { b: "1", "b.c": "2", d: { e: "3" } }, f: "4" });
   });

@@ -48,7 +48,7 @@ async function create(name: string, body: object = {}): Promise<string[]> {
   return Object.keys(found?.mappings.properties ?? {});
 }
 
-it("gives each index the templates in effect at its creation, and its own fields", async () => {
+it("a new index gets the current mapping of its template, plus its own fields", async () => {
   await http.start();
   await putTemplate("a");
   expect(await create("logs-1")).toEqual(["a"]);
@@ -63,7 +63,7 @@ it("gives each index the templates in effect at its creation, and its own fields
 it.each([
   { featureVersion: featureVersions.mappingReferences, isShort: true },
   { featureVersion: featureVersions.mappingReferences - 1, isShort: false },
-])("omits a known mapping from the log: $isShort at version $featureVersion", async (one) => {
+])("the log omits a known mapping: $isShort at feature version $featureVersion", async (one) => {
   await http.start(one.featureVersion);
   await putTemplate("a");
   await create("logs-1");
@@ -74,7 +74,7 @@ it.each([
 it.each<Command>([
   { kind: "index.delete", name: "logs-1" },
   { kind: "index.mappings", name: "logs-1", mapping: '{"properties":{"b":{"type":"long"}}}' },
-])("sends the whole mapping if $kind changes its source first", async (change) => {
+])("a new index gets its mapping even if $kind first changes the source index", async (change) => {
   await http.start();
   await putTemplate("a");
   await create("logs-1");
@@ -84,7 +84,7 @@ it.each<Command>([
   expect(await create("logs-2")).toEqual(["a"]);
 });
 
-it("keeps the estimate equal to a new count, and each mapping equal to its request", async () => {
+it("random changes keep the size estimate exact and each shared mapping correct", async () => {
   await http.start();
   const { controlPlane } = http;
   const random = createRandom(5);

@@ -53,12 +53,12 @@ it("accepts at most one of two concurrent exclusions, and lists only that one", 
   expect(await listed()).toHaveLength(acceptedCount);
 });
 
-it("leaves nothing of a request that is rejected in its last step", async () => {
+it("an exclusion request that fails in its last step does not block the next request", async () => {
   expect(await statusOf(`POST ${path}?node_names=m2,${"x".repeat(250)}`)).toBe(400);
   expect(await statusOf(`POST ${path}?node_names=m3`)).toBe(200);
 });
 
-it("lists masters that have not joined, like OpenSearch", async () => {
+it("an excluded master that has not joined is listed with _absent_, as in OpenSearch", async () => {
   await http.ask(`POST ${path}?node_names=a`);
   await http.ask(`POST ${path}?node_ids=b`);
   expect(await listed()).toEqual([
@@ -67,7 +67,7 @@ it("lists masters that have not joined, like OpenSearch", async () => {
   ]);
 });
 
-it("keeps exclusions apart from the settings", async () => {
+it("exclusions do not appear in GET /_cluster/settings", async () => {
   await http.ask(`POST ${path}?node_names=m3`);
   expect((await http.ask("GET /_cluster/settings")).json).toEqual({
     persistent: {},
@@ -94,6 +94,6 @@ it.each([featureVersions.transientSettings - 1, featureVersionMax])(
   },
 );
 
-it("rejects a timeout for clearing, like OpenSearch", async () => {
+it("clearing the exclusions rejects the parameter timeout, as in OpenSearch", async () => {
   expect(await statusOf(`DELETE ${path}?timeout=5s`)).toBe(400);
 });
