@@ -87,7 +87,7 @@ function drawStats(random: Random, shards: ShardStats[]): DataNodeStats {
 }
 
 describe("an answer to GetNodeStats", () => {
-  it("is read as the generated decoder reads it, whatever was read before", () => {
+  it("is decoded like the generated decoder does, regardless of earlier answers", () => {
     const random = createRandom(1);
     for (let history = 0; history < 40; history += 1) {
       const reader = new NodeResponseReader();
@@ -103,7 +103,7 @@ describe("an answer to GetNodeStats", () => {
     }
   });
 
-  it("has no impossible workloads, and not too many", () => {
+  it("drops invalid load values, and keeps the load of at most 1000 copies", () => {
     const read = (figures: readonly number[]): number[] | undefined => {
       const copies = figures.map((figure) => ({ write_ms_per_sec: figure }));
       const { workloads } = new NodeResponseReader().read(responseSerialize({ load: { copies } }));
@@ -115,7 +115,7 @@ describe("an answer to GetNodeStats", () => {
     expect(new NodeResponseReader().read(responseSerialize({})).workloads).toBeUndefined();
   });
 
-  it("has the same objects for the shards that it repeats", () => {
+  it("reuses the objects of shards that are unchanged since the previous answer", () => {
     const reader = new NodeResponseReader();
     const shards = Array.from({ length: 20 }, (_, at) => ({
       index_name: `logs-${String(at)}`,
@@ -132,7 +132,7 @@ describe("an answer to GetNodeStats", () => {
     expect(known).toHaveLength(18);
   });
 
-  it("is refused when it is cut short anywhere within a field", () => {
+  it("throws a RangeError if it is truncated inside a field", () => {
     const bytes = responseSerialize({
       node_id: "n1",
       shards: [{ index_name: "logs", shard_id: 3 }],

@@ -5,7 +5,7 @@ import { deletedCopiesOn } from "../../../src/data-nodes/restore/deleted-copies.
 import { HeldShards } from "../../../src/data-nodes/health/held-shards.js";
 import type { ClusterView } from "../../../src/placement/view/cluster-view.js";
 
-it("reads a shard once, however many deleted indices have its name", () => {
+it("listing the copies of 100 deleted indices with one name looks up the shard only once", () => {
   const uuids = Array.from({ length: 100 }, (_, at) => `deleted-${String(at)}`);
   const shards = [...uuids, "live"].map(
     (indexUuid) =>

@@ -60,7 +60,7 @@ function namesOnNodes({ nodes }: DevNodeCluster): string[] {
 }
 
 describe("a deleted index", () => {
-  it("rejects writes, is not dangling, and returns without a recovery", async () => {
+  it("rejects writes, is not dangling, and can be undeleted without a recovery", async () => {
     const cluster = await clusterOf(2);
     const uuid = await createAndDelete(cluster, "logs");
     await cluster.clock.advance(10_000);
@@ -78,7 +78,7 @@ describe("a deleted index", () => {
     expect(cluster.controller.leader().leaderStats()?.shardBytes("logs/0")).toBeGreaterThan(0);
   });
 
-  it("is purged when its time has passed, also under another leader", async () => {
+  it("is purged after keep_deleted_for, even if the leader changes", async () => {
     const cluster = await clusterOf(2);
     await propose(cluster, { kind: "cluster.settings", changes: { [keepFor]: "60s" } });
     await createAndDelete(cluster, "logs");
@@ -91,7 +91,7 @@ describe("a deleted index", () => {
     expect([namesOnNodes(cluster), cluster.plane.cluster.state.tombstones.size]).toEqual([[], 0]);
   });
 
-  it("stays beside a new index with its name, and does not count in its figures", async () => {
+  it("is kept beside a new index of the same name, and adds nothing to its stats", async () => {
     const cluster = await clusterOf(1);
     const uuid = await createAndDelete(cluster, "logs");
     await cluster.clock.advance(10_000);
@@ -145,7 +145,7 @@ describe("a deleted index", () => {
     expect(namesOnNodes(cluster)).toEqual(["live", "old"]);
   });
 
-  it("can still return after the masters were restored from a backup", async () => {
+  it("can still be undeleted after the masters were restored from a backup", async () => {
     const cluster = await clusterOf(2);
     const uuid = await createAndDelete(cluster, "logs");
     const restored = cluster.restore(cluster.plane.cluster.state);
@@ -157,7 +157,7 @@ describe("a deleted index", () => {
     expect(cluster.losses("logs")).toEqual([]);
   });
 
-  it("never makes a node with a maximum number of shards reject a new one", async () => {
+  it("is purged if a new index would otherwise exceed a node's shard limit", async () => {
     const cluster = await clusterOf(1, { maxShards: 10 });
     for (const name of ["a", "b", "c"]) await createAndDelete(cluster, name, 7);
     const kinds = cluster.plane.proposed.map(({ kind }) => kind);
@@ -165,7 +165,7 @@ describe("a deleted index", () => {
     expect(namesOnNodes(cluster)).toEqual(["c"]);
   });
 
-  it("is never deleted because of a backup from before its return", async () => {
+  it("keeps its files if a backup from before its undeletion is restored", async () => {
     const cluster = await clusterOf(2);
     await propose(cluster, { kind: "cluster.settings", changes: { [keepFor]: "20s" } });
     const uuid = await createAndDelete(cluster, "logs");
@@ -217,7 +217,7 @@ describe("a deleted index", () => {
 const excluded = "cluster.routing.allocation.exclude._id";
 
 describe("deleted indices", () => {
-  it("return on a Go data node, also after its restart", async () => {
+  it("can be undeleted on a Go data node, even after the node restarts", async () => {
     const harness = await LeaderFixture.start({ go: 1, isUpgraded: true });
     await harness.createIndex("logs", { numberOfShards: 2, numberOfReplicas: 0 });
     await harness.clock.advance(3_000);

@@ -16,7 +16,7 @@ async function switchedOff(): Promise<LeaderFixture> {
 }
 
 describe("allocation that is switched off for ten minutes", () => {
-  it("is on again when the time is up, although the leader was lost", async () => {
+  it("is enabled again on time, even if the leader changes", async () => {
     const harness = await switchedOff();
     await harness.clock.advance(4 * minuteMs);
     harness.plane.lead(false);
@@ -53,7 +53,7 @@ describe("a wall clock that jumps ahead by days", () => {
     expect(harness.plane.cluster.state.settings).toEqual({});
   });
 
-  it("ends no setting and purges no index", async () => {
+  it("does not expire a setting or purge a deleted index early", async () => {
     const harness = await LeaderFixture.start({ capable: 1, isUpgraded: true });
     harness.plane.useClock(harness.clock);
     await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });

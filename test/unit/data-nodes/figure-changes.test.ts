@@ -139,7 +139,7 @@ describe("planning is triggered", () => {
     expect(cared.tick(5_000)).toBe(1);
   });
 
-  it("when a shard turns out to be much larger or smaller", () => {
+  it("when a shard's reported size changes a lot, but not by one byte", () => {
     const cared = new CaredFor();
     cared.holds(1_000);
     expect(cared.tick(5_000)).toBe(1);

@@ -57,7 +57,7 @@ beforeEach(() => {
 });
 
 describe("the report that starts a new primary", () => {
-  it("is passed on together with those of all replicas, the primary first", () => {
+  it("is forwarded together with the reports of all replicas, primary first", () => {
     for (const slot of [2, 0]) starts.started(key, item(slot));
     expect(ready).toEqual([]);
     starts.started(key, item(1));
@@ -65,7 +65,7 @@ describe("the report that starts a new primary", () => {
     expect(starts.size).toBe(0);
   });
 
-  it("waits for a fixed time, counted from its arrival", async () => {
+  it("waits for missing replicas at most emptyReplicaWaitMs after its arrival", async () => {
     starts.started(key, item(1));
     await clock.advance(10 * limits.emptyReplicaWaitMs);
     starts.started(key, item(0));
@@ -88,15 +88,15 @@ describe("the report that starts a new primary", () => {
     expect(ready).toEqual([["id0", "id1"]]);
   });
 
-  it("is forgotten with its index", () => {
+  it("is discarded when the index is deleted", () => {
     for (const slot of [0, 1]) starts.started(key, item(slot));
     apply({ kind: "index.delete", name: "logs" });
     expect(starts.size).toBe(0);
   });
 });
 
-describe("replicas that their primary was started without", () => {
-  it("are counted, and later reports are passed on at once", () => {
+describe("replicas that report after their primary has started", () => {
+  it("are counted as late, and their reports are forwarded at once", () => {
     starts.started(key, item(1));
     const late = item(2);
     apply({ kind: "shard.started", items: [item(0), item(1)] });

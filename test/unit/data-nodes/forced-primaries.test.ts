@@ -56,8 +56,8 @@ function look({ cluster }: Forced, nodeId: string, held: readonly ReportedShard[
   return reconcileShard(pictureOf(cluster, nodeId, [...held]), "logs/0");
 }
 
-describe("a primary that is forced", () => {
-  it("opens the files on its node, and is started when the node reports it", () => {
+describe("a forced primary", () => {
+  it("opens the stale copy on its node, and starts or fails as the node reports", () => {
     const forced = force("stalePrimary", "n2");
     const { cluster, allocationId, old } = forced;
     expect(look(forced, "n2", [old]).order).toMatchObject({
@@ -77,7 +77,7 @@ describe("a primary that is forced", () => {
     });
   });
 
-  it("is created empty only if the data loss is accepted", () => {
+  it("is created empty with acceptDataLoss, unlike the primary of a new index", () => {
     const forced = force("emptyPrimary", "n3");
     expect(look(forced, "n3", []).order).toMatchObject({ source: "empty", acceptDataLoss: true });
     const fresh = StateFixture.withNodes(1);
@@ -87,7 +87,7 @@ describe("a primary that is forced", () => {
     expect(order).toMatchObject({ source: "empty", acceptDataLoss: false });
   });
 
-  it("leaves the lost one alone until it is started, and has it deleted then", () => {
+  it("keeps the old primary's copy until it has started, then deletes the old copy", () => {
     const forced = force("emptyPrimary", "n3");
     const { cluster, lost } = forced;
     cluster.ok(nodeOffline("n1", { status: "healthy", reason: "" }));
@@ -103,7 +103,7 @@ describe("a primary that is forced", () => {
     expect(look(forced, "n1", []).cleaned).toEqual([lost.allocationId]);
   });
 
-  it("lets the lost one return if it is abandoned", () => {
+  it("can be cancelled, and then the old primary's copy is used again", () => {
     const forced = force("emptyPrimary", "n3");
     const { cluster, lost } = forced;
     cluster.ok(cluster.decide("logs", { action: "cancel", slot: 0 }));
@@ -114,7 +114,7 @@ describe("a primary that is forced", () => {
     expect(look(forced, "n1", [lost]).order).toBeUndefined();
   });
 
-  it("fails on a node that returned and identifies shards by name only", () => {
+  it("fails if its node registers again without capabilities", () => {
     const forced = force("stalePrimary", "n2");
     forced.cluster.ok(nodeRegister("n2", { capabilities: [] }));
     expect(look(forced, "n2", [reported("logs", 0)]).failed).toMatchObject({
@@ -129,7 +129,7 @@ describe("a write block", () => {
     (one) => `index.blocks.${one}`,
   );
 
-  it.each(blocks)("%s is told to the primary, once, and taken back", (name) => {
+  it.each(blocks)("%s is sent to the primary only, once, and can be lifted", (name) => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const primary = reportedCopy(cluster, "logs", 0, { writeBlocked: false });
@@ -191,7 +191,7 @@ describe("a write block", () => {
     });
   });
 
-  it("applies to a closed index, but not to one that was just created or deleted", () => {
+  it("is set by closing an index; creating or deleting an index is no block change", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const before = cluster.index("logs");

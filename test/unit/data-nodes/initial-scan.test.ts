@@ -29,12 +29,12 @@ function takeAll(taking: InitialScan): {
 }
 
 describe("the first scan of a new leader", () => {
-  it("of a small cluster is done in one step", () => {
+  it("takes one step for a small cluster", () => {
     const { portionsCount } = takeAll(new InitialScan(clusterOf(300).state, 0));
     expect(portionsCount).toBe(1);
   });
 
-  it("of a large one is done in portions, with the same result", () => {
+  it("takes several steps for a large cluster, with the same result as a single scan", () => {
     const shardsCount = 4 * limits.scannedShardsPerIterationCountMax;
     const cluster = clusterOf(shardsCount);
     cluster.lose("n002");
@@ -50,7 +50,7 @@ describe("the first scan of a new leader", () => {
     }
   });
 
-  it("names the copies that an earlier leader may have ordered", () => {
+  it("lists all initializing copies as possibly ordered by an earlier leader", () => {
     const cluster = clusterOf(100);
     cluster.addIndex("new", 3);
     cluster.beginAll();

@@ -27,18 +27,18 @@ function kindOn(cluster: StateFixture, nodeId: string, entry: ReportedShard): st
   return shardDispositionOf(pictureOf(cluster, nodeId, [entry]), entry).kind;
 }
 
-it.each(["initializing", "started"] as const)("deletes the copy if it is %s", (phase) => {
+it.each(["initializing", "started"] as const)("deletes a cancelled copy that is %s", (phase) => {
   const { cluster, late } = afterCancellation();
   expect(kindOn(cluster, "n2", { ...late, phase })).toBe("delete");
 });
 
-it("keeps the copy while no in-sync copy is active", () => {
+it("keeps a cancelled copy while no in-sync copy is active", () => {
   const { cluster, late } = afterCancellation();
   cluster.ok(nodeOffline("n1"));
   expect(kindOn(cluster, "n2", late)).toBe("keep");
 });
 
-it("leaves a copy dangling if the history has no cancellation of it on this node", () => {
+it("treats a copy as dangling if the history has no cancellation of it on that node", () => {
   const { cluster, late } = afterCancellation();
   expect(kindOn(cluster, "n2", { ...late, allocationId: "unknown" })).toBe("dangling");
   expect(kindOn(cluster, "n1", late)).toBe("dangling");
@@ -72,7 +72,7 @@ describe("files on a node that was forced to open an old copy", () => {
     return { cluster, cancelled: late, stale: { ...late, allocationId } };
   }
 
-  it.each(["cancelled", "stale"] as const)("stay if they have the ID of the %s copy", (id) => {
+  it.each(["cancelled", "stale"] as const)("are kept with the ID of the %s copy", (id) => {
     const after = afterSecondForce();
     expect(kindOn(after.cluster, "n2", after[id])).toBe("dangling");
   });

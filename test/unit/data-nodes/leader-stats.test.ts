@@ -25,7 +25,7 @@ const heat = (
   indexingPerSec = 0,
 ): Parameters<typeof isCpuLoadChanged>[0] => ({ cpuPercent, searchPerSec, indexingPerSec });
 
-describe("an update", () => {
+describe("a change in statistics", () => {
   it.each([
     [undefined, undefined, false],
     [undefined, disk(1), true],
@@ -33,7 +33,7 @@ describe("an update", () => {
     [disk(100), disk(151), true],
     [disk(151), disk(100), true],
     [disk(100), disk(100, 2_000), true],
-  ])("of a disk: %o to %o is reported: %s", (told, now, isNews) => {
+  ])("disk usage from %o to %o is reported: %s", (told, now, isNews) => {
     expect(isDiskChanged(told, now)).toBe(isNews);
   });
 
@@ -46,11 +46,11 @@ describe("an update", () => {
     [heat(50, 100), heat(50, 180), false],
     [heat(50, 100), heat(50, 201), true],
     [heat(50, 0, 100), heat(50, 0, 10), true],
-  ])("of load: %o to %o is reported: %s", (told, now, isNews) => {
+  ])("load from %o to %o is reported: %s", (told, now, isNews) => {
     expect(isCpuLoadChanged(told, now)).toBe(isNews);
   });
 
-  it("of a size adds up, however small the steps", () => {
+  it("is reported 8 times while a size doubles in steps of one byte", () => {
     expect(isSizeChanged(0, 0)).toBe(false);
     expect(isSizeChanged(0, 1)).toBe(true);
     let news = 0;
@@ -59,7 +59,7 @@ describe("an update", () => {
     expect(news).toBe(8);
   });
 
-  it("is collected for a while, reported once, and consumed once", () => {
+  it("becomes due once after figuresQuietMs, and take() returns it only once", () => {
     const news = new ChangedStats();
     expect(news.isDue(0)).toBe(false);
     news.noteNode("n1", 100);
@@ -75,7 +75,7 @@ describe("an update", () => {
   });
 });
 
-describe("the stage of a disk", () => {
+describe("the watermark stage of a disk", () => {
   const watermark = "cluster.routing.allocation.disk.watermark";
   const absolute = {
     [`${watermark}.low`]: "300b",
@@ -100,7 +100,7 @@ describe("the stage of a disk", () => {
   });
 });
 
-describe("versions", () => {
+describe("mixed versions of data nodes", () => {
   const client: DataNodeClient = {
     getNodeStats: () => Promise.reject(new Error("nobody asks")),
     getShardPhase: () => Promise.reject(new Error("nobody asks")),
@@ -120,7 +120,7 @@ describe("versions", () => {
     });
   }
 
-  it("are warned of once per change", () => {
+  it("are logged once per change, with the number of nodes per version", () => {
     const lines: string[] = [];
     const say =
       (level: string) =>

@@ -22,7 +22,7 @@ function after(...signs: readonly (readonly [atMs: number, sign: Sign["kind"]])[
   return liveness;
 }
 
-describe("judging a node", () => {
+describe("the health status of a data node", () => {
   it.each([
     ["one reset says nothing", after([0, "answered"], [1000, "refused"]), 1000, "healthy"],
     ["nor do two", after([1000, "refused"], [2000, "refused"]), 2000, "healthy"],
@@ -67,19 +67,19 @@ describe("judging a node", () => {
     expect(judge(liveness, capable, nowMs).status).toBe(status);
   });
 
-  it("is patient where copies can only wait for their node", () => {
+  it("becomes offline later for a silent node without peer recovery", () => {
     const silent = after([0, "answered"]);
     expect(judge(silent, plain, limits.lostAfterMs).status).toBe("unhealthy");
     expect(judge(silent, plain, limits.lostWithoutRecoveryAfterMs - 1).status).toBe("unhealthy");
     expect(judge(silent, plain, limits.lostWithoutRecoveryAfterMs).status).toBe("offline");
   });
 
-  it("gives grace at the start of a leadership, but not to a node that was offline", () => {
+  it("starts as healthy under a new leader, unless the node was offline", () => {
     expect(judge(initialLiveness(7, "healthy"), capable, 7).status).toBe("healthy");
     expect(judge(initialLiveness(7, "offline"), capable, 7).status).toBe("offline");
   });
 
-  it("lets orders through only while the node itself answers", () => {
+  it("is reachable after an answer, but not after a refusal, a timeout or a wrong node", () => {
     expect(after().reachable).toBe(false);
     expect(after([0, "answered"]).reachable).toBe(true);
     for (const kind of ["refused", "silent", "stranger"] as const) {
@@ -88,7 +88,7 @@ describe("judging a node", () => {
     expect(after([0, "answered"], [1, "heartbeat"]).reachable).toBe(true);
   });
 
-  it("counts as a change if the status or reason differs, except between two kinds of absence", () => {
+  it("changes with the status or reason, but not with a new reason for being offline", () => {
     const healthy = { status: "healthy", statusReason: "" } as const;
     expect(isNewVerdict(healthy, { status: "healthy", reason: "" })).toBe(false);
     expect(isNewVerdict(healthy, { status: "offline", reason: "silent" })).toBe(true);

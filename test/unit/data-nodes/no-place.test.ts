@@ -22,7 +22,7 @@ function health(harness: LeaderFixture): string {
 }
 
 describe("a new index", () => {
-  it("is red when every node was refused, and green as soon as one may take it", async () => {
+  it("is red while the rules allow no node, and green once they allow one", async () => {
     const harness = await upgraded(2);
     await harness.propose({ kind: "cluster.settings", changes: { [attributes]: "rack" } });
     await harness.createIndex("logs", { numberOfShards: 3 });
@@ -46,7 +46,7 @@ describe("a new index", () => {
     expect(health(harness)).toBe("GREEN 0");
   });
 
-  it("is red in the entry that creates it if there is no data node", async () => {
+  it("is red at once, without a further command, if there is no data node", async () => {
     const harness = await upgraded(0);
     await harness.createIndex("logs", { numberOfShards: 2 });
     expect(health(harness)).toBe("RED 2");
@@ -54,7 +54,7 @@ describe("a new index", () => {
     expect(harness.plane.proposed.filter(({ kind }) => kind === "shard.noPlace")).toEqual([]);
   });
 
-  it("is red without a data node if it is older than the feature version of the cluster", async () => {
+  it("turns from yellow to red at the cluster upgrade if there is no data node", async () => {
     const harness = await LeaderFixture.start({ capable: 0 });
     await harness.createIndex("logs", { numberOfShards: 2 });
     await harness.clock.advance(1_000);
@@ -64,7 +64,7 @@ describe("a new index", () => {
     expect(health(harness)).toBe("RED 2");
   });
 
-  it("is red without a data node, although the first proposal about it failed", async () => {
+  it("turns red without a data node, even if the first shard.noPlace proposal fails", async () => {
     const harness = await LeaderFixture.start({ capable: 0 });
     const { plane } = harness;
     const propose = plane.propose.bind(plane);
@@ -93,7 +93,7 @@ describe("a new index", () => {
     expect(health(harness)).toBe("GREEN 0");
   });
 
-  it("stays yellow while the data nodes delete the files of its predecessor", async () => {
+  it("stays yellow while nodes delete an earlier index of the same name", async () => {
     const harness = await upgraded(2);
     await harness.createIndex("logs", { numberOfShards: 2 });
     await harness.clock.advance(2_000);
@@ -123,7 +123,7 @@ describe("a new index", () => {
     expect(health(harness)).toBe("RED 1");
   });
 
-  it("behaves as before while members of an earlier version may exist", async () => {
+  it("stays yellow without an allowed node until the cluster is upgraded", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     await harness.propose({ kind: "cluster.settings", changes: { [attributes]: "rack" } });
     await harness.createIndex("logs", { numberOfShards: 1 });

@@ -1,4 +1,4 @@
-/** Figures of nodes, full disks, intents and versions, as one leadership sees to them. */
+/** Tests how the leader handles node statistics, full disks, intents and versions. */
 import { describe, expect, it } from "vitest";
 import { floodBlockSetting } from "../../../src/state/settings/settings-table.js";
 import { limits } from "../../../src/data-nodes/limits.js";
@@ -35,8 +35,8 @@ async function indexOn(harness: LeaderFixture, name: string, nodeId: string): Pr
   await harness.clock.advance(2_000);
 }
 
-describe("figures", () => {
-  it("are those of a node's last report, and are kept while it is silent", async () => {
+describe("the leader's statistics", () => {
+  it("keep a node's last disk usage if later reports omit it, and include its load", async () => {
     const harness = await withNodes(2);
     const leaderStats = harness.controller.leader().leaderStats();
     expect(leaderStats?.disk("n1")).toEqual({ totalBytes, usedBytes: 100 });
@@ -50,7 +50,7 @@ describe("figures", () => {
     expect(leaderStats?.heat("n1")).toEqual({ cpuPercent: 40, searchPerSec: 5, indexingPerSec: 6 });
   });
 
-  it("gives a shard the size of its largest copy, also when its nodes are gone", async () => {
+  it("give a shard the size of its largest copy, even after its nodes are lost", async () => {
     const harness = await withNodes(2);
     await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 1 });
     const leaderStats = harness.controller.leader().leaderStats();
@@ -71,7 +71,7 @@ describe("figures", () => {
     expect(leaderStats?.shardBytes("logs/0")).toBe(0);
   });
 
-  it("counts the versions of nodes", async () => {
+  it("count the nodes per version, and are empty after the leadership ends", async () => {
     const harness = await withNodes(2);
     expect([...harness.controller.leader().versionCounts()]).toEqual([["1.0.0", 2]]);
     harness.plane.lead(false);
@@ -114,7 +114,7 @@ describe("the flood stage", () => {
     expect(isBlocked(harness, "logs")).toBe(false);
   });
 
-  it("does not interfere when another caller sets or removes the block", async () => {
+  it("sets the block again at a limited rate if an operator keeps removing it", async () => {
     const harness = await withNodes(1);
     await indexOn(harness, "logs", "n1");
     fill(harness, "n1", 990);
@@ -134,7 +134,7 @@ describe("the flood stage", () => {
     expect(isBlocked(harness, "logs")).toBe(true);
   });
 
-  it("takes its blocks back when watermarks are turned off", async () => {
+  it("lifts its blocks when watermarks are turned off", async () => {
     const harness = await withNodes(1);
     await indexOn(harness, "logs", "n1");
     fill(harness, "n1", 990);
@@ -148,7 +148,7 @@ describe("the flood stage", () => {
     expect(isBlocked(harness, "logs")).toBe(false);
   });
 
-  it("proposes a bounded number of blocks at a time, and all in the end", async () => {
+  it("blocks a limited number of indices per tick, until all are blocked", async () => {
     const harness = await withNodes(1);
     const count = limits.floodProposalsCountMax * 2 + 1;
     for (let n = 0; n < count; n += 1) {
@@ -170,7 +170,7 @@ describe("the flood stage", () => {
 describe("intents", () => {
   const drain = intentKey("drain", "n1");
 
-  it("records once what the node held when they were set", async () => {
+  it("record once how many copies and bytes the node held at the start", async () => {
     const harness = await withNodes(2);
     harness.node("n1").bytesOf = () => 50;
     await indexOn(harness, "a", "n1");
@@ -185,7 +185,7 @@ describe("intents", () => {
     expect(noted).toHaveLength(1);
   });
 
-  it("records no work for a node that does not exist", async () => {
+  it("record zero copies and bytes for an unknown node", async () => {
     const harness = await withNodes(1);
     await harness.propose(intentSet("n7"));
     await harness.clock.advance(2_000);
@@ -196,7 +196,7 @@ describe("intents", () => {
     });
   });
 
-  it("takes them back when they have expired, also those of an earlier leader", async () => {
+  it("are removed when they expire, even if an earlier leader set them", async () => {
     const harness = await withNodes(1);
     const { cluster } = harness.plane;
     cluster.nowMs = harness.clock.wallMs();

@@ -12,7 +12,7 @@ function newTracker(): NodeTracker {
   return new NodeTracker(record, client, 0, new NodeAgenda());
 }
 
-it("keeps the figures of a probe that a heartbeat does not have", () => {
+it("keeps the disk usage and CPU load from a probe if a later heartbeat omits them", () => {
   const tracker = newTracker();
   const heat = { cpuPercent: 7, searchPerSec: 1, indexingPerSec: 2 };
   const disk = { totalBytes: 100, usedBytes: 10 };

@@ -43,7 +43,7 @@ function verdicts(harness: LeaderFixture): string[] {
 
 describe("a node that is lost", () => {
   it.each([0, 300, 700, 1_000])(
-    "is noticed within 2 s when it is killed (%i ms on)",
+    "is marked offline within 2 s if it is killed (at offset %i ms)",
     async (ms) => {
       const harness = await LeaderFixture.start({ capable: 2 });
       await harness.clock.advance(5_000 + ms);
@@ -83,7 +83,7 @@ describe("a node that is lost", () => {
     expect(verdicts(harness)).toEqual(["n1 unhealthy silent", "n1 offline silent"]);
   });
 
-  it("is waited for as long as before when nothing is known of it", async () => {
+  it("gets the default silence limit if its heartbeat history is too short", async () => {
     const harness = await LeaderFixture.start({ capable: 2, go: 1 });
     await harness.clock.advance(20_000);
     harness.node("n1").condition = "silent";
@@ -119,7 +119,7 @@ describe("a node that is lost", () => {
     expect(await untilOffline(harness, "n1")).toBeGreaterThan(6_000);
   });
 
-  it("shows how near it is to being given up", async () => {
+  it("shows its time of silence and its silence limits in the leader's node figures", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     const leader = harness.controller.leader();
     expect(leader.nodeFigures("n9")).toBeUndefined();
@@ -142,8 +142,8 @@ describe("a node that is lost", () => {
   });
 });
 
-describe("a zone that answers nothing", () => {
-  it("takes no other node with it, however many nodes hang", async () => {
+describe("a zone that stops responding", () => {
+  it("has its 120 hanging nodes marked offline, and none of the other 120", async () => {
     const [count, hungCount] = [240, 120];
     const harness = await LeaderFixture.start({ capable: count });
     await harness.clock.advance(2_000);
@@ -170,8 +170,8 @@ describe("a zone that answers nothing", () => {
   });
 });
 
-describe("a leader that stood still", () => {
-  it("blames no node for messages that it missed", async () => {
+describe("a leader that was paused", () => {
+  it("does not change the status of any node because of its own pause", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     await harness.clock.advance(90_000);
     for (const stallMs of [3_000, 12_000, 45_000]) {
@@ -181,7 +181,7 @@ describe("a leader that stood still", () => {
     expect(verdicts(harness)).toEqual([]);
   });
 
-  it("loses no node when it handles everything late, including answers", async () => {
+  it("marks no node offline if repeated pauses delay all answers", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     await harness.clock.advance(90_000);
     for (const nodeId of ["n1", "n2", "n3"]) {
@@ -194,7 +194,7 @@ describe("a leader that stood still", () => {
     expect(verdicts(harness).filter((verdict) => verdict.includes("offline"))).toEqual([]);
   });
 
-  it("still notices a node that is gone afterwards", async () => {
+  it("still marks a silent node offline after the pause", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     await harness.clock.advance(90_000);
     harness.node("n1").condition = "silent";
@@ -204,8 +204,8 @@ describe("a leader that stood still", () => {
   });
 });
 
-describe("processes that use one node id", () => {
-  it("takes nothing from an earlier one, and gives it no orders", async () => {
+describe("processes with the same node ID", () => {
+  it("get no orders while an older process answers at the registered address", async () => {
     const harness = new LeaderFixture();
     await harness.propose({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
     harness.plane.lead(true);
@@ -237,7 +237,7 @@ describe("processes that use one node id", () => {
     expect(node.received.at(-1)?.processUuid).toBe("process-2");
   });
 
-  it("names the process in what it proposes from its reports", async () => {
+  it("are identified by their process UUID in shard.started commands", async () => {
     const harness = new LeaderFixture();
     await harness.propose({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
     harness.plane.lead(true);

@@ -84,7 +84,7 @@ describe("a data node that answers", () => {
 describe("a data node that is lost", () => {
   const phases = Array.from({ length: 10 }, (_, phase) => 200 * phase);
 
-  it.each(phases)("after heartbeats is noticed as soon as one without (%i ms on)", async (ms) => {
+  it.each(phases)("by hanging is offline within lostFloorMs (offset %i ms)", async (ms) => {
     const harness = await started({ capable: 1 });
     await pass(harness, 90_000 + ms);
     harness.node("n1").condition = "hung";
@@ -93,7 +93,7 @@ describe("a data node that is lost", () => {
     );
   });
 
-  it.each(phases)("because its process ended is noticed within 1.2 s (%i ms on)", async (ms) => {
+  it.each(phases)("by a crash is offline within 1.2 s (offset %i ms)", async (ms) => {
     const harness = await started({ capable: 1, go: 1 });
     await pass(harness, 10_000 + ms);
     harness.node("n1").kill();

@@ -78,8 +78,8 @@ function dueNodes({ trackers, nowMs }: Crowd, hasPlace: boolean): NodeTracker[] 
   });
 }
 
-describe("whoever is due", () => {
-  it("is probed next, once, and no other node is", () => {
+describe("the probe schedule", () => {
+  it("returns each due node once, and no other node, in random histories", () => {
     let askedCount = 0;
     for (let seed = 1; seed <= 25; seed += 1) {
       const random = createRandom(seed);
@@ -119,7 +119,7 @@ describe("whoever is due", () => {
 });
 
 describe("the nodes that may receive copies", () => {
-  it("are counted, and each is reported once when it qualifies", () => {
+  it("match a scan of all nodes, and each is reported once when it becomes ready", () => {
     let toldCount = 0;
     for (let seed = 1; seed <= 25; seed += 1) {
       const random = createRandom(seed);

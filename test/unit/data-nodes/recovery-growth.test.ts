@@ -22,7 +22,7 @@ function idleAfter(...reports: readonly (Partial<ReportedShard> | undefined)[]):
   return growth.isIdle("a1", nowMs);
 }
 
-describe("a recovery", () => {
+describe("the idle check of a recovery", () => {
   it.each([
     ["just begun", [{}], false],
     ["without anything new", [{ sizeBytes: 5 }, { sizeBytes: 5 }], true],
@@ -34,7 +34,7 @@ describe("a recovery", () => {
     expect(idleAfter(...reports)).toBe(expected);
   });
 
-  it("is idle after the whole time, not before, and known only from reports", () => {
+  it("is true from recoveryIdleMs after the first report, and false without a report", () => {
     const growth = new RecoveryGrowth();
     expect(growth.isIdle("a1", recoveryIdleMs)).toBe(false);
     growth.note([reported("logs", 0, copy)], 0);

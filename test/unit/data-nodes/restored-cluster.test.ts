@@ -28,14 +28,14 @@ function held(cluster: StateFixture, more: Partial<ReportedShard>): ReportedShar
   return { ...emptyReport, indexName, indexUuid, shard, phase: "started", ...more };
 }
 
-describe("a shard that is new according to the state", () => {
+describe("a shard that has never started according to the backup", () => {
   const created = (): StateFixture => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(indexCreate("logs", { numberOfShards: 1, numberOfReplicas: 1 }));
     return cluster;
   };
 
-  it("stays new when every node answered and none has anything of it", () => {
+  it("stays new if all nodes have answered and none holds a copy", () => {
     const { cluster, changedCount } = settled(created(), new Map([["n1", []]]));
     expect(cluster.indices.get("logs")?.shards[0]?.everStarted).toBe(false);
     expect(changedCount).toBe(0);
@@ -67,7 +67,7 @@ describe("a shard that is new according to the state", () => {
     expect(["e1", "n1"].map(kindWith)).toEqual(["sqlite-1", undefined]);
   });
 
-  it("continues with the primary that was assigned since", () => {
+  it("adopts a primary that was assigned after the backup", () => {
     const before = created();
     const copy = held(before, { allocationId: "later", primaryTerm: 1, isPrimary: true });
     const { cluster, undecidedCount } = settled(before, new Map([["n1", [copy]]]));
@@ -76,7 +76,7 @@ describe("a shard that is new according to the state", () => {
   });
 });
 
-it("a lost primary is waited for when the one that was forced in its place is nowhere", () => {
+it("a restore returns to the lost primary if no node holds its forced replacement", () => {
   const before = StateFixture.withNodes(2);
   before.startedIndex("logs", 0);
   const { allocationId } = before.copy("logs", 0);

@@ -19,7 +19,7 @@ describe("four capable nodes and an index of 10 shards and 1 replica", () => {
     ).toBeGreaterThan(9);
   });
 
-  it("starts 20 copies, 5 a node, with primaries spread", async () => {
+  it("starts 20 copies, 5 per node, with 2 or 3 primaries on each node", async () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("logs", tenByTwo);
     await harness.clock.advance(5_000);
@@ -31,7 +31,7 @@ describe("four capable nodes and an index of 10 shards and 1 replica", () => {
     }
   });
 
-  it("forgets no order that did not fit in the queue", async () => {
+  it("starts all of 100 shards even if the order queue holds only one order", async () => {
     const harness = await LeaderFixture.start({ capable: 1, ordersQueuedCountMax: 1 });
     await harness.createIndex("logs", { numberOfShards: 100 });
     await harness.clock.advance(1_000);
@@ -42,7 +42,7 @@ describe("four capable nodes and an index of 10 shards and 1 replica", () => {
     }
   });
 
-  it("promotes at once, recovers after the delay, and is balanced again after the return", async () => {
+  it("after a node loss, promotes at once, rebuilds later, and rebalances on return", async () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("logs", { ...tenByTwo, delayedTimeoutMs: 20_000 });
     await harness.clock.advance(5_000);
@@ -90,7 +90,7 @@ describe("four capable nodes and an index of 10 shards and 1 replica", () => {
 });
 
 describe("nodes that behave like the existing Go node", () => {
-  it("waits red for a lost node, recreates nothing, and is green when it returns", async () => {
+  it("stay red while a node is lost, recreate nothing, and turn green on its return", async () => {
     const harness = await LeaderFixture.start({ go: 4 });
     await harness.createIndex("logs", { numberOfShards: 8 });
     await harness.clock.advance(2_000);
@@ -109,7 +109,7 @@ describe("nodes that behave like the existing Go node", () => {
     expect(harness.orders()).toEqual(orders);
   });
 
-  it("says copy_missing when the node returns with an empty disk, and creates nothing", async () => {
+  it("report copy_missing and create nothing if a node returns with an empty disk", async () => {
     const harness = await LeaderFixture.start({ go: 4 });
     await harness.createIndex("logs", { numberOfShards: 8 });
     await harness.clock.advance(2_000);
@@ -127,7 +127,7 @@ describe("nodes that behave like the existing Go node", () => {
     expect(harness.orders()).toEqual(orders);
   });
 
-  it("notices an emptied disk although the node never seemed away", async () => {
+  it("report copy_missing if a node restarts with an empty disk between two probes", async () => {
     const harness = await LeaderFixture.start({ go: 2 });
     await harness.createIndex("logs", { numberOfShards: 2 });
     await harness.clock.advance(2_000);
@@ -139,7 +139,7 @@ describe("nodes that behave like the existing Go node", () => {
     expect(missing.map((copy) => `${copy.nodeId} ${copy.reason}`)).toEqual(["g2 copy_missing"]);
   });
 
-  it("leaves a replica unassigned, yellow", async () => {
+  it("get no replicas, so the index stays yellow", async () => {
     const harness = await LeaderFixture.start({ go: 3 });
     await harness.createIndex("logs", { numberOfShards: 2, numberOfReplicas: 1 });
     await harness.clock.advance(60_000);
@@ -147,7 +147,7 @@ describe("nodes that behave like the existing Go node", () => {
     expect(status(harness)).toBe("YELLOW");
   });
 
-  it("lists three unknown shards as dangling and orders nothing", async () => {
+  it("have their unknown shards listed as dangling, and get no orders for them", async () => {
     const harness = await LeaderFixture.start({});
     const node = harness.addNode("g1", false);
     for (const shard of [0, 1, 2]) node.plant("old", shard);
@@ -163,7 +163,7 @@ describe("nodes that behave like the existing Go node", () => {
     ]);
   });
 
-  it("places no index of a name whose files a node holds", async () => {
+  it("get no shard of a new index while they hold old files with its name", async () => {
     const harness = await LeaderFixture.start({ go: 2 });
     harness.node("g1").plant("logs", 0);
     await harness.clock.advance(20_000);
@@ -173,7 +173,7 @@ describe("nodes that behave like the existing Go node", () => {
     expect(harness.node("g1").orders).toEqual([]);
   });
 
-  it("does not adopt the old shard of a deleted and recreated index", async () => {
+  it("do not reuse the shard of a deleted index for a new index of the same name", async () => {
     const harness = await LeaderFixture.start({ go: 2 });
     await harness.createIndex("logs", { numberOfShards: 1 });
     await harness.clock.advance(2_000);
@@ -195,7 +195,7 @@ describe("nodes that behave like the existing Go node", () => {
     expect(harness.node(holder).orders.slice(2)).toEqual(["delete logs/0"]);
   });
 
-  it("takes an index of a deleted one's name once a new process shows that the files are gone", async () => {
+  it("accept a deleted index's name again after a restart shows the files are gone", async () => {
     const harness = await LeaderFixture.start({ go: 1 });
     const node = harness.node("g1");
     const restart = async (): Promise<void> => {
@@ -223,7 +223,7 @@ describe("nodes that behave like the existing Go node", () => {
     expect(harness.plane.cluster.state.tombstones.size).toBe(0);
   });
 
-  it("starts a shard over the files left by its first attempt", async () => {
+  it("start a shard from the files that an interrupted creation left", async () => {
     const harness = await LeaderFixture.start({ go: 1 });
     const node = harness.node("g1");
     node.condition = "silent";
@@ -240,7 +240,7 @@ describe("nodes that behave like the existing Go node", () => {
     expect(node.shards).toEqual(["logs/0"]);
   });
 
-  it("allocates elsewhere if old files block a copy, and starts copies that are already loaded", async () => {
+  it("start a shard despite a lost answer; a full node's shards go to another node", async () => {
     const harness = await LeaderFixture.start({ go: 2 });
     const [one, two] = [harness.node("g1"), harness.node("g2")];
     // The answer of the first try is lost, so the order is repeated and the shard is there.
@@ -258,7 +258,7 @@ describe("nodes that behave like the existing Go node", () => {
 });
 
 describe("leadership", () => {
-  it("sends nothing while it is not the leader, and resumes where the previous leader stopped", async () => {
+  it("a follower sends no orders; after its election it starts the pending shards", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     harness.plane.lead(false);
     await harness.createIndex("logs", { numberOfShards: 3, numberOfReplicas: 1 });
@@ -272,7 +272,7 @@ describe("leadership", () => {
     expect([...epochs]).toEqual([harness.plane.cluster.epoch]);
   });
 
-  it("is the only one that a node obeys after it has reported its copies", async () => {
+  it("a node that has reported to a new leader rejects the old leader's late order", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     const node = harness.node("n1");
     await harness.createIndex("logs", { numberOfShards: 1 });
@@ -291,7 +291,7 @@ describe("leadership", () => {
     expect(node.shards).toEqual([]);
   });
 
-  it("confirms with a quorum before a delete, and deletes nothing while it cannot", async () => {
+  it("the leader deletes no copy until a quorum confirms its leadership", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     await harness.createIndex("logs", { numberOfShards: 1 });
     await harness.clock.advance(2_000);
@@ -305,7 +305,7 @@ describe("leadership", () => {
     expect(harness.plane.cluster.state.tombstones.size).toBe(0);
   });
 
-  it("sends nothing after a pause before a quorum has confirmed it", async () => {
+  it("a paused leader sends no orders until a quorum confirms its leadership", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     harness.plane.confirms = false;
     harness.clock.stall(5_000);
@@ -317,7 +317,7 @@ describe("leadership", () => {
     expect(harness.states("logs")).toBe("STARTED 2");
   });
 
-  it("waits a while on copies that an earlier leader may still be creating on a Go node", async () => {
+  it("a new leader waits before it reassigns a copy that a Go node may be creating", async () => {
     const harness = await LeaderFixture.start({ go: 2 });
     for (const id of ["g1", "g2"]) harness.node(id).condition = "silent";
     await harness.createIndex("logs", { numberOfShards: 1 });
@@ -336,8 +336,8 @@ describe("leadership", () => {
   });
 });
 
-describe("nodes that join and leave", () => {
-  it("gives no orders to a node at whose address another one answers", async () => {
+describe("when nodes join and leave, the leader", () => {
+  it("sends no orders to a node if another node answers at its address", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     harness.node("n2").answersAs = "n9";
     await harness.clock.advance(3_000);
@@ -362,7 +362,7 @@ describe("nodes that join and leave", () => {
     expect(harness.perNode("logs")).toEqual([2, 0]);
   });
 
-  it("moves copies to a node that joins, and then stays still", async () => {
+  it("moves copies to a new node until they are balanced, and then stops", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     await harness.createIndex("logs", { numberOfShards: 6, numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
@@ -393,7 +393,7 @@ describe("nodes that join and leave", () => {
     expect(shards.flatMap((shard) => shard.superseded)).toEqual([]);
   });
 
-  it("lets a known node take a new address only when the old one is silent", async () => {
+  it("rejects a new address for a node while that node answers at its old address", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     const second = harness.addNode("second", true);
     second.answersAs = "n1";
@@ -410,7 +410,7 @@ describe("nodes that join and leave", () => {
     expect(await harness.controller.mayRegister("n1", moved)).toBe(true);
   });
 
-  it("lets a process register that is reached at its old address too", async () => {
+  it("accepts a new address if the same process answers at both addresses", async () => {
     const harness = await LeaderFixture.start({ capable: 1, go: 1 });
     const mayMove = (id: string, from = id): Promise<boolean> =>
       harness.controller.mayRegister(id, { host: "10.9.9.9", port: harness.node(from).port });

@@ -245,7 +245,7 @@ function pick<T>(random: Random, list: readonly T[]): T {
   return found;
 }
 
-it.each(Array.from({ length: 12 }, (_, at) => at + 1))("in history %i", async (seed) => {
+it.each(Array.from({ length: 12 }, (_, at) => at + 1))("misses no shard, seed %i", async (seed) => {
   const history = new RandomHistory(seed);
   await history.begin();
   for (let step = 0; step < 150; step += 1) await history.step();

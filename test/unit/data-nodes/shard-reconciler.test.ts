@@ -18,7 +18,7 @@ import {
 } from "../../support/data-nodes/report-builders.js";
 
 describe("creating", () => {
-  it("orders an initializing primary that the node does not hold, empty", () => {
+  it("orders an empty copy for an initializing primary that the node does not hold", () => {
     const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "n1");
@@ -26,7 +26,7 @@ describe("creating", () => {
     expect(order).toMatchObject({ kind: "create", source: "empty", primary: true, allocationId });
   });
 
-  it("orders a replica from its primary, by the primary's address", () => {
+  it("orders a replica to recover from the address of its primary", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     cluster.assign("logs", 0, "n1");
@@ -40,7 +40,7 @@ describe("creating", () => {
     });
   });
 
-  it("never creates a started copy: not held is missing", () => {
+  it("fails a started copy with copy_missing if the node lacks it, and orders nothing", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const { order, failed } = reconcileShard(pictureOf(cluster, "n1", []), "logs/0");
@@ -48,14 +48,14 @@ describe("creating", () => {
     expect(failed).toMatchObject({ reason: "copy_missing" });
   });
 
-  it("concludes nothing from a report that is older than the record", () => {
+  it("ignores a report that is older than the shard's record in the state", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const found = reconcileShard(pictureOf(cluster, "n1", [], { behind: 1 }), "logs/0");
     expect(found).toEqual({ stale: true });
   });
 
-  it("never creates an unassigned in-sync copy on the node that came back without it", () => {
+  it("reports copy_missing and orders nothing if a node returns without its in-sync copy", () => {
     const cluster = goCluster(1);
     startedOn(cluster, "logs", "g1");
     cluster.ok(nodeOffline("g1"));
@@ -71,7 +71,7 @@ describe("creating", () => {
 });
 
 describe("starting", () => {
-  it("takes a Go node's shard as started only when this leader saw it acknowledged", () => {
+  it("starts a Go node's copy only if this leader received the acknowledgement", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "g1");
@@ -99,7 +99,7 @@ describe("starting", () => {
     expect(danglingOf(listed, shards)).toHaveLength(1);
   });
 
-  it("trusts a capable node's report in the current term, and starts over for an older term", () => {
+  it("starts a replica reported in the current term, and recovers it again if older", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     cluster.assign("logs", 0, "n1");
@@ -114,7 +114,7 @@ describe("starting", () => {
     expect(again.order).toMatchObject({ kind: "create", source: "peer" });
   });
 
-  it("never mistakes the remains of another copy for the copy to create", () => {
+  it("orders a recovery if the node holds the shard under another allocation ID", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 2);
     cluster.ok(nodeOffline("n1"));
@@ -133,7 +133,7 @@ describe("starting", () => {
     expect(found.order).toMatchObject({ kind: "create", source: "peer", allocationId });
   });
 
-  it("waits for a copy that recovers and fails one that could not", () => {
+  it("waits for a recovering copy, and fails a copy whose node reports a failure", () => {
     const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "n1");
@@ -144,7 +144,7 @@ describe("starting", () => {
     expect(failed.failed).toMatchObject({ reason: "allocation_failed", detail: "disk full" });
   });
 
-  it("fails a copy that stops receiving from its primary, but not one that is created empty", () => {
+  it("fails a peer recovery after 30 min without progress, but not an empty primary", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     const outcomes = ["n1", "n2"].map((nodeId, slot) => {
@@ -163,8 +163,8 @@ describe("starting", () => {
   });
 });
 
-describe("telling role, term and peers", () => {
-  it("updates a copy whose node obeyed an older version, and only then", () => {
+describe("sending role, term and peers", () => {
+  it("updates a copy only if its node reports an older shard version", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const current = reportedCopy(cluster, "logs", 0);
@@ -179,7 +179,7 @@ describe("telling role, term and peers", () => {
     });
   });
 
-  it("sends no list of copies to a primary that has not started, so it accepts no document", () => {
+  it("sends no update to a primary that is still initializing", () => {
     const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "n1");
@@ -201,7 +201,7 @@ describe("telling role, term and peers", () => {
 });
 
 describe("deleting", () => {
-  it("deletes by tombstone: index uuid on a capable node, name and number on a Go node", () => {
+  it("matches a tombstone by index UUID, or by name and shard number on a Go node", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const mine = reportedCopy(cluster, "logs", 0);
@@ -239,7 +239,7 @@ describe("deleting", () => {
     expect(reconcileShard(unsafe, "logs/0").order).toBeUndefined();
   });
 
-  it("keeps the files that the copy's successor on the same node reuses", () => {
+  it("keeps an old copy's files if a new copy is assigned to the same node", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const old = reportedCopy(cluster, "logs", 1);
@@ -255,7 +255,7 @@ describe("deleting", () => {
     });
   });
 
-  it("calls everything else dangling, known name or not", () => {
+  it("lists unknown copies as dangling, whether or not their index exists", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0);
     const stray = reported("logs", 0, {
@@ -268,7 +268,7 @@ describe("deleting", () => {
     expect(reconcileShard(picture, "what/3")).toEqual({});
   });
 
-  it("never deletes a listed dangling shard of a Go node by a later superseded entry", () => {
+  it("keeps a Go node's dangling shard even if a failed copy there becomes superseded", () => {
     const cluster = goCluster(2);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "g1");
@@ -286,8 +286,8 @@ describe("deleting", () => {
   });
 });
 
-describe("forgetting evidence", () => {
-  it("drops a tombstone when a capable node holds nothing of the index, but never for a Go node", () => {
+describe("removing tombstones and superseded copies", () => {
+  it("drops a tombstone once the node lacks the index; a Go node must show its files", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const mine = reportedCopy(cluster, "logs", 0);
@@ -317,7 +317,7 @@ describe("forgetting evidence", () => {
     }
   });
 
-  it("says a superseded copy is gone only by a report newer than the record", () => {
+  it("records a superseded copy as deleted only from an up-to-date report", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const { allocationId } = cluster.copy("logs", 1);

@@ -24,7 +24,7 @@ function workshop(limits: { perNodeCountMax: number; countMax: number; queuedCou
 }
 
 describe("the order queue", () => {
-  it("runs a limited number per node, and the next when one ends", async () => {
+  it("limits the running orders per node, and starts the next when an order ends", async () => {
     const { started, add, finish, queue } = workshop({ perNodeCountMax: 2, countMax: 10 });
     for (const name of ["a", "b", "c"]) add("n1", name);
     expect(started).toEqual(["a", "b"]);

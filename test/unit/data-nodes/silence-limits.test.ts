@@ -29,7 +29,7 @@ function heard(gapMs: number, count: number, ...more: readonly number[]): [GapHi
   return [rhythm, nowMs];
 }
 
-describe("patience", () => {
+describe("the silence limits of a node", () => {
   it.each([
     ["nothing heard yet", heard(1000, 0), 5000, 6000],
     ["too short a history", heard(1000, 59), 5000, 6000],
@@ -45,7 +45,7 @@ describe("patience", () => {
     expect(usualLimits(rhythm, nowMs)).toEqual({ suspectAfterMs, lostAfterMs });
   });
 
-  it("remembers a pause for half an hour at least and an hour at most", () => {
+  it("stay raised for 30 to 60 minutes after a pause of the node", () => {
     for (const pauseAtMs of [100_000, limits.gapsSpanMs - 1000, limits.gapsSpanMs + 1000]) {
       let rhythm = newGapHistory(0);
       const seen: number[] = [];
@@ -63,7 +63,7 @@ describe("patience", () => {
     }
   });
 
-  it("is not shortened before questions stayed open, nor where copies can only wait", () => {
+  it("are lowered only after unanswered probes, and only with peer recovery", () => {
     let liveness = steady(120);
     const silentMs = limits.lostFloorMs + 100;
     const lastMs = liveness.heardAtMs;
@@ -76,13 +76,13 @@ describe("patience", () => {
     expect(judge(steady(120), capable, lastMs + limits.lostAfterMs).status).toBe("offline");
   });
 
-  it.each([100, 1500, 30_000])("does not take a leader's pause of %i ms for an answer", (ms) => {
+  it.each([100, 1500, 30_000])("do not treat a leader pause of %i ms as an answer", (ms) => {
     const paused = discountPause(steady(120), ms, 120_100 + ms);
     expect(isSilentSince(paused, 120_000)).toBe(false);
     expect(isSilentSince(paused, 120_050)).toBe(true);
   });
 
-  it("does not count the time in which the leader stood still", () => {
+  it("do not count the time during which the leader was paused", () => {
     const before = observe(steady(120), { kind: "asked" }, 121_000);
     const after = discountPause(before, 30_000, 151_500);
     expect(after.heardAtMs - before.heardAtMs).toBe(30_000);
@@ -172,8 +172,8 @@ function lostAfter(watched: Watched): number {
   return Infinity;
 }
 
-describe("watching nodes through 100 000 intervals", () => {
-  it("loses a node with quick answers after 4 s, and never while it answers", () => {
+describe("failure detection over many simulated probes", () => {
+  it("marks a fast node offline after 4 s of silence, and never while it answers", () => {
     const watched = watch(1, 100_000, (random) => 1 + random.below(50));
     expect(watched).toMatchObject({ offlineCount: 0, suspectCount: 0 });
     const tookMs = lostAfter(watched);
@@ -181,7 +181,7 @@ describe("watching nodes through 100 000 intervals", () => {
     expect(tookMs).toBeLessThanOrEqual(4300);
   });
 
-  it("loses one with answers of up to 1.9 s after three times its longest gap", () => {
+  it("marks a node with answers of up to 1.9 s offline after 3 times its longest gap", () => {
     const watched = watch(2, 100_000, (random) => heavyTail(random, 5, 1900, 1.1));
     expect(watched).toMatchObject({ offlineCount: 0, suspectCount: 0 });
     // Such a gap: the pause before the question, and the answer.
@@ -194,7 +194,7 @@ describe("watching nodes through 100 000 intervals", () => {
     ["often", 3, 0.6, 10],
     ["rarely", 4, 2.5, 2],
     ["once in an hour", 9, 0.1, 3600],
-  ] as const)("never loses a node that pauses %s below the floor", (_name, seed, shape, every) => {
+  ] as const)("keeps a node online that briefly pauses %s", (_name, seed, shape, every) => {
     // The interval before a pause and the pause itself stay below the floor, so no history matters.
     const mostMs = limits.lostFloorMs - 1.1 * limits.probeIntervalMs - 2 * limits.tickMs;
     let pausedAt = -1;
@@ -207,7 +207,7 @@ describe("watching nodes through 100 000 intervals", () => {
     expect(pausedAt).toBeGreaterThan(0);
   });
 
-  it.each([5, 6, 7, 8])("never loses a busy node with pauses of up to 5 s (seed %i)", (seed) => {
+  it.each([5, 6, 7, 8])("keeps a node online despite pauses of up to 5 s (seed %i)", (seed) => {
     const busy: Answers = (random) =>
       random.below(20) === 0 ? heavyTail(random, 300, 5000, 0.9) : 1 + random.below(200);
     const watched = watch(seed, 25_000, busy);

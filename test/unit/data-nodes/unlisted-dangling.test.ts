@@ -29,7 +29,7 @@ function learn(cluster: StateFixture, shards: readonly ReportedShard[]): void {
   expect(cluster.state.nodes.get("g1")?.dangling).toHaveLength(listedMax);
 }
 
-describe("a dangling shard that the list leaves out", () => {
+describe("a dangling shard that does not fit in the node's dangling list", () => {
   it("is not opened as a copy that an earlier leader may have ordered", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
@@ -40,7 +40,7 @@ describe("a dangling shard that the list leaves out", () => {
     expect(found.failed).toMatchObject({ reason: "allocation_failed" });
   });
 
-  it("is not deleted by the tombstone of an index that was meant to be on that node", () => {
+  it("is not deleted with an index of the same name that was assigned to its node", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "g1");
@@ -52,7 +52,7 @@ describe("a dangling shard that the list leaves out", () => {
     expect(reconcileShard(picture, "logs/0")).toEqual({});
   });
 
-  it("is not deleted by a copy that went elsewhere because of it", () => {
+  it("is not deleted after a copy fails on its node and starts on another node", () => {
     const cluster = goCluster(2);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "g1");
@@ -67,7 +67,7 @@ describe("a dangling shard that the list leaves out", () => {
     expect(reconcileShard(picture, "logs/0").order).toBeUndefined();
   });
 
-  it("makes no difference to a copy that the node has had all along", () => {
+  it("does not affect a copy that was already started on the node", () => {
     const cluster = goCluster(1);
     startedOn(cluster, "logs", "g1");
     learn(cluster, [...others, logs]);
@@ -77,7 +77,7 @@ describe("a dangling shard that the list leaves out", () => {
   });
 });
 
-it("a copy that a former leader placed there is eventually removed without its files", async () => {
+it("a copy assigned over an unlisted dangling shard fails, and the files are kept", async () => {
   const harness = await LeaderFixture.start({ go: 1 });
   const node = harness.node("g1");
   node.kill();

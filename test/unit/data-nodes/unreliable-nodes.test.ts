@@ -7,8 +7,8 @@ import { describe, expect, it } from "vitest";
 import { limits } from "../../../src/data-nodes/limits.js";
 import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 
-describe("a node that agrees to a recovery and holds nothing", () => {
-  it("is retried a few times, and then the copy fails with the reason", async () => {
+describe("a node that accepts a recovery order but never reports the copy", () => {
+  it("gets the order a few more times, and then the copy fails with the reason", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     for (const nodeId of ["n1", "n2"]) harness.node(nodeId).forgetsRecoveries = true;
     await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 1 });
@@ -25,7 +25,7 @@ describe("a node that agrees to a recovery and holds nothing", () => {
 });
 
 describe("a node whose copy breaks again and again", () => {
-  it("makes it again at once, and then ever later", async () => {
+  it("rebuilds the copy at once the first time, and then with doubling delays", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
@@ -59,7 +59,7 @@ function missing(harness: LeaderFixture): Parameters<LeaderFixture["propose"]>[0
   return { kind: "shard.failed", epoch: 0, items: [item] };
 }
 
-describe("a node that obeyed a leader newer than the current one", () => {
+describe("a node that has accepted a higher epoch than the current leader's", () => {
   it("is shown as degraded with the reason, and gets no copies", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     harness.node("n1").epoch = 900;

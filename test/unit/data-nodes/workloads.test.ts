@@ -51,7 +51,7 @@ function movesForLoad(cluster: BusyCluster): string[] {
 }
 
 describe("a node with a high load", () => {
-  it("gives busy copies away with this reason, and gets idle ones back", async () => {
+  it("exchanges busy copies for idle ones, with the reason 'load spread evenly'", async () => {
     const { cluster, busy } = await withBusyNode(1_000);
     await cluster.pass(3 * minuteMs);
     expect(cluster.perNode()).toEqual([1_000, 1_000, 1_000]);
@@ -61,7 +61,7 @@ describe("a node with a high load", () => {
     expect(cluster.moves()).toHaveLength(4);
   });
 
-  it("names load as the cause of a planned move, and the rest after a move", async () => {
+  it("has its planned moves explained by load, and a moved shard by its cooldown", async () => {
     const { cluster, busy } = await withBusyNode(1_000);
     await cluster.set({ "cluster.routing.allocation.cluster_concurrent_rebalance": "0" });
     await cluster.pass(2 * minuteMs);
@@ -91,7 +91,7 @@ describe("a node with a high load", () => {
     expect(answer).toMatchObject({ ok: true, plan: { stepsCount: 4, isComplete: true } });
   });
 
-  it("gives none to a node that reports no load", async () => {
+  it("moves no busy copy to a node that reports no load", async () => {
     const cluster = await BusyCluster.withNodes(2);
     await cluster.addNodes(1, { isMeasuring: false });
     await cluster.createIndex("logs", 24, 0, false);
@@ -120,7 +120,7 @@ describe("a node with a high load", () => {
 });
 
 describe("a shard that has moved", () => {
-  it("rests for an hour, also under the next leader, and then moves again", async () => {
+  it("is not moved again for an hour, even if the leader changes", async () => {
     const { cluster } = await withBusyNode(1_000, { nodesCount: 2, busyCount: 4 });
     await cluster.pass(3 * minuteMs);
     const moved = movesForLoad(cluster);
@@ -138,7 +138,7 @@ describe("a shard that has moved", () => {
 });
 
 describe("two nodes with the same busy shards", () => {
-  it("both give one of them away, if one copy of each is not enough", async () => {
+  it("move both copies of one shard if the load cannot be balanced otherwise", async () => {
     const cluster = await BusyCluster.withNodes(2);
     const keys = await cluster.createIndex("logs", 3, 1, false);
     await cluster.set({ "cluster.routing.rebalance.enable": "none" });
@@ -203,7 +203,7 @@ describe("a node that has just joined", () => {
     expect(count).toBeLessThanOrEqual(7);
   });
 
-  it("gets all of them in an idle cluster, which saves moves", async () => {
+  it("gets all new shards in an idle cluster, which avoids later moves", async () => {
     expect(await todaysCopies(0)).toBe(20);
   });
 });

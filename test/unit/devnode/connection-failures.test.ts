@@ -80,7 +80,7 @@ const rows: readonly (readonly [ListenerKind, TlsMode, Shown, boolean, string])[
   ["members", "required", "its certificate", false, "event tls-refused"],
 ];
 
-it.each(rows)("names the remedy for the port %s with TLS %s, called with %s", async (...row) => {
+it.each(rows)("suggests a fix if the %s port with TLS %s is called with %s", async (...row) => {
   const [kind, mode, shown, isWrongAddress, remedy] = row;
   const tls = await certificates.daemon(mode, { clock: systemClock, log: new FakeLog() });
   const { port } = await started(kind, tls, (end) => ends.push(end));
@@ -91,7 +91,7 @@ it.each(rows)("names the remedy for the port %s with TLS %s, called with %s", as
   expect(failure.isWrongAddress).toBe(isWrongAddress);
 });
 
-it("names a data node that sends nothing during a recovery, as behind a firewall", async () => {
+it("reports the address of a data node that sends nothing during a recovery", async () => {
   const silent = createServer(() => undefined);
   ends.push(() => silent.close());
   await new Promise<void>((resolve) => silent.listen(0, "127.0.0.1", resolve));
@@ -110,7 +110,7 @@ it("names a data node that sends nothing during a recovery, as behind a firewall
   expect(problems.all).toMatchObject([{ address, role: "data node" }]);
 });
 
-it("names a port that never answers, and one on which nothing listens", async () => {
+it("distinguishes a port that never answers from a port that refuses connections", async () => {
   const sockets: Socket[] = [];
   const silent = createServer((socket) => sockets.push(socket));
   await new Promise<void>((resolve) => silent.listen(0, "127.0.0.1", resolve));
@@ -122,7 +122,7 @@ it("names a port that never answers, and one on which nothing listens", async ()
   expect(refused.message).toContain("refuses connections: start the master, or correct --master");
 });
 
-it("measures a problem up to its last failure, because the other end may work again", () => {
+it("the duration of a connection problem ends at its last failure, not at the current time", () => {
   let nowMs = 0;
   const problems = new ConnectionProblems({ monotonicMs: () => nowMs });
   const target = { address: "127.0.0.1:9", role: "data node" } as const;

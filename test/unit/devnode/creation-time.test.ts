@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { creationMs } from "../../../src/node-library/copies/shard-orders.js";
 
-it("dates a copy after all others", () => {
+it("a new copy gets a later creation time than all others, even if the clock went back", () => {
   expect(creationMs(1000, [])).toBe(1000);
   expect(creationMs(1000, [{ createdAtMs: 400 }, { createdAtMs: 900 }])).toBe(1000);
   expect(creationMs(1000, [{ createdAtMs: 86_400_000 }, { createdAtMs: 900 }])).toBe(86_400_001);

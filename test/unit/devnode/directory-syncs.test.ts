@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from "vitest";
 
 import { syncDirectory } from "../../../src/node-library/files.js";
 
-it("share a sync only with requests that came before it started", async () => {
+it("requests to sync a directory share one sync only if it has not started yet", async () => {
   const directory = mkdtempSync(join(tmpdir(), "directory-syncs-"));
   onTestFinished(() => {
     rmSync(directory, { recursive: true });
@@ -22,7 +22,7 @@ it("share a sync only with requests that came before it started", async () => {
   expect(syncDirectory(directory)).not.toBe(second);
 });
 
-it("fail for a directory that is gone, and work again once it exists", async () => {
+it("syncing a missing directory fails each time, and its parent can still be synced", async () => {
   const directory = join(mkdtempSync(join(tmpdir(), "directory-syncs-")), "gone");
   await expect(syncDirectory(directory)).rejects.toMatchObject({ code: "ENOENT" });
   await expect(syncDirectory(directory)).rejects.toMatchObject({ code: "ENOENT" });

@@ -49,7 +49,7 @@ describe("a document file", () => {
     expect(decoded.documents).toEqual([documentOf("a", 1), documentOf("b", 2), documentOf("c", 3)]);
   });
 
-  it("is torn wherever it is cut, and keeps the whole batches before the cut", () => {
+  it("counts as torn if truncated, and keeps the complete batches before the cut", () => {
     const ends = [fileHeader.length, fileHeader.length + first.length, whole.length];
     for (let cut = 0; cut < whole.length; cut++) {
       const decoded = decodeFile(whole.subarray(0, cut));
@@ -59,7 +59,7 @@ describe("a document file", () => {
     }
   });
 
-  it("is torn when the last batch is wrong, damaged when an earlier one is", () => {
+  it("counts as torn if the last batch is corrupt, and as damaged if an earlier one is", () => {
     const flipped = (offset: number): Buffer => {
       const bytes = Buffer.from(whole);
       bytes.writeUInt8(bytes.readUInt8(offset) ^ 0x40, offset);
@@ -70,7 +70,7 @@ describe("a document file", () => {
     expect(decodeFile(flipped(0)).rest).toBe("damaged");
   });
 
-  it("is damaged, whatever wrong length an earlier batch has", () => {
+  it("counts as damaged if an earlier batch has any wrong length", () => {
     const right = whole.readUInt32LE(fileHeader.length);
     for (let length = 0; length < 2 * whole.length; length += 1) {
       const bytes = Buffer.from(whole);
@@ -79,7 +79,7 @@ describe("a document file", () => {
     }
   });
 
-  it("is torn when only zeros follow, damaged when anything else does", () => {
+  it("counts as torn if only zeros follow the last batch, and as damaged otherwise", () => {
     expect(decodeFile(Buffer.concat([whole, Buffer.alloc(100)])).rest).toBe("torn");
     const strange = Buffer.concat([whole, Buffer.alloc(100), Buffer.from([1])]);
     expect(decodeFile(strange).rest).toBe("damaged");
@@ -99,7 +99,7 @@ describe("a last batch whose sectors did not all reach the disk", () => {
   }
 
   it.each([1, 2, 3, 4, 5, 7, 8, 9, 30, 400])(
-    "is torn, %i bytes ahead of a sector's end, whatever sectors are missing",
+    "counts as torn for any missing sectors if it starts %i bytes before a sector's end",
     (before) => {
       const { bytes, secondAt } = file(before);
       expect(decodeFile(bytes)).toMatchObject({ rest: "none", soundBytes: bytes.length });
@@ -116,7 +116,7 @@ describe("a last batch whose sectors did not all reach the disk", () => {
     },
   );
 
-  it("is damage when another batch follows it", () => {
+  it("counts as damage if another batch follows it", () => {
     const { bytes, secondAt } = file(100);
     bytes.fill(0, secondAt, sectorBytes);
     const more = Buffer.concat([bytes, encodeBatch([documentOf("c", 3)])]);
@@ -174,7 +174,7 @@ describe("DocumentLog", () => {
     await after.close();
   });
 
-  it("refuses damage, names file and offset, and leaves the bytes alone", async () => {
+  it("rejects a damaged file with its path and offset, and does not modify it", async () => {
     const log = await DocumentLog.open(diskFiles, path);
     await log.put(documentOf("a", 1));
     await log.put(documentOf("b", 2));

@@ -50,7 +50,7 @@ function write(id: string): { outcome: unknown } {
 
 const stored = (): string[] => node.documents(indexUuid, 0).map(({ id }) => id);
 
-it("wait for it, and then reach the replicas that it names", async () => {
+it("writes to a new primary wait for UpdateShard, then reach the listed replicas", async () => {
   const early = [write("a"), write("b")];
   await clock.advance(earlyWriteMs / 2);
   expect([early[0]?.outcome, stored(), calls]).toEqual([undefined, [], []]);
@@ -62,7 +62,7 @@ it("wait for it, and then reach the replicas that it names", async () => {
   expect(calls).toEqual(["ReplicateDocument", "ReplicateDocument"]);
 });
 
-it("are rejected after a fixed time, and leave nothing", async () => {
+it("a write is rejected and not stored without an UpdateShard within earlyWriteMs", async () => {
   const early = write("a");
   await clock.advance(earlyWriteMs - 1);
   expect(early.outcome).toBeUndefined();
@@ -73,7 +73,7 @@ it("are rejected after a fixed time, and leave nothing", async () => {
   expect(stored()).toEqual([]);
 });
 
-it("are rejected at once by a copy that is no primary, or no longer", async () => {
+it("a primary that was demoted to a replica rejects a write at once", async () => {
   await node.handle("UpdateShard", update("a1", 1, []));
   const asReplica = { ...update("a1", 2, []), is_primary: false, order: order("a1") };
   await node.handle("UpdateShard", asReplica);

@@ -45,14 +45,14 @@ async function replicate(
 }
 
 describe("the disk of a node", () => {
-  it("is that of the machine unless it is set for the node", async () => {
+  it("is the machine's real disk unless a size is configured", async () => {
     const { client } = await withPrimary();
     const stats = await client.stats();
     expect(stats.disk_total_bytes).toBeGreaterThan(2 ** 20);
     expect(stats.disk_used_bytes).toBeLessThanOrEqual(stats.disk_total_bytes ?? 0);
   });
 
-  it("holds ballast and the space used by copies and their documents", async () => {
+  it("reports ballast, copies and documents as used space", async () => {
     const equipment = { diskBytes: 100_000, ballastBytes: 10_000, copyBytes: 5_000 };
     const { client } = await withPrimary({ equipment });
     const empty = await client.stats();
@@ -76,7 +76,7 @@ describe("the disk of a node", () => {
     expect(disk_used_bytes).toBe(5_008);
   });
 
-  it("takes no writes when it is full, and takes them again", async () => {
+  it("rejects writes while it is full, and accepts them once space is free", async () => {
     const { client } = await withPrimary({ equipment: { diskBytes: 100_000 } });
     await client.put("d1", "x");
     await client.setFaults({ ballast_bytes: 99_000 });
@@ -114,7 +114,7 @@ describe("the disk of a node", () => {
     });
   });
 
-  it("has a replica removed whose disk is full", async () => {
+  it("makes the primary report a replica as failed if a write does not fit", async () => {
     const from = await withPrimary();
     const replica = await replicate(from, { equipment: { diskBytes: 10_000 } });
     await replica.setFaults({ ballast_bytes: 9_900 });
@@ -126,8 +126,8 @@ describe("the disk of a node", () => {
   });
 });
 
-describe("a recovery that takes its time", () => {
-  it("grows in reports and fails at the configured point", async () => {
+describe("a slowed recovery", () => {
+  it("reports a growing size, and fails at fail_recovery_percent", async () => {
     const from = await withPrimary();
     const to = await harness.node("n2", { equipment: { recoveryMs: 400, copyBytes: 1_000_000 } });
     const replica = harness.client(to);
@@ -143,7 +143,7 @@ describe("a recovery that takes its time", () => {
     expect(harness.master.started).toEqual([]);
   });
 
-  it("is as fast as it may be", async () => {
+  it("is throttled to recoveryBytesPerSec", async () => {
     const from = await withPrimary();
     await from.client.put("d1", "x".repeat(10_000));
     const startMs = performance.now();
@@ -170,7 +170,7 @@ describe("a recovery that takes its time", () => {
 });
 
 describe("the load of a node", () => {
-  it("is counted", async () => {
+  it("includes the rates and totals of writes and reads", async () => {
     const { client } = await withPrimary();
     const before = await client.stats();
     expect(before).toMatchObject({ search_queries_per_sec: 0, indexing_rate_per_sec: 0 });
@@ -183,7 +183,7 @@ describe("the load of a node", () => {
     expect(stats.shards[0]).toMatchObject({ indexing_total: 30, search_queries_total: 10 });
   });
 
-  it("is set by the test and reported in heartbeats", async () => {
+  it("can be overridden with faults, and is reported in heartbeats", async () => {
     const { client } = await withPrimary({ equipment: { diskBytes: 1_000, ballastBytes: 600 } });
     await client.setFaults({ cpu_percent: 71, search_per_sec: 400.4, indexing_per_sec: 30 });
     expect(await client.stats()).toMatchObject({

@@ -32,7 +32,7 @@ async function restart(): Promise<void> {
 
 const gone = { code: status.UNAVAILABLE };
 
-describe("faults of orders to create", () => {
+describe("injected failures of CreateShard", () => {
   it("fail the given number of orders with a message, then none", async () => {
     await client.setFaults({ fail_creates: 2, fail_text: "engine on fire" });
     for (let n = 0; n < 2; n += 1) {
@@ -46,8 +46,8 @@ describe("faults of orders to create", () => {
   });
 });
 
-describe("lies about copies", () => {
-  it("omit a copy from reports although its documents exist", async () => {
+describe("denied_shards", () => {
+  it("hides a copy from reports, although its documents can still be read", async () => {
     await client.create(createEmpty("a1"));
     await client.update(update("a1", 1, []));
     await client.put("d1", "x");
@@ -62,7 +62,7 @@ describe("lies about copies", () => {
   });
 });
 
-describe("a crash that was ordered", () => {
+describe("a crash injected with crash_at", () => {
   it("must name a step that exists", async () => {
     await expect(client.setFaults({ crash_at: "someday" })).rejects.toMatchObject({
       code: status.INVALID_ARGUMENT,
@@ -70,12 +70,12 @@ describe("a crash that was ordered", () => {
     });
   });
 
-  it("may occur at once", async () => {
+  it("happens immediately with 'now'", async () => {
     await client.setFaults({ crash_at: "now" }).catch(() => undefined);
     await expect(client.stats()).rejects.toMatchObject(gone);
   });
 
-  it("occurs before a copy is created", async () => {
+  it("at create-ordered leaves no copy, but keeps the epoch of the order", async () => {
     await client.setFaults({ crash_at: "create-ordered" });
     await expect(client.create(createEmpty("a1"))).rejects.toMatchObject(gone);
     await expect(client.stats()).rejects.toMatchObject(gone);
@@ -84,14 +84,14 @@ describe("a crash that was ordered", () => {
     expect(await client.stats()).toMatchObject({ total_shards: 0, epoch: 1 });
   });
 
-  it("occurs after a copy is created but before it is reported", async () => {
+  it("at create-done fails the call, but the copy exists after the restart", async () => {
     await client.setFaults({ crash_at: "create-done" });
     await expect(client.create(createEmpty("a1"))).rejects.toMatchObject(gone);
     await restart();
     expect(await client.shard()).toMatchObject({ allocation_id: "a1" });
   });
 
-  it("occurs before a copy is deleted", async () => {
+  it("at delete-ordered keeps the copy, and a repeated order deletes it", async () => {
     await client.create(createEmpty("a1"));
     await client.setFaults({ crash_at: "delete-ordered" });
     const request = { index_name: "books", shard_id: 0, order: order("a1") };
@@ -106,7 +106,7 @@ describe("a crash that was ordered", () => {
     ["recovery-filled", "SHARD_STATE_INITIALIZING", 0],
     ["recovery-recorded", "SHARD_STATE_STARTED", 0],
     ["recovery-reported", "SHARD_STATE_STARTED", 1],
-  ])("%s leaves a copy that resumes from that point", async (step, state, reportsCount) => {
+  ])("at %s leaves a recovery that resumes", async (step, state, reportsCount) => {
     await client.create(createEmpty("a1"));
     await client.update(update("a1", 1, []));
     await client.put("d1", "x");

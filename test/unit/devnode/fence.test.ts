@@ -20,7 +20,7 @@ afterEach(() => {
 });
 
 describe("Fence", () => {
-  it("takes the first cluster that orders, and higher epochs of it", async () => {
+  it("accepts the cluster of the first order, and then equal or higher epochs", async () => {
     const fence = await Fence.open(diskFiles, directory);
     await fence.admit({ clusterUuid: "one", epoch: 3 });
     await fence.admit({ clusterUuid: "one", epoch: 3 });
@@ -39,7 +39,7 @@ describe("Fence", () => {
     expect(fence.record).toEqual({ clusterUuid: "one", epoch: 3 });
   });
 
-  it.each(["{", "[]", '{"clusterUuid":"one"}'])("refuses a record of %s", async (text) => {
+  it.each(["{", "[]", '{"clusterUuid":"one"}'])("refuses to open the file %s", async (text) => {
     writeFileSync(join(directory, "fence.json"), text);
     await expect(Fence.open(diskFiles, directory)).rejects.toMatchObject({
       exit: exitCode.dataRefused,

@@ -44,7 +44,7 @@ async function start(plan: FleetPlan, changes: Partial<DevNodeOptions> = {}): Pr
 }
 
 describe("a fleet", () => {
-  it("is many nodes, each with its own port, folder and zone", async () => {
+  it("starts many nodes, each with its own port and folder, spread over the zones", async () => {
     const made = await start({ count: 20, zones: ["a", "b", "c"] });
     await Promise.all(made.nodes.map((node) => node.registered()));
     expect(new Set(made.nodes.map((node) => node.port)).size).toBe(20);
@@ -58,7 +58,7 @@ describe("a fleet", () => {
     expect(new Set(harness.master.registrations.map((one) => one.process_uuid)).size).toBe(20);
   });
 
-  it("loses nodes in groups, and restarts them at the same place with their data", async () => {
+  it("can kill several nodes and restart them on the same ports with their data", async () => {
     const made = await start({ count: 6, zones: [] });
     const first = made.nodes.find((node) => node.nodeId === "n-1");
     if (first === undefined) throw new Error("no node n-1");
@@ -72,14 +72,14 @@ describe("a fleet", () => {
     expect(harness.master.unregistered).toEqual([]);
   });
 
-  it("ends as a whole with good-byes", async () => {
+  it("unregisters all its nodes when it stops", async () => {
     const made = await start({ count: 3, zones: [] });
     await Promise.all(made.nodes.map((node) => node.registered()));
     await made.stop();
     expect([...harness.master.unregistered].sort()).toEqual(["n-1", "n-2", "n-3"]);
   });
 
-  it("leaves nothing behind when one of its nodes cannot start", async () => {
+  it("releases all ports if one of its nodes cannot start", async () => {
     const grpcPort = await freePortRange(3);
     const taken = grpcPort + 2;
     const holder = createServer().listen(taken, "127.0.0.1");
@@ -90,7 +90,7 @@ describe("a fleet", () => {
     expect((await start({ count: 2, zones: [] }, { grpcPort })).nodes).toHaveLength(2);
   });
 
-  it("keeps its others when one of them crashes", async () => {
+  it("keeps the other nodes running if one node crashes", async () => {
     const made = await start({ count: 2, zones: [] });
     const [one, other] = made.nodes;
     if (one === undefined || other === undefined) throw new Error("two nodes run");

@@ -51,7 +51,7 @@ async function withNewCopies(): Promise<Fixture> {
   return { node, clock, foldersCount };
 }
 
-it("happens some seconds after their creation", async () => {
+it("empty copies get their folders folderDelayMs after their creation", async () => {
   const { node, clock, foldersCount } = await withNewCopies();
   expect(foldersCount()).toBe(0);
   await clock.advance(folderDelayMs + 1);
@@ -60,7 +60,7 @@ it("happens some seconds after their creation", async () => {
   expect(node.heldShards()).toHaveLength(copiesCount);
 });
 
-it("happens when the node stops", async () => {
+it("empty copies get their folders when the node stops", async () => {
   const { node, clock, foldersCount } = await withNewCopies();
   const stopped = node.stop();
   await clock.advance(5_000);
@@ -68,7 +68,7 @@ it("happens when the node stops", async () => {
   expect(foldersCount()).toBe(copiesCount);
 });
 
-it("happens after a crash before the delay was over", async () => {
+it("empty copies still get their folders if the node crashes during the delay", async () => {
   const { node, clock, foldersCount } = await withNewCopies();
   await node.restart("power");
   expect(foldersCount()).toBe(0);
@@ -76,7 +76,7 @@ it("happens after a crash before the delay was over", async () => {
   expect(foldersCount()).toBe(copiesCount);
 });
 
-it("leaves copies that take documents meanwhile as they are", async () => {
+it("documents written before and after the folder delay survive a power failure", async () => {
   const { node, clock } = await withNewCopies();
   await node.handle("UpdateShard", update("a1", 1, []));
   const write = (id: string): Promise<object> =>

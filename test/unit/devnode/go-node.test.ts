@@ -38,7 +38,7 @@ describe("a Go-mode node", () => {
     });
   });
 
-  it("says 'already exists' in two meanings", async () => {
+  it("says 'already exists' both for an open shard and for leftover files", async () => {
     await client.create(books);
     await expect(client.create(books)).rejects.toMatchObject({
       code: status.INTERNAL,
@@ -72,14 +72,14 @@ describe("a Go-mode node", () => {
     });
   });
 
-  it("does not know a shard that was deleted", async () => {
+  it("fails to delete an unknown shard with 'not found'", async () => {
     await expect(client.remove(books)).rejects.toMatchObject({
       code: status.INTERNAL,
       details: "failed to delete shard: shard books:0 not found",
     });
   });
 
-  it("stops at its limit of shards", async () => {
+  it("rejects a new shard beyond maxShards", async () => {
     await restart({ maxShards: 1 });
     await client.create(books);
     await expect(client.create({ ...books, shard_id: 1 })).rejects.toMatchObject({
@@ -100,7 +100,7 @@ describe("a Go-mode node", () => {
     });
   });
 
-  it("reports its shards and nothing else", async () => {
+  it("reports its shards, but no resource usage and no extension fields", async () => {
     await client.create({ ...books, is_primary: true });
     await client.put("d1", "x");
     const stats = await client.stats();
@@ -120,7 +120,7 @@ describe("a Go-mode node", () => {
     }
   });
 
-  it("supports no extension", async () => {
+  it("answers UpdateShard with UNIMPLEMENTED", async () => {
     await client.create(books);
     await expect(client.update(update("a1", 1, []))).rejects.toMatchObject({
       code: status.UNIMPLEMENTED,

@@ -97,7 +97,7 @@ async function propose(command: Command): Promise<void> {
 }
 
 describe("a node that returns after other primaries were chosen", () => {
-  it("shares no term with the chosen primary, and is removed when an operator abandons it", async () => {
+  it("shares no term with the new primary, and index.discard deletes its copy", async () => {
     const late = await restoreWithout("cut");
     expect(cluster.node(late).heldShards()).toMatchObject([{ role: "primary" }]);
     expect(cluster.rivals()).toEqual([]);
@@ -117,7 +117,7 @@ describe("a node that returns after other primaries were chosen", () => {
     expect(cluster.isComplete(index)).toBe(true);
   });
 
-  it("keeps its copy, which an operator can have used in the place of the chosen ones", async () => {
+  it("keeps its copy, which an operator can force to replace the active primary", async () => {
     const late = await restoreWithout("stopped");
     await start(late);
     expect(primaryNode()).not.toBe(late);

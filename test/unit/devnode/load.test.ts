@@ -8,7 +8,7 @@ import { MemoryFiles } from "../../support/devnode/memory-files.js";
 import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 
 describe("a meter of busy time", () => {
-  it("shows a steady load from its first seconds on, and forgets it", () => {
+  it("shows a steady load correctly from the start, and decays when the load ends", () => {
     const meter = new TimeMeter();
     for (let ms = 100; ms <= 300_000; ms += 100) {
       meter.note(ms - 25, ms);
@@ -48,7 +48,7 @@ describe("reference nodes", () => {
     expect((await client.stats()).load ?? undefined).toBeUndefined();
   });
 
-  it("get one busy shard each, and lose no document", async () => {
+  it("spread three busy shards over three nodes without losing a document", async () => {
     const cluster = await DevNodeCluster.withNodes(1, 0);
     const { clock, random } = cluster;
     let syncMs = 1;

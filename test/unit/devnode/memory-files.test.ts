@@ -48,13 +48,13 @@ async function writeDurably(text: string): Promise<void> {
 }
 
 describe("files in memory", () => {
-  it("keep everything when only the process is gone", async () => {
+  it("keep unsynced data after a process crash", async () => {
     await write("hello");
     disk.crash("process");
     expect((await disk.mount().read("/data/file"))?.toString()).toBe("hello");
   });
 
-  it("keep or lose a file whose name was not synced", async () => {
+  it("may vanish in a power failure if their directory was not synced", async () => {
     const seen = await afterPowerCut(async () => {
       const file = await files.open("/data/file");
       await file.write(Buffer.from("hello"), 0);
@@ -63,7 +63,7 @@ describe("files in memory", () => {
     expect(seen).toEqual(new Set(["hello", "missing"]));
   });
 
-  it("keep or lose what was written after the last sync, and nothing before it", async () => {
+  it("may lose unsynced writes in a power failure, but never synced writes", async () => {
     const seen = await afterPowerCut(async () => {
       await writeDurably("one");
       await write("two", 3);
@@ -71,7 +71,7 @@ describe("files in memory", () => {
     expect(seen).toEqual(new Set(["one", "onetwo"]));
   });
 
-  it("show the old or the new of a small file that is replaced", async () => {
+  it("have the old or the new content if the power fails after a rename", async () => {
     const seen = await afterPowerCut(async () => {
       await writeDurably("old");
       const temporary = await files.open("/data/file.tmp");
@@ -84,7 +84,7 @@ describe("files in memory", () => {
     expect(durable).toEqual(new Set(["7\n"]));
   });
 
-  it("tear a write between its sectors", async () => {
+  it("may keep only some sectors of a write after a power failure", async () => {
     const sectors = "a".repeat(512) + "b".repeat(512);
     const seen = await afterPowerCut(async () => {
       await writeDurably("-".repeat(1024));
@@ -94,7 +94,7 @@ describe("files in memory", () => {
     expect(seen).toContain("-".repeat(512) + "b".repeat(512));
   });
 
-  it("never answer a process that is gone", async () => {
+  it("never complete the pending calls of a crashed process", async () => {
     let answered = false;
     const done = (): void => {
       answered = true;

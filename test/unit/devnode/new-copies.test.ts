@@ -20,7 +20,7 @@ async function reopened(): Promise<Record<string, unknown>> {
   return Object.fromEntries((await NewCopies.open(files, path)).all());
 }
 
-it("keeps every other line of a damaged file, and reads none wrongly", async () => {
+it("a flipped bit loses only the affected lines, and never yields a wrong record", async () => {
   const list = await NewCopies.open(files, path);
   const records = { a: { term: 1 }, b: { term: 2 }, c: { term: 3 } };
   for (const [name, record] of Object.entries(records)) await list.put(name, record);
@@ -38,7 +38,7 @@ it("keeps every other line of a damaged file, and reads none wrongly", async () 
   }
 });
 
-it("continues after a failed write, without the failed data", async () => {
+it("the list accepts records after a failed write, and omits the failed records", async () => {
   let isFull = false;
   const list = await NewCopies.open(
     {
@@ -66,7 +66,7 @@ it("continues after a failed write, without the failed data", async () => {
   expect(await reopened()).toEqual({ a: 1, d: 4, e: 5 });
 });
 
-it("does not grow with the number of copies that are gone", async () => {
+it("new-copies.log stays small when many copies are added and dropped", async () => {
   const list = await NewCopies.open(files, path);
   await list.put("first", 1);
   let linesMax = 0;

@@ -92,7 +92,7 @@ it.each([
   expect(await isServed(clientOf(holder))).toBe(expected);
 });
 
-it("shows its renewed certificate to new connections, and keeps the others", async () => {
+it("new connections get the renewed certificate, and existing clients still work", async () => {
   const client = clientOf("m1");
   expect(await isServed(client)).toBe(true);
   const before = await serialNumber();

@@ -42,7 +42,7 @@ describe("the command line of a data node", () => {
     });
   });
 
-  it("takes the files for TLS together", () => {
+  it("accepts --ca, --cert and --key together, but not --ca alone", () => {
     const files = ["--ca", "a", "--cert", "b", "--key", "c"];
     expect(parseCommandLine([...minimal, ...files])).toMatchObject({
       options: { tls: { ca: "a", cert: "b", key: "c" } },
@@ -73,7 +73,7 @@ describe("the command line of a data node", () => {
     });
   });
 
-  it("takes a fleet with its zones", () => {
+  it("describes a fleet with --count and --zones", () => {
     expect(parseCommandLine([...minimal, "--count", "300", "--zones", "a,b,c"])).toMatchObject({
       kind: "fleet",
       fleet: { count: 300, zones: ["a", "b", "c"] },

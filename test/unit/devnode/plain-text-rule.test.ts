@@ -68,7 +68,7 @@ async function isServed(links: GrpcPeerLinks, address: string): Promise<boolean>
   );
 }
 
-it("is reached in plain text until the masters require TLS", async () => {
+it("a node with TLS accepts plain-text calls only while the masters allow plain text", async () => {
   const own = await ownSecurity();
   const address = await serve(own);
   const plain = linksOf(undefined);
@@ -82,7 +82,7 @@ it("is reached in plain text until the masters require TLS", async () => {
   expect(await isServed(linksOf(await ownSecurity()), address)).toBe(true);
 });
 
-it("reaches nodes without TLS until the masters require it", async () => {
+it("a node with TLS calls a node without TLS only if the masters allow plain text", async () => {
   const own = await ownSecurity();
   const address = await serve(undefined);
   expect(await isServed(linksOf(own), address)).toBe(false);

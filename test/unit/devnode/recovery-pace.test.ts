@@ -31,7 +31,7 @@ describe("the pace of a recovery", () => {
     expect(pace.share).toBe(1);
   });
 
-  it("follows the share of the bytes, extra ones included", async () => {
+  it("follows bytesPerSec, and counts extraBytes as part of the copy", async () => {
     const { clock, pace } = paceOf({ bytesPerSec: 100, extraBytes: 900 });
     expect(pace.share).toBe(0);
     // 1000 bytes at 100 per second: a quarter of the stream is due after a quarter of 10 s.
@@ -62,7 +62,7 @@ describe("the pace of a recovery", () => {
     expect(await doneAt(late.clock, late.pace.finish(signal))).toContain("at 100 %");
   });
 
-  it("ends at once when it is stopped, and stays where it was when frozen", async () => {
+  it("rejects at once when aborted, and keeps its progress constant after freeze()", async () => {
     const { clock, pace } = paceOf({ minMs: 1_000 });
     const controller = new AbortController();
     const work = pace.finish(controller.signal);

@@ -33,7 +33,7 @@ async function restart(): Promise<void> {
 }
 
 describe("a leader that queries the node's copies", () => {
-  it("is obeyed from then on, and no earlier one", async () => {
+  it("makes the node reject orders of lower epochs, and the epoch survives a restart", async () => {
     const { cluster_uuid = "" } = order("a1");
     expect(await client.stats({ cluster_uuid, epoch: 7 })).toMatchObject({ epoch: 7, shards: [] });
     await expect(client.create(createEmpty("a1"))).rejects.toMatchObject({
@@ -43,7 +43,7 @@ describe("a leader that queries the node's copies", () => {
     expect(await client.stats()).toMatchObject({ epoch: 7, shards: [] });
   });
 
-  it("only gets an answer if it is outdated or leads another cluster", async () => {
+  it("gets an answer but changes no epoch if it is outdated or of another cluster", async () => {
     await client.create(createEmpty("a1"));
     const { cluster_uuid = "", epoch } = order("a1");
     for (const leader of [
@@ -66,7 +66,7 @@ describe("an order to create an empty copy", () => {
     expect((await client.put("d1", "x")).primary_term).toBe(1);
   });
 
-  it("is replaced by another one as long as its start was not committed", async () => {
+  it("replaces an earlier copy whose start was never committed", async () => {
     await client.create(createEmpty("a1"));
     await restart();
     await client.create(createEmpty("a2"));
@@ -75,7 +75,7 @@ describe("an order to create an empty copy", () => {
     expect(await client.shard()).toMatchObject({ allocation_id: "a2", docs_count: 1 });
   });
 
-  it("makes a primary that takes writes once it may, and repeats to the same effect", async () => {
+  it("can be repeated without changing the started primary or its documents", async () => {
     await client.create(createEmpty("a1"));
     await client.update(update("a1", 1, []));
     const written = await client.put("d1", "hello");
@@ -103,7 +103,7 @@ describe("an order to create an empty copy", () => {
     expect(await client.get("d1")).toBe("hello");
   });
 
-  it("stops at the limit of shards", async () => {
+  it("is rejected if the node already holds maxShards copies", async () => {
     const small = await harness.node("small", { maxShards: 1 });
     const other = harness.client(small);
     await other.create(createEmpty("a1"));
@@ -162,7 +162,7 @@ describe("an order to update", () => {
     });
   });
 
-  it("takes the role away", async () => {
+  it("can demote a primary, which then rejects writes", async () => {
     await client.create(createEmpty("a1"));
     await client.update({ ...update("a1", 2, [], { primary_term: 2 }), is_primary: false });
     await expect(client.put("d1", "x")).rejects.toMatchObject({ code: status.UNAVAILABLE });
@@ -173,7 +173,7 @@ describe("an order to delete", () => {
   const remove = (allocationId: string): Promise<unknown> =>
     client.remove({ index_name: "books", shard_id: 0, order: order(allocationId) });
 
-  it("deletes files of exactly the named copy, and repeats to the same effect", async () => {
+  it("deletes only the copy with the given allocation ID, and is idempotent", async () => {
     await client.create(createEmpty("a1"));
     await remove("a0");
     expect((await client.stats()).total_shards).toBe(1);
@@ -185,7 +185,7 @@ describe("an order to delete", () => {
     expect((await client.stats()).total_shards).toBe(0);
   });
 
-  it("without an allocation deletes what the index has here", async () => {
+  it("without an allocation ID deletes any copy of the shard", async () => {
     await client.create(createEmpty("a1"));
     await remove("");
     expect((await client.stats()).total_shards).toBe(0);
@@ -233,7 +233,7 @@ describe("a restart", () => {
 });
 
 describe("faults", () => {
-  it("fail orders to create, refuse calls, and end again", async () => {
+  it("failCreate and refuse make calls fail until the faults are cleared", async () => {
     node.setFaults({ failCreate: true });
     await expect(client.create(createEmpty("a1"))).rejects.toMatchObject({
       code: status.INTERNAL,

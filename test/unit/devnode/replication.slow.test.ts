@@ -43,7 +43,7 @@ const names = (prefix: string, count: number): string[] =>
   Array.from({ length: count }, (_, index) => `${prefix}${String(index).padStart(3, "0")}`);
 
 describe("a recovery from the primary", () => {
-  it("brings every document, those written meanwhile too, and is reported once done", async () => {
+  it("copies all documents, including concurrent writes, and is reported once", async () => {
     const before = names("before", 200);
     await Promise.all(before.map((id) => primary.put(id, "x".repeat(4000))));
     await primary.update(update("a1", 2, [peer("b1", second, false)]));
@@ -80,7 +80,7 @@ describe("a recovery from the primary", () => {
     expect(await replica.get("d1")).toBe("one");
   });
 
-  it("is reported until a master commits it; meanwhile the node reports its copies", async () => {
+  it("is reported repeatedly until a master commits it, and shows as started", async () => {
     harness.master.verdicts.started = status.UNAVAILABLE;
     await primary.update(update("a1", 2, [peer("b1", second, false)]));
     await replica.create(createReplica("b1", first));
@@ -92,7 +92,7 @@ describe("a recovery from the primary", () => {
     expect(harness.master.failed).toEqual([]);
   });
 
-  it("is not called failed because the masters refuse it", async () => {
+  it("is reported again, and not failed, if the masters reject the first report", async () => {
     harness.master.verdicts.started = status.ABORTED;
     await primary.update(update("a1", 2, [peer("b1", second, false)]));
     await replica.create(createReplica("b1", first));
@@ -152,7 +152,7 @@ describe("a write", () => {
     expect(await harness.client(second).list()).toEqual(names("d", 50));
   });
 
-  it("waits for the removal of a replica that is gone", async () => {
+  it("succeeds after the primary has reported a dead replica as failed, once", async () => {
     await addReplica();
     await second.kill();
     const removal = harness.master.until(() => harness.master.failed.length > 0);
@@ -206,7 +206,7 @@ describe("a write", () => {
     expect(await primary.get("d1")).toBe("second");
   });
 
-  it("reaches a copy that is listed but not created yet once it recovers", async () => {
+  it("reaches a replica that does not exist yet through its later recovery", async () => {
     await primary.update(update("a1", 2, [peer("b1", second, false)]));
     await primary.put("early", "x");
     expect(harness.master.failed).toEqual([]);
@@ -224,7 +224,7 @@ describe("a write", () => {
     ["", "body"],
     ["x".repeat(600), "body"],
     ["id", "x".repeat(1024 * 1024 + 1)],
-  ])("is refused when id or body have no fit size", async (id, body) => {
+  ])("is rejected if the ID is empty or too long, or the body is too large", async (id, body) => {
     await expect(primary.put(id, body)).rejects.toMatchObject({ code: status.INVALID_ARGUMENT });
   });
 });

@@ -88,8 +88,8 @@ function expectOneTruth(ids: readonly string[]): void {
   }
 }
 
-describe("a primary of files that are known to lack documents", () => {
-  it("serves what it has, fills replicas, and has the former primary's files deleted", async () => {
+describe("a stale primary that an operator forces", () => {
+  it("serves its documents, rebuilds replicas, and replaces the old primary's copy", async () => {
     const { complete, stale } = await lose();
     await force("stalePrimary", stale.nodeId);
     expect(await cluster.untilComplete(index)).toBe(true);
@@ -115,7 +115,7 @@ describe("a primary of files that are known to lack documents", () => {
     expect(cluster.losses(index)).toEqual([]);
   });
 
-  it("keeps its files as dangling if its node is lost in the middle", async () => {
+  it("leaves its files dangling if its node crashes before reporting it", async () => {
     const { complete, stale } = await lose();
     cluster.node(stale.nodeId).setFaults({ crashAt: "create-done" });
     await force("stalePrimary", stale.nodeId);
@@ -128,7 +128,7 @@ describe("a primary of files that are known to lack documents", () => {
     expect(cluster.plane.cluster.state.nodes.get(stale.nodeId)?.dangling).toHaveLength(1);
   });
 
-  it("is not given up by a crash of its node that the leader does not notice", async () => {
+  it("ends with identical copies if its node crashes unnoticed by the leader", async () => {
     const { complete, stale } = await lose();
     const node = cluster.node(stale.nodeId);
     node.setFaults({ crashAt: "create-done" });
@@ -156,7 +156,7 @@ describe("a primary of files that are known to lack documents", () => {
 });
 
 describe("an empty primary that an operator forces", () => {
-  it.each(["stale", "third"] as const)("replaces everything, on the %s node", async (which) => {
+  it.each(["stale", "third"] as const)("replaces all old copies (%s node)", async (which) => {
     const lost = await lose();
     const nodeId = which === "third" ? lost.third : lost.stale.nodeId;
     await force("emptyPrimary", nodeId);
@@ -189,7 +189,7 @@ describe("a write block", () => {
 });
 
 describe("a simulated machine", () => {
-  it("takes its time for recoveries", async () => {
+  it("takes recoveryMs to complete a recovery", async () => {
     const places = cluster.shard(index).copies.map((copy) => copy.nodeId);
     const third = ["n1", "n2", "n3"].find((nodeId) => !places.includes(nodeId)) ?? "";
     cluster.node(third).setFaults({ recoveryMs: 60_000 });

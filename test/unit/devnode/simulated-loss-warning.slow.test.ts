@@ -58,7 +58,7 @@ async function unassignedAfterLoss(cluster: DevNodeCluster): Promise<number | un
   return cluster.controller.leader().view()?.unassigned.size;
 }
 
-describe("the warning before a loss, with reference nodes", () => {
+describe("the zone loss warning, with reference nodes", () => {
   it("names the first day on which a real loss leaves copies unassigned", async () => {
     const cluster = await zonedCluster();
     // An hour of the checks passes whenever the nodes have reported their sizes.
@@ -76,7 +76,7 @@ describe("the warning before a loss, with reference nodes", () => {
     expect(await unassignedAfterLoss(later)).toBeGreaterThan(0);
   }, 120_000);
 
-  it("ends with the deletion of an index, whose files the real loss then purges", async () => {
+  it("ends when an index is deleted, and all copies recover after a real zone loss", async () => {
     const cluster = await zonedCluster();
     const { plane, clock, controller, nodes } = cluster;
     const options = { deadlineMs: undefined, origin: "test" };
@@ -102,7 +102,7 @@ describe("the warning before a loss, with reference nodes", () => {
     expect(await cluster.untilComplete("logs", 120_000)).toBe(true);
   }, 60_000);
 
-  it("is among the findings of the leader from five minutes until the loss", async () => {
+  it("appears in the findings after five minutes, and ends when the zone is lost", async () => {
     const cluster = await zonedCluster();
     await fillTo(cluster, 60);
     const monitor = monitorOf(cluster);

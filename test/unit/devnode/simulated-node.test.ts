@@ -29,7 +29,7 @@ const replicaNode = (): string =>
 const idsOn = (nodeId: string): string[] => documentIdsOn(cluster, "books", nodeId);
 
 describe("simulated data nodes", () => {
-  it("register, take copies and documents, and bring them to replicas", async () => {
+  it("register, start their copies, and replicate documents", async () => {
     expect(await write("a", "b", "c")).toEqual([true, true, true]);
     expect(idsOn(primaryNode())).toEqual(["a", "b", "c"]);
     expect(idsOn(replicaNode())).toEqual(["a", "b", "c"]);
@@ -51,7 +51,7 @@ describe("simulated data nodes", () => {
     expect(cluster.losses("books")).toEqual([]);
   });
 
-  it("fill a returning node from the primary before it counts again", async () => {
+  it("lose no write if the replica's node crashes and returns", async () => {
     await write("one");
     const away = replicaNode();
     cluster.node(away).crash("process");
@@ -100,7 +100,7 @@ describe("simulated data nodes", () => {
     expect(node.heldShards()).toEqual([]);
   });
 
-  it("give the same answers as the real service", async () => {
+  it("answer GetDocument and GetNodeStats like the real service", async () => {
     const node = cluster.node(primaryNode());
     await write("a");
     const request = { index_name: "books", shard_id: 0, document_id: "none" };
@@ -119,7 +119,7 @@ describe("simulated data nodes", () => {
     });
   });
 
-  it("say good-bye when they are stopped", async () => {
+  it("unregister when they are stopped", async () => {
     const node = cluster.node(replicaNode());
     const stopped = node.stop();
     const isGone = (): boolean => !cluster.plane.cluster.state.nodes.has(node.nodeId);

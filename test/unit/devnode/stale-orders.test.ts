@@ -41,8 +41,8 @@ async function restart(): Promise<void> {
 
 const folder = (): string => join(harness.dataDir("n1"), "shards", `i-${indexUuid}.0`);
 
-describe("an order to open the files that are here", () => {
-  it("turns them into the named copy, which accepts writes once a leader allows it", async () => {
+describe("an order to open a stale copy as primary", () => {
+  it("gives the files the new allocation ID, and allows writes after UpdateShard", async () => {
     await client.create(createStale("a2", { primary_term: 5 }));
     expect(await client.shard()).toMatchObject({
       allocation_id: "a2",
@@ -57,7 +57,7 @@ describe("an order to open the files that are here", () => {
     expect(await client.list()).toEqual(["d1", "d2"]);
   });
 
-  it("revokes the rights of the previous copy", async () => {
+  it("makes later orders for the previous allocation ID ineffective", async () => {
     await client.create(createStale("a2", { primary_term: 2 }));
     await expect(client.update(update("a1", 8, []))).rejects.toMatchObject({
       code: status.NOT_FOUND,
@@ -66,7 +66,7 @@ describe("an order to open the files that are here", () => {
     expect(await client.list()).toEqual(["d1"]);
   });
 
-  it("repeats to the same effect, and outlasts a restart", async () => {
+  it("is idempotent, also after a restart", async () => {
     await client.create(createStale("a2", { primary_term: 2 }));
     await client.create(createStale("a2", { primary_term: 2 }));
     await restart();
@@ -93,7 +93,7 @@ describe("an order to open the files that are here", () => {
     });
   });
 
-  it("opens documents whose record is lost", async () => {
+  it("opens the documents even if shard.json is lost", async () => {
     await node.kill();
     rmSync(join(folder(), "shard.json"));
     await restart();
@@ -101,7 +101,7 @@ describe("an order to open the files that are here", () => {
     expect(await client.list()).toEqual(["d1"]);
   });
 
-  it("fails with NOT_FOUND if there are none, and leaves nothing behind", async () => {
+  it("fails with NOT_FOUND and creates nothing if the node has no files", async () => {
     const other = harness.client(await harness.node("n2"));
     await expect(other.create(createStale("b1"))).rejects.toMatchObject({
       code: status.NOT_FOUND,
@@ -110,7 +110,7 @@ describe("an order to open the files that are here", () => {
     expect((await other.stats()).total_shards).toBe(0);
   });
 
-  it("fails with DATA_LOSS where they are damaged", async () => {
+  it("fails with DATA_LOSS if documents.log is missing", async () => {
     await node.kill();
     rmSync(join(folder(), "documents.log"));
     await restart();
@@ -119,7 +119,7 @@ describe("an order to open the files that are here", () => {
     });
   });
 
-  it("is rejected if it is older than an order that the files have seen", async () => {
+  it("is rejected if its primary term is lower than that of the existing copy", async () => {
     await client.update(update("a1", 2, [], { primary_term: 4 }));
     await expect(client.create(createStale("a2", { primary_term: 3 }))).rejects.toMatchObject({
       code: status.FAILED_PRECONDITION,
@@ -144,13 +144,13 @@ describe("an order to open the files that are here", () => {
   });
 });
 
-describe("an order to start empty that accepts the loss", () => {
+describe("an order to create an empty copy with accept_data_loss", () => {
   const accepted = (allocationId: string, term: number): ReturnType<typeof createEmpty> => ({
     ...createEmpty(allocationId, { primary_term: term }),
     accept_data_loss: true,
   });
 
-  it("replaces a copy that was started, and only then", async () => {
+  it("replaces a started copy, which an order without the flag does not", async () => {
     await expect(client.create(createEmpty("a2", { primary_term: 2 }))).rejects.toMatchObject({
       code: status.ALREADY_EXISTS,
     });
@@ -171,7 +171,7 @@ describe("an order to start empty that accepts the loss", () => {
     expect(await client.shard()).toMatchObject({ failure: "", state: "SHARD_STATE_STARTED" });
   });
 
-  it("replaces documents whose record is lost", async () => {
+  it("replaces documents whose shard.json is lost", async () => {
     await node.kill();
     rmSync(join(folder(), "shard.json"));
     await restart();
@@ -183,8 +183,8 @@ describe("an order to start empty that accepts the loss", () => {
   });
 });
 
-describe("an order for another process of the node", () => {
-  it("is refused, and one for this process is obeyed", async () => {
+describe("the process UUID of a node", () => {
+  it("must match the process_uuid of an order, or the order is rejected", async () => {
     const meant = (processUuid: string): object => ({ primary_term: 2, process_uuid: processUuid });
     await expect(client.create(createStale("a2", meant("another")))).rejects.toMatchObject({
       code: status.FAILED_PRECONDITION,
@@ -194,7 +194,7 @@ describe("an order for another process of the node", () => {
     expect(await client.shard()).toMatchObject({ allocation_id: "a2" });
   });
 
-  it("reaches a new process after a restart", async () => {
+  it("changes when the node restarts", async () => {
     await node.registered();
     const before = harness.master.processOf("n1");
     await restart();
@@ -223,7 +223,7 @@ describe("a write block", () => {
   });
 });
 
-describe("a copy that is filled again", () => {
+describe("a copy that is recovered again", () => {
   it("takes the primary's version of a document even if its own is newer", async () => {
     const second = await harness.node("n2");
     const other = harness.client(second);
@@ -273,7 +273,7 @@ describe("an order to create a copy that another copy has replaced", () => {
     expect(await other.shard()).toMatchObject({ allocation_id: "b2" });
   });
 
-  it("is not confused with the order of a new leader that has a lower or no version", async () => {
+  it("is accepted from a new leader, even with a lower shard version or none", async () => {
     const other = await nodeWithSecondCopy();
     await other.create({ ...createReplica("b3", node, { epoch: 2 }), shard_version: 6 });
     await other.create(createReplica("b4", node, { epoch: 3 }));

@@ -1,4 +1,4 @@
-/** A data node listens before it has read its files: callers must repeat what they sent by then. */
+/** A data node listens before it has read its files, so callers must retry their early calls. */
 import { status } from "@grpc/grpc-js";
 import { afterEach, expect, it } from "vitest";
 
@@ -13,7 +13,7 @@ afterEach(() => {
   for (const end of ends.splice(0).reverse()) end();
 });
 
-it("is unavailable until it has its services, and then rejects unknown methods", async () => {
+it("a starting node returns UNAVAILABLE, later UNIMPLEMENTED for unknown methods", async () => {
   const log = new FakeLog();
   const server = createNodeServer(log);
   const place = { bindAddr: "127.0.0.1", grpcPort: 0 };

@@ -44,7 +44,7 @@ function contents(cluster: DevNodeCluster): string[] {
 }
 
 it.each([1, 2, 3, 4, 5, 6])(
-  "writes after several restarts replace what only replicas kept of earlier ones, seed %i",
+  "a write after several primary restarts replaces unacknowledged writes on replicas, seed %i",
   async (seed) => {
     const cluster = await started(seed, 1);
     const random = createRandom(seed);

@@ -12,18 +12,18 @@ import { commandReference } from "../../support/command-reference.js";
 const { UPDATE_GOLDEN: update } = globalThis.process.env;
 const path = new URL("../../../docs/commands.md", import.meta.url);
 
-it("matches the definitions of the commands", async () => {
+it("docs/commands.md matches the definitions of the commands", async () => {
   const page = readFileSync(path, "utf8");
   const generated = await commandReference(page);
   if (update === "1") writeFileSync(path, generated);
   else expect(page, "run this test with UPDATE_GOLDEN=1").toBe(generated);
 });
 
-it("has one section for each command", () => {
+it("docs/commands.md has one section for each command", () => {
   const headings = readFileSync(path, "utf8").match(/(?<=^### ).*/gm) ?? [];
   expect(headings.toSorted()).toEqual(commands.map(callOf).sort());
 });
 
-it("rejects a page without the heading of the generated part", async () => {
+it("the generator rejects a page without the heading of the generated part", async () => {
   await expect(commandReference("# Commands\n")).rejects.toThrow("has no heading");
 });

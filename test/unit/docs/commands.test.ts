@@ -62,13 +62,13 @@ describe("commands in the documentation", () => {
     if (unrun.length > (unrunCounts[page] ?? 0)) expect(unrun).toEqual([]);
   });
 
-  it.each(pages)("are in blocks that say sh: %s", (page) => {
+  it.each(pages)("use sh, not bash or console, as the language of their code block: %s", (page) => {
     const text = readFileSync(join(root, page), "utf8");
     expect(text.match(/^ *```(bash|shell|console|zsh)\b.*/gm) ?? []).toEqual([]);
   });
 });
 
-describe("a block of a page", () => {
+describe("a code block that runBlock runs", () => {
   const page = "docs/settings.md";
   const part = "settings unset";
   /** Stands for the program. */
@@ -82,7 +82,7 @@ describe("a block of a page", () => {
     expect(second).toBe("3 settings unset cluster.routing.allocation.enable");
   });
 
-  it("fails with the place and the output when a command fails", async () => {
+  it("fails with its page, line and output if a command fails", async () => {
     const failing = "quidditch-admin() { echo refused >&2; return 3; }";
     const run = runBlock(page, part, { before: failing });
     await expect(run).rejects.toThrow(
@@ -90,13 +90,13 @@ describe("a block of a page", () => {
     );
   });
 
-  it("stops a command that hangs", async () => {
+  it("fails after the timeout if a command hangs", async () => {
     const hanging = "quidditch-admin() { sleep 100; }";
     const run = runBlock(page, part, { before: hanging, timeoutMs: 200 });
     await expect(run).rejects.toThrow("did not end in time");
   });
 
-  it("is refused when the page has no such text", async () => {
+  it("fails if the page lacks the block, or the block lacks a text to replace", async () => {
     await expect(runBlock(page, "no such text")).rejects.toThrow("has 0 blocks with");
     const run = runBlock(page, part, { before, replaced: { elsewhere: "here" } });
     await expect(run).rejects.toThrow('do not say "elsewhere"');

@@ -44,7 +44,7 @@ describe("the table of settings", () => {
 });
 
 describe("docs/configuration.md", () => {
-  it("shows how to inspect a configuration", async () => {
+  it("has a working example of config check", async () => {
     const { stdout } = await runBlock("docs/configuration.md", "config check");
     expect(stdout).toMatch(/^raft_port: \d+ +# /m);
   });
@@ -61,7 +61,7 @@ describe("config/master.yml", () => {
       mayEnter: () => true,
     });
 
-  it("has lines that can be used unchanged", () => {
+  it("is valid if all its commented settings are enabled", () => {
     const taken = text.replace(/^#(?=\w)/gm, "").replace("mode: off", "mode: required");
     expect(taken.split("\n").filter((line) => /^\w/.test(line)).length).toBeGreaterThan(35);
     expect(check(taken)).toMatchObject({ mistakes: [], warnings: [] });
@@ -89,7 +89,7 @@ describe("config/node.yml", () => {
     expect(check(taken)).toMatchObject({ warnings: [] });
   });
 
-  it("starts no node until it lists the masters", () => {
+  it("is rejected as shipped, because it lists no masters", () => {
     expect(() => check(readFileSync(nodeFilePath, "utf8"))).toThrow("masters: no master is given");
   });
 });

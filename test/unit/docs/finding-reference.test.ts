@@ -22,18 +22,18 @@ function sourceOf(file: string): string {
   return readFileSync(join(root, "src", file), "utf8");
 }
 
-it("matches the texts of the findings", async () => {
+it("docs/findings.md matches the texts of the findings", async () => {
   const page = readFileSync(path, "utf8");
   const generated = await findingReference(page);
   if (update === "1") writeFileSync(path, generated);
   else expect(page, "run this test with UPDATE_GOLDEN=1").toBe(generated);
 });
 
-it("has each kind in only one section", () => {
+it("each kind of finding is in only one section", () => {
   expect(kinds).toEqual([...new Set(kinds)]);
 });
 
-it("describes only kinds that the product reports", () => {
+it("each documented kind of finding is reported somewhere in src/", () => {
   // Some error codes and placement rules have the name of a kind, so only files that import the
   // types of findings count. A comparison with a kind does not report it.
   const reported = readdirSync(join(root, "src"), { recursive: true, encoding: "utf8" })
@@ -44,7 +44,7 @@ it("describes only kinds that the product reports", () => {
   expect(kinds.filter((kind) => !reported.includes(kind))).toEqual([]);
 });
 
-it("advises only commands and flags that exist", () => {
+it("the remedies of findings use only commands and flags that exist", () => {
   const lines = entries.flatMap(
     ([, { remedy }]) => remedy.match(/(?<=`quidditch-admin )[^`]+/g) ?? [],
   );

@@ -18,14 +18,14 @@ interface Descriptor {
   readonly value?: Descriptor["field"];
 }
 
-it("matches the .proto files and the table of methods", async () => {
+it("docs/grpc.md matches the .proto files and the table of methods", async () => {
   const page = readFileSync(path, "utf8");
   const generated = await grpcReference(page);
   if (update === "1") writeFileSync(path, generated);
   else expect(page, "run this test with UPDATE_GOLDEN=1").toBe(generated);
 });
 
-it("has one section for each method, and a separate anchor for each section", () => {
+it("docs/grpc.md has one section for each method, and no duplicate anchors", () => {
   const page = readFileSync(path, "utf8");
   const methods = page.match(/(?<=^### ).*(?=\n\nRequest: )/gm) ?? [];
   expect(methods.toSorted()).toEqual(Object.keys(methodFacts).sort());
@@ -35,7 +35,7 @@ it("has one section for each method, and a separate anchor for each section", ()
   expect(anchors).toEqual([...new Set(anchors)]);
 });
 
-it("lists the same fields and values as the gRPC loader", () => {
+it("docs/grpc.md lists the same fields and enum values as the gRPC loader", () => {
   const sections = readFileSync(path, "utf8").split("\n### ");
   const loaded = Object.entries(messages as unknown as Record<string, { type?: Descriptor }>);
   expect(loaded.length).toBeGreaterThan(100);
@@ -51,7 +51,7 @@ it("lists the same fields and values as the gRPC loader", () => {
   }
 });
 
-it("uses only the comment directly above a declaration", () => {
+it("the .proto parser uses only the comment directly above a declaration", () => {
   const source = "// File.\n\n// One\n// two.\nmessage A {\n  // Group.\n\n  bool b = 1;\n}\n";
   expect(protoDeclarations(source)).toMatchObject([
     { name: "A", comment: "One\ntwo.", fields: [{ name: "b", comment: "" }] },
@@ -62,6 +62,6 @@ it.each([
   "message A {\n  bool b = 1 [deprecated = true];\n}",
   "service S {\n  rpc Call(stream A) returns (B);\n}",
   "extend A {\n}",
-])("rejects a declaration that the page cannot show: %j", (source) => {
+])("the .proto parser rejects an unsupported declaration: %j", (source) => {
   expect(() => protoDeclarations(source)).toThrow("unsupported line");
 });

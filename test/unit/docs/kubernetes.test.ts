@@ -30,7 +30,7 @@ function valuesOf(call: readonly string[], ...flags: readonly string[]): readonl
   return call.flatMap((word, at) => (flags.includes(word) ? [call[at + 1] ?? ""] : []));
 }
 
-it("sets values that the chart has", () => {
+it("docs/kubernetes.md sets only values that exist in the Helm chart", () => {
   const values: unknown = parse(readFileSync(join(chart, "values.yaml"), "utf8"));
   const paths = calls
     .filter(([program]) => program === "helm")
@@ -46,7 +46,7 @@ it("sets values that the chart has", () => {
   }
 });
 
-it("calls quidditch-admin with valid arguments", () => {
+it("docs/kubernetes.md calls quidditch-admin with valid arguments", () => {
   const commands = calls
     .map((call) => call.slice(call.indexOf("--") + 1))
     .filter(([program]) => program === "quidditch-admin");
@@ -56,7 +56,7 @@ it("calls quidditch-admin with valid arguments", () => {
   }
 });
 
-it("names only existing files and object kinds", () => {
+it("docs/kubernetes.md names only existing files and object kinds", () => {
   const files = calls.flatMap((call) => valuesOf(call, "-f"));
   // The page shows the content of these.
   const shown = ["books.yaml", "-"];

@@ -33,7 +33,7 @@ describe("config/monitoring", () => {
     expect([...names].filter((name) => !isKnown(name))).toEqual([]);
   });
 
-  it("has rules that Prometheus takes", (context) => {
+  it("has alert rules that pass promtool check", (context) => {
     if (!hasPromtool) context.skip("needs promtool, from Debian's package prometheus");
     const file = join(folder, "alerts.yml");
     const text = execFileSync("promtool", ["check", "rules", file], { encoding: "utf8" });

@@ -48,7 +48,7 @@ function runsOf(name: string): readonly (readonly string[])[] {
   return runs.map((call) => call.slice(4));
 }
 
-it("runs only existing scripts, with valid flags", () => {
+it("docs/testing.md runs only existing npm scripts, with valid flags", () => {
   const text = readFileSync(join(root, "package.json"), "utf8");
   const { scripts } = JSON.parse(text) as { readonly scripts: object };
   const named = calls.flatMap(([program, verb, name = ""]) =>
@@ -60,7 +60,7 @@ it("runs only existing scripts, with valid flags", () => {
   for (const args of runsOf("chaos")) expect(() => parseOptions(args, 1)).not.toThrow();
 });
 
-it("names tests for each claim, and says which are in the fast part", () => {
+it("docs/testing.md names tests for each claim, and lists the fast tests correctly", () => {
   const [, ...rows] = blockOf("| claim").map((row) => row.split("|").map((cell) => cell.trim()));
   const isLong = (file: string): boolean => file.endsWith(".long.test.ts");
   const isFast = (file: string): boolean =>
@@ -88,7 +88,7 @@ it("names tests for each claim, and says which are in the fast part", () => {
   }
 });
 
-it("names only existing files and tests", () => {
+it("docs/testing.md names only existing files and tests", () => {
   const programs = calls.filter(([program]) => program === "node").map((call) => call[3] ?? "");
   expect(programs.length).toBeGreaterThan(1);
   expect(programs.filter((file) => !existsSync(join(root, file)))).toEqual([]);

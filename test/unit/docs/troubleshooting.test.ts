@@ -22,7 +22,7 @@ function rowsUnder(heading: string): readonly (readonly string[])[] {
 }
 
 describe("docs/troubleshooting.md", () => {
-  it("names events that the log has", () => {
+  it("lists only log events that exist in the source", () => {
     const events = rowsUnder("Log events").flatMap(([, cell = ""]) =>
       [...cell.matchAll(/`([a-z-]+)`/g)].map(([, event = ""]) => event),
     );
@@ -39,7 +39,7 @@ describe("docs/troubleshooting.md", () => {
     expect(codes).toEqual([...Object.values(exitCode), ...ofSignals].sort((a, b) => a - b));
   });
 
-  it("has every status that callers are sent but that of a call that they gave up", () => {
+  it("lists every gRPC error status except CANCELLED and UNIMPLEMENTED", () => {
     const text = rowsUnder("Errors for clients").flat().join(" ");
     const sent = new Set<number>(Object.values(errorTable).map(({ grpc }) => grpc));
     const names = Object.entries(grpcStatus).flatMap(([name, status]) =>

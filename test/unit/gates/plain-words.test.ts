@@ -29,13 +29,13 @@ describe("a sentence in a comment", () => {
     expect(unclearIn("a.ts", `/** ${clear} */`)).toEqual([]);
   });
 
-  it("may be a question", () => {
+  it("is not reported if it is a question", () => {
     expect(unclearIn("a.ts", "// Whose turn is it?")).toEqual([]);
   });
 });
 
-describe("a file of code", () => {
-  it("has sentences in comments over several lines, and in messages", () => {
+describe("in a source file, the checker", () => {
+  it("finds unclear sentences in multi-line comments and in messages", () => {
     const code = [
       "/**",
       " * The first sentence is",
@@ -54,18 +54,18 @@ describe("a file of code", () => {
     ]);
   });
 
-  it("has no sentences in names and patterns", () => {
+  it("ignores identifiers, regular expressions and very short strings", () => {
     const code = 'const kind = "nobody"; const form = /\\/* nobody *\\//; const at = "a // anew";';
     expect(sentencesOf("a.ts", code)).toEqual([]);
   });
 
-  it("has messages that may begin with a question word", () => {
+  it("allows a message to begin with a question word", () => {
     expect(unclearIn("a.ts", 'title("How to add a member");')).toEqual([]);
   });
 });
 
-describe("a page", () => {
-  it("has sentences in paragraphs, items and cells, not in code", () => {
+describe("in a Markdown page, the checker", () => {
+  it("finds unclear sentences in paragraphs, list items and table cells, but not in code", () => {
     const page = [
       "# What is over",
       "",

@@ -21,7 +21,7 @@ describe("the advertised address", () => {
     expect(await findAdvertiseAddr(host)).toEqual(address);
   });
 
-  it("is doubted when the name leads to an address that no interface has", async () => {
+  it("is marked as not local if the host name resolves to no interface's address", async () => {
     const byName = (): Promise<string[]> => Promise.resolve(["198.51.100.1"]);
     const host = { ...patient, byName, ofInterfaces: () => ["10.0.0.5"] };
     expect(await findAdvertiseAddr(host)).toEqual({ address: "198.51.100.1", isOwn: false });

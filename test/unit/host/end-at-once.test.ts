@@ -1,4 +1,4 @@
-/** A process ends with its code though a thread of it stands still in a call to a file. */
+/** A process exits with its status even if one of its threads is blocked in a file operation. */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, it } from "vitest";
@@ -6,7 +6,7 @@ import { expect, it } from "vitest";
 import { exitCode } from "../../../src/base/errors.js";
 import { scratchDirectory } from "../../support/storage/scratch.js";
 
-it("does not wait for a call that never returns", () => {
+it("endAtOnce exits with the given status even if a file operation blocks forever", () => {
   const pipe = join(scratchDirectory(), "pipe");
   expect(spawnSync("mkfifo", [pipe]).status).toBe(0);
   // Opening a pipe without a writer blocks a pool thread forever.

@@ -14,7 +14,7 @@ describe("a failure that ends the process", () => {
     expect(failureOf(thrown)).toEqual(failure);
   });
 
-  it.each(["ENOSPC", "EDQUOT", "EIO", "EROFS"])("%s is the disk's, and temporary", (code) => {
+  it.each(["ENOSPC", "EDQUOT", "EIO", "EROFS"])("%s counts as a temporary disk failure", (code) => {
     const { code: exit, message, details } = failureOf(systemError(code));
     expect(exit).toBe(exitCode.temporary);
     expect(message).toContain(`${code}: as the system says it`);
@@ -22,14 +22,14 @@ describe("a failure that ends the process", () => {
     expect(details["code"]).toBe(code);
   });
 
-  it.each(["EACCES", "EPERM"])("%s is a file of another user, which no restart mends", (code) => {
+  it.each(["EACCES", "EPERM"])("%s counts as a configuration error, and suggests chown", (code) => {
     const { code: exit, message } = failureOf(systemError(code));
     expect(exit).toBe(exitCode.config);
     expect(message).toContain(`${code}: as the system says it`);
     expect(message).toContain("chown -R");
   });
 
-  it.each(["ENOTDIR", "EISDIR"])("%s is something else in the place of data", (code) => {
+  it.each(["ENOTDIR", "EISDIR"])("%s counts as unusable data in the data directory", (code) => {
     const { code: exit, message } = failureOf(systemError(code));
     expect(exit).toBe(exitCode.dataRefused);
     expect(message).toContain(`${code}: as the system says it`);
@@ -41,7 +41,7 @@ describe("a failure that ends the process", () => {
     ["a known kind of failure that is unexpected here", new MasterError("corrupt", "broken")],
     ["an exception", new TypeError("broken")],
     ["anything else", "broken"],
-  ])("%s is a bug, with its trace", (_what, thrown) => {
+  ])("%s counts as a bug, and includes the stack trace", (_what, thrown) => {
     const { code, message, details } = failureOf(thrown);
     expect(code).toBe(exitCode.bug);
     expect(message).not.toBe("");

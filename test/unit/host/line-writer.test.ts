@@ -30,19 +30,19 @@ describe("a line writer", () => {
     expect(text()).toBe("äbcd\n");
   });
 
-  it("waits while the descriptor takes nothing", () => {
+  it("pauses and retries on EAGAIN", () => {
     const { writer, text, pauses } = scripted(["EAGAIN", 3, "EAGAIN"]);
     expect(writer.write("abcd\n")).toBe(true);
     expect([text(), pauses.length]).toEqual(["abcd\n", 2]);
   });
 
-  it.each(["ENOSPC", "EPIPE"] as const)("reports a line that %s keeps out", (code) => {
+  it.each(["ENOSPC", "EPIPE"] as const)("drops a line on %s, and writes the next line", (code) => {
     const { writer, text } = scripted([code]);
     expect([writer.write("lost\n"), writer.write("next\n")]).toEqual([false, true]);
     expect(text()).toBe("next\n");
   });
 
-  it("closes a part of a line before the next one", () => {
+  it("ends a partly written line with a newline before it writes the next line", () => {
     const { writer, text } = scripted([3, "ENOSPC", "ENOSPC"]);
     expect([1, 2, 3].map((n) => writer.write(`line${String(n)}\n`))).toEqual([false, false, true]);
     expect(text()).toBe("lin\nline3\n");

@@ -5,7 +5,7 @@ import type { LogLevel } from "../../../src/config/model.js";
 import { LogLevels } from "../../../src/host/logger.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
-it("expires or is replaced by the next one, and then the configuration applies", () => {
+it("a temporary log level replaces the previous one, and reverts to the configured level", () => {
   const clock = new VirtualClock();
   const set: LogLevel[] = [];
   const log = { setLevel: (level: LogLevel) => void set.push(level), info: () => undefined };

@@ -5,7 +5,7 @@ import { lineFault, logFaults, mustMakeLine } from "../../support/log-lines.js";
 const good =
   '{"level":"info","time":"2026-01-02T03:04:05.678Z","node":"m1","event":"one-two","msg":"text"}';
 
-it("takes a good line", () => {
+it("the log check accepts a valid line", () => {
   expect(lineFault(good)).toBeUndefined();
   expect(logFaults(`${good}\n${good}\n`)).toEqual([]);
 });
@@ -20,11 +20,11 @@ it.each([
   [good.replace("05.678Z", "05"), "it has no time"],
   [good.replace("one-two", "One"), "its event is no kebab-case name"],
   [good.replace("text", ""), "it has no text"],
-])("%s is found", (line, fault) => {
+])("the log check rejects %s", (line, fault) => {
   expect(logFaults(`${good}\n${line}\n`)).toEqual([`${fault}: ${line}`]);
 });
 
-it("finds fields that would hide those of the line", () => {
+it("the log check rejects a field that would overwrite a standard key such as level", () => {
   const fields: Readonly<Record<string, unknown>> = { level: "low" };
   const make = (): void => {
     mustMakeLine({ event: "disk-low", ...fields }, "text");

@@ -27,7 +27,7 @@ function logger(prefix: LinePrefix = () => ""): Written {
 }
 
 describe("a log line", () => {
-  it("has each key once, whatever loggers and fields add", () => {
+  it("has each key once, even if child loggers and fields repeat a key", () => {
     const { log, lines } = logger();
     const child = log.child({ component: "a", epoch: 1 }).child({ component: "b" });
     child.info({ event: "one", epoch: 2, node: "n1" }, "text");
@@ -43,14 +43,14 @@ describe("a log line", () => {
     expect(lines[0]).toContain('"error":"TypeError: broken\\n    at ');
   });
 
-  it("is urgent when it says why the process ends", () => {
+  it("is urgent at level fatal, but not at level error", () => {
     const { log, urgent } = logger();
     log.error({ event: "one" }, "text");
     log.fatal({ event: "fatal" }, "text");
     expect(urgent).toEqual([false, true]);
   });
 
-  it("is written by its level, which every child follows", () => {
+  it("is filtered by the parent logger's current level, also in child loggers", () => {
     const { log, lines } = logger();
     const child = log.child({ component: "a" });
     child.debug({ event: "one" }, "text");

@@ -33,7 +33,7 @@ function notifier(script: string, socketPath: string | undefined, watchdogMs = 0
 }
 
 describe("a notifier", () => {
-  it("sends one assignment a call, in order, to the socket it was given", async () => {
+  it("sends READY=1 and STOPPING=1 in separate calls, in order, to NOTIFY_SOCKET", async () => {
     const out = join(folder, "out");
     const sut = notifier(`echo "$NOTIFY_SOCKET $*" >> ${out}`, "/run/n.sock");
     await sut.ready();
@@ -68,7 +68,7 @@ describe("a notifier", () => {
     },
   );
 
-  it("makes systemd ready although it lost the first messages", async () => {
+  it("delivers READY=1 even if the first two messages are lost", async () => {
     const [count, out] = [join(folder, "count"), join(folder, "out")];
     const losesTwo = `echo >> ${count}; [ $(wc -l < ${count}) -le 2 ] || echo "$1" >> ${out}`;
     const sut = notifier(losesTwo, "/run/n.sock", 1000);

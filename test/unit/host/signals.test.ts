@@ -20,7 +20,7 @@ describe("stop signals", () => {
     expect(stops).toEqual([signal]);
   });
 
-  it("are given back", () => {
+  it("have no listeners after the returned cleanup function is called", () => {
     const source = new EventEmitter();
     const giveBack = listenForStop(() => undefined, source);
     expect(source.listenerCount("SIGTERM")).toBe(1);
@@ -40,7 +40,7 @@ describe("other signals", () => {
     expect(heard).toEqual(["reload", "reload"]);
   });
 
-  it.each(["SIGUSR1", "SIGUSR2", "SIGALRM"])("%s is only reported", (signal) => {
+  it.each(["SIGUSR1", "SIGUSR2", "SIGALRM"])("%s is reported to the callback", (signal) => {
     const source = new EventEmitter();
     const heard: string[] = [];
     ignoreSignals((received) => heard.push(received), source);
@@ -50,7 +50,7 @@ describe("other signals", () => {
 });
 
 describe("warnings of the runtime", () => {
-  it("reach the caller instead of the previous listener that printed them", () => {
+  it("go to the callback instead of the default listener that prints them", () => {
     const source = new EventEmitter();
     const heard: string[] = [];
     source.on("warning", () => heard.push("printed"));
@@ -61,7 +61,7 @@ describe("warnings of the runtime", () => {
 });
 
 describe("unhandled failures", () => {
-  it("are reported as they were thrown, until given back", () => {
+  it("are passed to the callback unchanged, until the listeners are removed", () => {
     const source = new EventEmitter();
     const seen: unknown[] = [];
     const giveBack = listenForBugs((thrown) => seen.push(thrown), source);

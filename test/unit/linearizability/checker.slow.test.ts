@@ -188,7 +188,7 @@ describe("the checker judges", () => {
     expect(verdicts["not-linearizable"]).toBeGreaterThan(200);
   });
 
-  it("long histories with a value from nowhere as not linearizable", () => {
+  it("long histories that read a value that was never written as not linearizable", () => {
     for (let seed = 0; seed < 20; seed += 1) {
       const sizes = { clientsCount: 8, operationsCount: 300, unknownPercent: 2 };
       const history = simulatedHistory(registerShape(sizes), seed);
@@ -212,7 +212,7 @@ describe("partitions", () => {
     returnedAt: at + 1,
   });
 
-  it("are judged apart, and the broken one is named", () => {
+  it("are checked separately, and the counterexample names the failing partition", () => {
     const good = [put("a", "1", 0), put("b", "1", 2), put("b", "2", 4)];
     const lie = {
       client: 3,
@@ -227,7 +227,7 @@ describe("partitions", () => {
     expect(result.counterexample?.placed).toHaveLength(2);
   });
 
-  it("keep 200 clients with 20 000 operations cheap", () => {
+  it("keep the check of 20 000 operations by 200 clients below 400 000 steps", () => {
     const shape: HistoryShape<string, KeyValueInput, { value?: string }> = {
       model: keyValueModel,
       clientsCount: 200,
@@ -249,7 +249,7 @@ describe("partitions", () => {
   });
 });
 
-describe("a budget", () => {
+describe("a step budget", () => {
   // Readers that each saw a different one of many concurrent writes: exponentially many orders
   // fail.
   const writers = Array.from({ length: 9 }, (_, n) => write(0, 1000, n));
@@ -262,12 +262,12 @@ describe("a budget", () => {
     expect(result.counterexample).toBeDefined();
   });
 
-  it("that suffices decides the same history", () => {
+  it("that is large enough finds the same history not linearizable", () => {
     expect(checkLinearizable(registerModel, hard).verdict).toBe("not-linearizable");
   });
 });
 
-describe("a model that leaves the next state open", () => {
+describe("a nondeterministic model", () => {
   /** A counter whose add may be rounded up. Reads reveal the result. */
   const coarse: Model<number, "add" | "read", number> = {
     init: 0,
@@ -295,7 +295,7 @@ describe("a model that leaves the next state open", () => {
     [2, 4, "linearizable"],
     [1, 4, "not-linearizable"],
     [3, 4, "not-linearizable"],
-  ] as const)("fits one of the possible answers: %i then %i is %s", (first, second, verdict) => {
+  ] as const)("judges reads of %i then %i as %s", (first, second, verdict) => {
     const history = [at("add", 0, 1), at("read", first, 2), at("add", 0, 3), at("read", second, 4)];
     expect(checkLinearizable(coarse, history).verdict).toBe(verdict);
   });
@@ -326,7 +326,7 @@ describe("a counterexample", () => {
     expect(text.at(-1)).toBe("nothing else was under way");
   });
 
-  it("refuses a history that cannot be one", () => {
+  it("is not searched for if an operation has invalid times; the check throws", () => {
     expect(() => checkLinearizable(registerModel, [read(5, 4)])).toThrow("before its call");
     const answered = { ...read(1, 2), returnedAt: neverReturned };
     expect(() => checkLinearizable(registerModel, [answered])).toThrow("with its time");

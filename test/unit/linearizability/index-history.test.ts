@@ -259,7 +259,7 @@ describe("histories of indices", () => {
     expect(judgement.lines.length).toBeGreaterThan(2);
   });
 
-  it("are not judged when the budget ends", () => {
+  it("get the verdict unknown if the step budget runs out", () => {
     const history = {
       operations: [created([0, 1], 5), got([2, 3], 5, view(5))],
       catalogueReads: [],
@@ -268,7 +268,7 @@ describe("histories of indices", () => {
     expect(judgement).toMatchObject({ ok: false, verdict: "unknown" });
   });
 
-  it("are the same after they were a file", () => {
+  it("are unchanged after formatting and parsing, and a malformed line is reported", () => {
     for (const [, operations, catalogueReads = []] of [...good, ...bad]) {
       const history = { operations, catalogueReads };
       expect(parseIndexHistory(formatIndexHistory(history))).toEqual(history);

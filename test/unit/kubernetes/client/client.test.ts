@@ -137,8 +137,8 @@ describe("a call", () => {
   });
 });
 
-describe("credentials", () => {
-  it("checks the server, shows the token, and reads a new one when the old is refused", async () => {
+describe("authentication", () => {
+  it("verifies the server certificate, and reads the token file again after a 401", async () => {
     const { key, cert } = makeTestCertificate();
     const handler = reader((request, response) => {
       const isValid = request.headers.authorization === "Bearer second";
@@ -163,7 +163,7 @@ describe("credentials", () => {
     await expect(stranger.call("GET", "/", { timeoutMs: 5000 })).rejects.toThrow(/certificate/);
   });
 
-  it("names the file that cannot be read", async () => {
+  it("fails with the path of the CA file if that file is missing", async () => {
     const access = podAccess({ host: "::1", port: "", folder: join(folder, "none") });
     expect(access.server).toBe("https://[::1]:443");
     const client = new KubeClient(access, systemClock);

@@ -7,7 +7,7 @@ import {
 import { objectName } from "../../../../src/kubernetes/client/paths.js";
 
 describe("paths of resources", () => {
-  it("names group, version and namespace", () => {
+  it("include the API group, version and namespace", () => {
     expect(customPath("search", "quidditchlogs")).toBe(
       "/apis/quidditch.io/v1/namespaces/search/quidditchlogs",
     );
@@ -24,22 +24,22 @@ describe("names of a cluster's objects", () => {
     expect(clusterObjectName(clusterName)).toBe(expected);
   });
 
-  it("leaves space for suffixes", () => {
+  it("are shortened to 40 characters with a hash if the cluster name is long", () => {
     expect(clusterObjectName("x".repeat(200))).toMatch(/^x{31}-[0-9a-f]{8}$/);
   });
 });
 
 describe("names of objects", () => {
-  it.each(["a", "node-1", "0"])("leaves %s as it is", (name) => {
+  it.each(["a", "node-1", "0"])("keep the valid name %s unchanged", (name) => {
     expect(objectName(name)).toBe(name);
   });
 
-  it.each(["Node_1", "-a", "a-", "a.b", "é", "x".repeat(64)])("cleans %s", (name) => {
+  it.each(["Node_1", "-a", "a-", "a.b", "é", "x".repeat(64)])("are made valid for %s", (name) => {
     expect(objectName(name)).toMatch(/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/);
     expect(objectName(name).length).toBeLessThanOrEqual(63);
   });
 
-  it("keeps names apart that are cleaned alike", () => {
+  it("stay distinct for inputs that differ only in case or invalid characters", () => {
     const names = ["a_b", "a.b", "A-b", "a-b"].map((name) => objectName(name));
     expect(new Set(names).size).toBe(4);
   });

@@ -52,7 +52,7 @@ it("issues only missing certificates and those that expire soon, with the same C
   expect(namespace.certificate("nodes", "n1.crt").subjectAltName).toContain("books/node/n1");
 });
 
-it.each([0, 1, 2])("continues after a Job that saved %i Secrets", async (count) => {
+it.each([0, 1, 2])("a Job completes a killed Job that saved %i Secrets", async (count) => {
   const namespace = new Namespace();
   namespace.savesCountMax = count;
   await expect(namespace.issue(1)).rejects.toThrow("killed");

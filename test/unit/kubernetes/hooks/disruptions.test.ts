@@ -34,7 +34,7 @@ async function startPair(): Promise<OperatedCluster> {
   return operated;
 }
 
-it("announces nothing in a dry run", async () => {
+it("allows a dry-run eviction without recording a restart intent", async () => {
   const operated = await startPair();
   const review = webhookOf(operated).reviewEviction(podOf("n1"), true);
   expect(await operated.finish(review)).toBeUndefined();
@@ -64,7 +64,7 @@ it.each([
   expect(operated.state.intents.size).toBe(count);
 });
 
-it("lets an update wait for an evicted pod, but not the deletion by an operator", async () => {
+it("denies a pod update while an evicted pod is down, but allows a manual deletion", async () => {
   const operated = await startPair();
   const webhook = webhookOf(operated);
   await operated.finish(webhook.reviewEviction(podOf("n1"), false));
@@ -73,7 +73,7 @@ it("lets an update wait for an evicted pod, but not the deletion by an operator"
   expect(await operated.finish(webhook.reviewDeletion(podOf("n2"), false))).toBeUndefined();
 });
 
-it("lets the update of a draining node wait, too", async () => {
+it("denies the update of a draining pod while the node with the other copy is down", async () => {
   const operated = await startPair();
   await operated.setIntent("drain", "n2");
   await operated.stopNode("n1");
@@ -81,7 +81,7 @@ it("lets the update of a draining node wait, too", async () => {
   expect(await operated.finish(review)).toContain("[books][0]");
 });
 
-it("updates the next pod as soon as the previous one is back", async () => {
+it("allows the update of the next pod as soon as the previous pod is back", async () => {
   const operated = await startPair();
   const webhook = webhookOf(operated);
   await operated.finish(webhook.reviewDeletion(podOf("n2"), true));
@@ -90,7 +90,7 @@ it("updates the next pod as soon as the previous one is back", async () => {
   expect(await operated.finish(webhook.reviewDeletion(podOf("n1"), true))).toBeUndefined();
 });
 
-it("updates the only pod, although its shards can never get their replicas", async () => {
+it("allows the update of the only pod, although its replicas are unassigned", async () => {
   const operated = await OperatedCluster.start(1);
   await operated.requestIndex("books", 1, 1);
   await operated.cluster.clock.advance(5000);
@@ -98,7 +98,7 @@ it("updates the only pod, although its shards can never get their replicas", asy
   expect(await operated.finish(review)).toBeUndefined();
 });
 
-it("keeps the announcement of an operator", async () => {
+it("does not remove a restart intent that an operator has set", async () => {
   const operated = await startPair();
   await operated.admin("node restart n1 --expires 1h");
   const webhook = webhookOf(operated);

@@ -31,7 +31,7 @@ function holders({ state }: OperatedCluster): string[] {
   return [...new Set(copies.map(({ nodeId }) => nodeId))].sort();
 }
 
-it.each([0, 5, 3000])("empties the last pods after a Job was killed at %i ms", async (atMs) => {
+it.each([0, 5, 3000])("drains surplus pods after a Job was killed at %i ms", async (atMs) => {
   const operated = await start();
   let isKilled = false;
   inBackground(job(operated, drainSurplus, 2, () => isKilled));
@@ -47,7 +47,7 @@ it.each([0, 5, 3000])("empties the last pods after a Job was killed at %i ms", a
   expect((await operated.admin("node list")).output).toMatch(/^3 data nodes/);
 });
 
-it("rejects a number that leaves copies without a node, and cancels its drains", async () => {
+it("rejects a replica count that leaves copies no node, and cancels its drains", async () => {
   const operated = await start();
   await expect(operated.finish(job(operated, drainSurplus, 0), 300_000)).rejects.toThrow(
     /cannot lower dataNodes.replicas to 0.*\[books\]\[\d\] cannot leave data-\d: \w/,
@@ -55,7 +55,7 @@ it("rejects a number that leaves copies without a node, and cancels its drains",
   expect(operated.state.intents.size).toBe(0);
 });
 
-it("keeps a pod that has the last copy of a deleted index", async () => {
+it("refuses to remove a pod that has the last copy of a deleted index", async () => {
   const operated = await start();
   await operated.createIndex("old", 5, 0);
   await operated.admin("index delete old");
@@ -64,7 +64,7 @@ it("keeps a pod that has the last copy of a deleted index", async () => {
   );
 });
 
-it("cancels only its own drains in a rollback", async () => {
+it("a rollback cancels the Job's drains, but keeps an operator's drain", async () => {
   const operated = await start();
   await operated.setIntent("drain", "data-0");
   await operated.finish(job(operated, drainSurplus, 3));

@@ -47,8 +47,8 @@ class EmptyServer implements KubeApi {
   }
 }
 
-describe("the rights of a member", () => {
-  it("are checked one by one, the Lease by its name", async () => {
+describe("the permission check of a member", () => {
+  it("sends one access review per permission, and names the Lease in its review", async () => {
     const server = new EmptyServer([]);
     await checkAccess(server, place);
     expect(server.reviews).toHaveLength(neededRights.length);
@@ -61,7 +61,7 @@ describe("the rights of a member", () => {
     });
   });
 
-  it("never include to delete from the log", () => {
+  it("does not require the permission to delete quidditchlogs", () => {
     const rights = neededRights.map(({ verb, resource }) => `${verb} ${resource}`);
     expect(rights).not.toContain("delete quidditchlogs");
   });
@@ -82,7 +82,7 @@ describe("the rights of a member", () => {
       new EmptyServer([], 401),
       /rejected the token .*kubectl create token -n search/,
     ],
-  ])("end the process with 78 when %s", async (_, server, message) => {
+  ])("exits with status 78 if %s", async (_, server, message) => {
     const thrown = await checkAccess(server, place).catch((error: unknown) => error);
     expect(thrown).toBeInstanceOf(FatalError);
     const { exit, message: said } = thrown as FatalError;
@@ -90,7 +90,7 @@ describe("the rights of a member", () => {
     expect(said).toMatch(message);
   });
 
-  it("are unknown while the server fails", async () => {
+  it("fails with no_leader if the API server returns 500", async () => {
     const asked = checkAccess(new EmptyServer([], 500), place);
     await expect(asked).rejects.toMatchObject({ code: "no_leader" });
   });

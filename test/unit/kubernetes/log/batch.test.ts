@@ -7,13 +7,13 @@ import { batchBytesMax, objectTextLengthMax } from "../../../../src/kubernetes/l
 const texts = (batch: readonly Uint8Array[] | undefined): readonly string[] | undefined =>
   batch?.map((bytes) => Buffer.from(bytes).toString());
 
-describe("the entries of one position", () => {
+describe("the entries of a log batch", () => {
   it("are decoded unchanged, including an empty one", () => {
     const entries = ["one", "", "three"].map((text) => Buffer.from(text));
     expect(texts(decodeBatch(encodeBatch(entries)))).toEqual(["one", "", "three"]);
   });
 
-  it("fit their object, however random they are", () => {
+  it("fit in one object at the maximum batch size, even if incompressible", () => {
     const text = encodeBatch([randomBytes(batchBytesMax)]);
     expect(text.length).toBeLessThan(objectTextLengthMax);
   });

@@ -41,13 +41,13 @@ async function aliasesOf(
   return names.map((name) => Object.keys(indices.get(name)?.aliases ?? {}));
 }
 
-describe("a command that the leader completes", () => {
-  it("is completed separately when it shares an object with others", async () => {
+describe("a command to which the leader adds fields", () => {
+  it("gets separate fields if it shares a batch with other commands", async () => {
     const cluster = await started();
     expect(await aliasesOf(cluster, ["a", "b"])).toEqual([["alias-1"], ["alias-2"]]);
   });
 
-  it("is completed once, even if its write is repeated", async () => {
+  it("gets its fields only once, even if the write is retried", async () => {
     const cluster = await started();
     const { server } = cluster.world;
     const answer = server.answer.bind(server);
@@ -63,7 +63,7 @@ describe("a command that the leader completes", () => {
     expect(rejectedCount).toBe(3);
   });
 
-  it("is written as it was if an object could not hold it otherwise", async () => {
+  it("is written without the added fields if they would exceed the batch size", async () => {
     const cluster = await started(() => "a".repeat(batchBytesMax));
     expect(await aliasesOf(cluster, ["a"])).toEqual([[]]);
   });

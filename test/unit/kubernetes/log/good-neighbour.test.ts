@@ -13,7 +13,7 @@ import { RateBudget, WriteLimits } from "../../../../src/kubernetes/log/write-li
 import { ServerTime } from "../../../../src/kubernetes/log/server-time.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 
-describe("a budget", () => {
+describe("a rate budget", () => {
   it("allows a burst, then a fixed rate, and compensates for overuse", () => {
     const clock = new VirtualClock();
     const budget = new RateBudget(clock, { perSecond: 10, burst: 5 });
@@ -59,7 +59,7 @@ describe("writes", () => {
     expect(count).toBeLessThanOrEqual(126);
   });
 
-  it("of snapshots leave a part to the log, unless the log waits for them", async () => {
+  it("of snapshots wait instead of using the log's reserve, unless they are urgent", async () => {
     const clock = new VirtualClock();
     const limits = new WriteLimits(clock);
     await limits.beforeSnapshotBytes(burstBytesMax - logReservedBytes, false);
@@ -76,7 +76,7 @@ describe("the server's time", () => {
   const wallMs = 1_700_000_000_400;
   const second = (ms: number): number => Math.floor(ms / 1000) * 1000;
 
-  it("is found to the part of a second from whole seconds, whatever the own clock says", () => {
+  it("is estimated within 150 ms from whole-second Date headers, despite a wrong clock", () => {
     const clock = new VirtualClock();
     const startMs = clock.monotonicMs();
     const time = new ServerTime(clock);
@@ -102,7 +102,7 @@ describe("the server's time", () => {
 });
 
 describe("a busy log", () => {
-  it("is left to the leader for a while, by members that lost on it", () => {
+  it("is written only by the leader for deferMs after another member yields to it", () => {
     const clock = new VirtualClock();
     let isLeaderElsewhere = true;
     const others = new OtherWriters(clock, () => isLeaderElsewhere);

@@ -39,7 +39,7 @@ afterEach(async () => {
 });
 
 describe("the masters", () => {
-  it("are shown identically by each of them, with the leader and lagging masters", async () => {
+  it("are listed by every master, with the same leader", async () => {
     const masters = await start();
     const leader = await masters.leader();
     await masters.settle(masters.plane(0).propose(indexCreate("one"), caller));
@@ -60,7 +60,7 @@ describe("the masters", () => {
     }
   });
 
-  it("leave when they stop, or after a while if they exit without notice", async () => {
+  it("disappear from the list at once after a stop, and within 45 s after a kill", async () => {
     const masters = await start();
     await masters.stop(2);
     const after = async (): Promise<string[]> => {
@@ -94,7 +94,7 @@ describe("operations on masters", () => {
     expect(await masters.settle(codeOf(nobody))).toBe("node_not_found");
   });
 
-  it("say that there are no votes to change", async () => {
+  it("fail with wrong_state for membership changes, or a transfer without a target", async () => {
     const masters = await start(1);
     const operations: MemberOperation[] = [
       { kind: "add", peerAddress: "10.0.0.9:9300", suffrage: "voter" },
@@ -121,7 +121,7 @@ describe("operations on masters", () => {
     expect(masters.plane(other).leader().isSelf).toBe(false);
   });
 
-  it("a leader that stops lets the next one lead at once", async () => {
+  it("a leader that stops hands over to another master within 1.5 s", async () => {
     const masters = await start();
     const leader = await masters.leader();
     const beforeMs = masters.world.clock.monotonicMs();
@@ -134,7 +134,7 @@ describe("operations on masters", () => {
 });
 
 describe("the feature version", () => {
-  it("waits for masters that do not support the newest", async () => {
+  it("is not raised while a master does not support the target version", async () => {
     const masters = await start(2);
     const { upgrade } = masters.member(0);
     const current = upgrade.upgrade()?.featureVersion ?? 0;

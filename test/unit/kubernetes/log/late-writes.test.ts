@@ -85,7 +85,7 @@ const cases = [2000, 6000].flatMap((downMs) =>
 );
 
 it.each(cases)(
-  "is not acknowledged $healMs ms after a restore of $downMs ms, with watches: $hasWatches, in version $featureVersion",
+  "a write $healMs ms after a $downMs ms restore fails (watches: $hasWatches, v$featureVersion)",
   async ({ downMs, healMs, hasWatches, featureVersion }) => {
     const { writer, late } = await afterRestore(downMs, featureVersion);
     await masters.world.pass(healMs);
@@ -99,7 +99,7 @@ it.each(cases)(
 );
 
 it.each(["cut", "kill"] as const)(
-  "is not acknowledged if the witness has recorded its position, and then gets a %s",
+  "a late write is not acknowledged if another master recorded the lost write before a %s",
   async (fault) => {
     const { writer, late } = await afterRestore();
     await masters.world.pass(5000);
@@ -113,7 +113,7 @@ it.each(["cut", "kill"] as const)(
 );
 
 it.each([true, false])(
-  "is not acknowledged by a master that ignores the checksum in the Lease, with watches: %s",
+  "a late write is not acknowledged by a master that ignores the Lease checksum (watches: %s)",
   async (hasWatches) => {
     const { writer, late } = await afterRestore(2000, 10);
     ignoreRecordedBatch(writer);
@@ -125,7 +125,7 @@ it.each([true, false])(
   },
 );
 
-it("is not applied by masters that know the record of the lost write", async () => {
+it("a late write is not applied by a restarted master if the lost write was recorded", async () => {
   const { witness, writer } = await afterRestore();
   await masters.world.pass(5000);
   masters.kill(witness);
@@ -139,7 +139,7 @@ it("is not applied by masters that know the record of the lost write", async () 
   expect(masters.plane(writer).local().state.indices.sortedKeys()).toEqual(["one"]);
 });
 
-it("is not acknowledged after a rewrite has discarded it", async () => {
+it("a late write is not acknowledged after a log rewrite has discarded it", async () => {
   const { witness, writer, late } = await afterRestore();
   await interruptWait(writer);
   await masters.world.pass(2500);
@@ -149,7 +149,7 @@ it("is not acknowledged after a rewrite has discarded it", async () => {
   expect(await masters.settle(late)).toBe("leader_lost");
 });
 
-it("ends as soon as its master begins to stop", async () => {
+it("a late write fails with leader_lost as soon as its master begins to stop", async () => {
   const { writer, late } = await afterRestore();
   await interruptWait(writer);
   masters.member(writer).endCalls();

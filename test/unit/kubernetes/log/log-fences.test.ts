@@ -41,7 +41,7 @@ const surveys = fc
     return { ringSize, slots, snapshot: undefined, leasePosition, masters };
   });
 
-it("changes the next object of every recorded position, and starts above all of them", () => {
+it("a new log overwrites the slot after every known position, and starts above them all", () => {
   const property = fc.property(surveys, fc.constantFrom(ringSize, 1000), (survey, gapCount) => {
     const plan = planNewLog(survey, gapCount);
     const writes = [plan.claim, ...plan.fences];
@@ -67,7 +67,7 @@ it("changes the next object of every recorded position, and starts above all of 
   fc.assert(property, { seed: 1, numRuns: 300 });
 });
 
-it("continues after a claim without a snapshot, instead of overwriting it", () => {
+it("a new log starts after an earlier claim without a snapshot, and does not overwrite it", () => {
   const survey = {
     ringSize,
     slots: holding([1, 2, 11]),
@@ -82,7 +82,7 @@ it("continues after a claim without a snapshot, instead of overwriting it", () =
   });
 });
 
-it.each([3, 4, 9, 10])("is not fenced if the old log has grown to position %i", (length) => {
+it.each([3, 4, 9, 10])("the fence fails if the old log has grown to position %i", (length) => {
   const survey = {
     ringSize,
     slots: holding([1, 2]),

@@ -124,7 +124,7 @@ describe("a rewrite while the leader has not noticed the damage", () => {
     expect(await storedIndices()).toEqual(["a", "b", "first", "precious"]);
   });
 
-  it("is rejected on a master that cannot read them, and works on the leader", async () => {
+  it("is rejected on a master that lacks acknowledged writes, but not on the leader", async () => {
     const [leader, other] = await start();
     deleteUnseenBy(leader, 1);
     await untilDamaged(other);
@@ -139,7 +139,7 @@ describe("a rewrite while the leader has not noticed the damage", () => {
 });
 
 describe("a rewrite that would lose a recorded position", () => {
-  it("needs the consent of the operator, and then continues with higher epochs", async () => {
+  it("needs --accept-data-loss, and then continues with higher epochs", async () => {
     const [leader, other] = await start();
     masters.cut(other);
     await write(leader, "lost");
@@ -157,8 +157,8 @@ describe("a rewrite that would lose a recorded position", () => {
   });
 });
 
-describe("a log that has lost its end", () => {
-  it("is rewritten only with consent, even if the record of that end is deleted", async () => {
+describe("a log whose last entries were lost", () => {
+  it("needs --accept-data-loss for a rewrite, even if the Lease is deleted", async () => {
     const [leader, other] = await start();
     const { server } = masters.world;
     await startOnRestoredEtcd(leader, other);
@@ -177,7 +177,7 @@ describe("a log that has lost its end", () => {
     expect(await storedIndices()).toEqual(["first", "precious"]);
   });
 
-  it("is not continued after the Lease and the only master with that end are gone", async () => {
+  it("is not continued after the Lease and the only up-to-date master are gone", async () => {
     const [leader, other] = await start();
     await startOnRestoredEtcd(leader, other);
     await untilDamaged(other);
@@ -218,7 +218,7 @@ describe("a log that has lost its end", () => {
     },
   );
 
-  it("is not continued by a new master if the only other one has lost its requests", async () => {
+  it("is not continued by a restarted master while the other's requests are lost", async () => {
     for (let downMs = 20_000; downMs < 23_000; downMs += 300) {
       const [leader, other] = await start();
       const { server, clients } = masters.world;
@@ -271,7 +271,7 @@ describe("a log that has lost its end", () => {
     expect(await storedIndices()).toEqual(["first", "precious"]);
   });
 
-  it("stops a master whose position others have written again", async () => {
+  it("stops a master if another master has written a different entry at its position", async () => {
     const [leader, other] = await start();
     const { server } = masters.world;
     await masters.stop(other);
@@ -346,14 +346,14 @@ describe.each([
 );
 
 describe("a rewrite after all objects of the log were deleted", () => {
-  it("needs no consent on a master that has watched the deletion", async () => {
+  it("needs no --accept-data-loss on a master that has watched the deletion", async () => {
     const [leader] = await start();
     deleteObjects(masters.world.server, "quidditchlogs");
     await untilDamaged(leader);
     expect(await rewrite(leader)).toBe("done");
   });
 
-  it("needs no consent if a write arrives between the deletions", async () => {
+  it("needs no --accept-data-loss if a write arrives between the deletions", async () => {
     const [leader, other] = await start();
     const { server, clients } = masters.world;
     clients[leader]?.silenceWatches();
@@ -367,7 +367,7 @@ describe("a rewrite after all objects of the log were deleted", () => {
     expect(await storedIndices()).toEqual(["first", "precious"]);
   });
 
-  it("needs consent on a master that may have missed a write", async () => {
+  it("is rejected on a master that may have missed a write", async () => {
     const [leader, other] = await start();
     masters.cut(other);
     expect(await write(leader, "precious")).toBe(true);
@@ -381,8 +381,8 @@ describe("a rewrite after all objects of the log were deleted", () => {
   });
 });
 
-describe("objects for unwritten positions", () => {
-  it("are created again if one is deleted before a position names it", async () => {
+describe("reserved objects for future log positions", () => {
+  it("are created again after a deletion, so that later writes succeed", async () => {
     const [leader] = await start();
     await masters.world.pass(100);
     masters.world.server.answer("DELETE", `${logs}/${nameOf(masters.status(leader).position + 2)}`);
@@ -462,8 +462,8 @@ describe("a deleted Lease", () => {
   });
 });
 
-describe("a reservation that is left of a deleted log", () => {
-  it.each([1, 2, 3])("does not block a new cluster silently, in object %i", async (position) => {
+describe("a reserved object that remains from a deleted log", () => {
+  it.each([1, 2, 3])("does not block a new cluster silently (object %i)", async (position) => {
     await start();
     for (const at of masters.places) await masters.stop(at);
     deleteObjects(masters.world.server, "quidditchlogs", "quidditchsnapshots");

@@ -44,7 +44,7 @@ describe("a damaged log", () => {
   it.each([
     ["in its first round", 64],
     ["in a later round, with a snapshot", 8],
-  ])("is rewritten by one master, and all continue: %s", async (_, ringSize) => {
+  ])("is rewritten by one master, and all masters then accept writes: %s", async (_, ringSize) => {
     const masters = await start(ringSize);
     for (let no = 0; no < 20; no += 1) await create(masters, no % 3, `before-${String(no)}`);
     await masters.agreement();
@@ -81,7 +81,7 @@ describe("a damaged log", () => {
     await masters.agreement();
   });
 
-  it("is not rewritten by a master that is behind another, or while nothing is wrong", async () => {
+  it("is not rewritten by a lagging master, and an intact log is not rewritten", async () => {
     const masters = await start(64);
     await create(masters, 0, "one");
     await masters.agreement();
@@ -201,7 +201,7 @@ describe("a damaged log", () => {
 });
 
 describe("a snapshot that was deleted", () => {
-  it("is waited for by a member that needs it, and written again by the leader", async () => {
+  it("is written again by the leader, so that a lagging member catches up", async () => {
     const masters = await start(8);
     for (let no = 0; no < 5; no += 1) await create(masters, 0, `i-${String(no)}`);
     await masters.agreement();
@@ -236,7 +236,7 @@ describe("a snapshot that was deleted", () => {
     expect(masters.plane(await masters.leader([0])).local().state.indices.size).toBe(25);
   });
 
-  it("stays missing if no master can write it", async () => {
+  it("is reported as deleted if no running master has the state to write it again", async () => {
     const masters = await start(8);
     for (let no = 0; no < 25; no += 1) await create(masters, 0, `i-${String(no)}`);
     for (const at of masters.places) masters.kill(at);

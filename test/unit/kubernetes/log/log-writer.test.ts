@@ -42,7 +42,7 @@ async function cutAfterWrite(
 }
 
 describe("a write whose caller runs out of time", () => {
-  it("may have taken place when a proxy sent it twice, and the second was too late", async () => {
+  it("fails with leader_lost but is applied if a proxy's duplicate got a conflict", async () => {
     const masters = await cutAfterWrite((write) => {
       expect(write().status).toBe(201);
       return write();
@@ -55,7 +55,7 @@ describe("a write whose caller runs out of time", () => {
     );
   });
 
-  it("has not taken place when the server refused it", async () => {
+  it("fails with no_leader and is not applied if the server returned 403", async () => {
     const masters = await cutAfterWrite(() => ({
       status: 403,
       body: { message: "forbidden" },

@@ -19,7 +19,7 @@ afterEach(async () => {
 });
 
 describe("a linearizable read", () => {
-  it("ends when the member stops, however long its caller would wait", async () => {
+  it("without a timeout fails with 'stopping' as soon as the member stops", async () => {
     const masters = await start();
     masters.cut(0);
     const read = codeOf(masters.plane(0).read("linearizable", { budgetMs: undefined }));
@@ -30,7 +30,7 @@ describe("a linearizable read", () => {
     expect(masters.world.clock.monotonicMs() - beforeMs).toBeLessThan(10);
   });
 
-  it("of a damaged log waits until its timeout, as without a leader, and reports the problem", async () => {
+  it("of a damaged log waits for its timeout, then fails with the cause", async () => {
     const masters = await start();
     masters.world.server.removeDefinition("quidditchlogs");
     await masters.world.until("it says so", () => masters.member(0).waitsBecause !== undefined);

@@ -60,7 +60,7 @@ async function rejecting(
 
 describe("one request that is rejected with Retry-After: 5", () => {
   it.each(["PUT leases", "PUT quidditchmasters", "GET quidditchlogs", "POST quidditchlogs"])(
-    "waits, while the leader keeps its Lease and all others continue: %s",
+    "is retried after 5 s, while the leader keeps its Lease and other requests continue: %s",
     async (kind) => {
       let rejected: Request | undefined;
       const { cluster, requests } = await rejecting(1, (request) => {
@@ -124,7 +124,7 @@ describe("a server that rejects every request of a kind", () => {
 });
 
 describe("a server that refuses connections", () => {
-  it("gets fewer attempts the longer it is away", async () => {
+  it("gets at most 45 attempts in 10 s, and a leader is elected after its return", async () => {
     const { cluster } = await rejecting(1, () => undefined);
     const { server, clients } = cluster.world;
     let attempts = 0;

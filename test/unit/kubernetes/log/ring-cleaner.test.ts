@@ -26,7 +26,7 @@ function texts({ server }: ModelWorld): string[] {
 }
 
 describe("a log of large batches", () => {
-  it("is kept small, and serves masters that lag or start", async () => {
+  it("stays small in etcd, and lagging or restarted masters still catch up", async () => {
     const world = new ModelWorld();
     const masters = await KubernetesCluster.start(world, { size: 3, ringSize });
     cluster = masters;

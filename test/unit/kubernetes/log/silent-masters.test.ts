@@ -106,7 +106,7 @@ describe("a rewrite without --accept-data-loss", () => {
     },
   );
 
-  it.each([450, 700])("loses nothing of masters with a latency of %i ms", async (delayMs) => {
+  it.each([450, 700])("waits for masters with a latency of %i ms", async (delayMs) => {
     await loseTwoWrites();
     const slow = masters.world.clients.slice(0, lagging);
     for (const { faults } of slow) faults.latencyMinMs = delayMs;
@@ -143,7 +143,7 @@ describe("a rewrite without --accept-data-loss", () => {
     expect(await rewrite(lagging)).toMatch(/have not reported their position/);
   });
 
-  it("is rejected if a master has ended during the restore, and the flag overrides that", async () => {
+  it("is rejected if a master crashed during the restore, but works with the flag", async () => {
     await loseTwoWrites();
     masters.kill(1);
     await masters.world.pass(5000);
@@ -163,7 +163,7 @@ describe("a rewrite without --accept-data-loss", () => {
     expect(await rewrite(0)).toBe("done");
   });
 
-  it("ignores a master that has ended during an outage after which the log continued", async () => {
+  it("ignores a master that crashed in an earlier outage that lost no entries", async () => {
     await start();
     await create(0, "one");
     masters.kill(1);
@@ -176,7 +176,7 @@ describe("a rewrite without --accept-data-loss", () => {
 });
 
 it.each([true, false])(
-  "records lost changes in time after a long Retry-After, if its watch had ended: %s",
+  "a long Retry-After does not let a lagging master fork a restored log (watch ended: %s)",
   async (hasEnded) => {
     await start();
     masters.kill(0);

@@ -54,7 +54,7 @@ describe("a snapshot", () => {
     expect(await writerOf("2").newest()).toEqual({ position: 7, base: 5 });
   });
 
-  it("is replaced only by a later one, and removes the remains of others", async () => {
+  it("is replaced only by a later snapshot, and saving deletes obsolete chunks", async () => {
     const { server, writerOf } = setUp();
     const leftover = {
       apiVersion: "quidditch.io/v1",

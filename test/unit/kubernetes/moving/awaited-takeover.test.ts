@@ -45,7 +45,7 @@ async function expectNoMove(): Promise<void> {
   expect(await acknowledges(homes, homes.kubernetes.plane(0), "meanwhile")).toBe(true);
 }
 
-it("starts when the master is ready, which is never listed as a master", async () => {
+it("the move starts once the Raft master is ready, which is not listed as a member", async () => {
   await expectNoMove();
   await startReady();
   await homes.pass(takeoverNoticeMs + 2000);
@@ -57,7 +57,7 @@ it("starts when the master is ready, which is never listed as a master", async (
   expect((await requestMove()).isDone).toBe(true);
 });
 
-it("does not start after that master has lost contact", async () => {
+it("the move does not start if the ready Raft master has lost contact with the API", async () => {
   await startReady();
   homes.interfere = () => "fail";
   await homes.pass(takeoverNoticeMs + 2000);
@@ -65,7 +65,7 @@ it("does not start after that master has lost contact", async () => {
   await expectNoMove();
 });
 
-it("does not start after that master has stopped", async () => {
+it("the move does not start if the ready Raft master has stopped", async () => {
   await startReady();
   await homes.raft.stop(arriving);
   await homes.pass(500);

@@ -27,8 +27,8 @@ async function founded(featureVersion: number): Promise<number> {
   return leader;
 }
 
-describe("a cluster that has moved away", () => {
-  it("stops changing, has no leader, and serves its last state to reads that accept it", async () => {
+describe("a move from Raft to Kubernetes", () => {
+  it("leaves the Raft masters with no leader and only local reads until a move back", async () => {
     const leader = await founded(featureVersionMax);
     const seen: (string | undefined)[] = [];
     members.plane(leader).onLeaderChange(({ isSelf, movedTo }) => {
@@ -60,7 +60,7 @@ describe("a cluster that has moved away", () => {
     expect(after.state.indices.sortedKeys()).toEqual(["late", "logs"]);
   });
 
-  it("cannot occur while a member may not support the command", async () => {
+  it("is rejected at feature version 1, and writes nothing to the log", async () => {
     const leader = await founded(1);
     for (const at of [leader, ...members.others(leader)]) {
       const moved = propose(at, { kind: "cluster.move", to: "kubernetes" });

@@ -91,11 +91,11 @@ async function moveBack(): Promise<void> {
   }
 }
 
-describe("an API server that is lost in the middle of a move", () => {
+describe("an outage of the API server", () => {
   it.each([
     ["while the state is copied", false],
     ["when the Raft masters are closed", true],
-  ])("to it, %s, is waited for", async (_, isClosed) => {
+  ])("%s only delays a move to Kubernetes", async (_, isClosed) => {
     const isCopying = copyBegins();
     const moving = homes.moveOut();
     const isThere = (): boolean =>
@@ -113,7 +113,7 @@ describe("an API server that is lost in the middle of a move", () => {
   it.each([
     ["for a moment, is waited for", 3000],
     ["for long, leaves the cluster in one place", 12_000],
-  ])("away from it %s", async (_, lostMs) => {
+  ])("during a move to Raft: a server that is lost %s", async (_, lostMs) => {
     await homes.moveOut();
     await startNewcomer();
     const moving = moveBack();
@@ -129,14 +129,14 @@ describe("an API server that is lost in the middle of a move", () => {
   });
 });
 
-describe("a Raft master whose process ends while it takes the cluster over", () => {
+describe("a Raft master that crashes during its takeover", () => {
   it.each<ArrivalStep>([
     "the copy has no snapshot",
     "the log is not taken over",
     "nobody told it that it has the log",
     "the cluster is not recorded",
     "it has not led",
-  ])("when %s, does so at its next start", async (step) => {
+  ])("completes the takeover after a restart (crash point: %s)", async (step) => {
     await homes.moveOut();
     const crash = new ArrivalCrash(step);
     await startNewcomer(crash);
@@ -198,8 +198,8 @@ describe("a Raft master whose copy restarts from a newer state", () => {
   });
 });
 
-describe("a leader of Raft masters that was deposed in the middle of a move", () => {
-  it("and still reaches the API no longer changes anything there", async () => {
+describe("a Raft leader that is deposed during a move", () => {
+  it("does not disturb the move, although it can still reach the API", async () => {
     const isCopying = copyBegins();
     const moving = homes.moveOut();
     await homes.until("it copies the state", isCopying);
@@ -211,11 +211,11 @@ describe("a leader of Raft masters that was deposed in the middle of a move", ()
   });
 });
 
-describe("a move that is cancelled at the last moment", () => {
+describe("a move that is cancelled after its source has closed", () => {
   const orRefused = (call: Promise<unknown>): Promise<unknown> =>
     homes.raft.settle(call).catch((thrown: unknown) => MasterError.from(thrown).code);
 
-  it.each([0, 10])("to the API, %i ms after it closed the masters", async (delayMs) => {
+  it.each([0, 10])("leaves one leader (to Kubernetes, %i ms later)", async (delayMs) => {
     const moving = orRefused(homes.moveOut());
     await homes.until("the masters are closed", () =>
       homes.raft.members.some((at) => homes.raft.plane(at).leader().movedTo !== undefined),
@@ -228,7 +228,7 @@ describe("a move that is cancelled at the last moment", () => {
     await moving;
   });
 
-  it.each([0, 10])("away from the API, %i ms after it closed them", async (delayMs) => {
+  it.each([0, 10])("leaves one leader (to Raft, %i ms later)", async (delayMs) => {
     await homes.moveOut();
     await startNewcomer();
     const { move } = homes.kubernetes.member(await homes.kubernetes.leader());

@@ -200,7 +200,7 @@ describe("closed Raft masters that find a log from before their move", () => {
     expect(await acknowledges(homes, kubernetes.plane(0), "fork")).toBe(false);
   });
 
-  it("do not take it for the end of that move, and can return to their newer state", async () => {
+  it("do not treat the move as finished, and reopen with --accept-data-loss", async () => {
     const { kubernetes, raft } = homes;
     expect(await cancel(false)).toContain("objects of the log on the Kubernetes API were deleted");
     expect(await cancel(true)).toBe("done");
@@ -222,7 +222,7 @@ describe("a move directly after a restore of etcd", () => {
 });
 
 describe("a return to Raft with data nodes", () => {
-  it("needs a revival, which cancels the move with an epoch above that of the lost side", async () => {
+  it("needs cluster revive, which cancels the move and exceeds the lost side's epoch", async () => {
     const { kubernetes, raft, server } = homes;
     await homes.change(await homes.raftPlane(), nodeRegister("n1"));
     await homes.moveOut();
@@ -347,7 +347,7 @@ describe("an obsolete log", () => {
     expect(await acknowledges(homes, raft.plane(0), "open")).toBe(true);
   });
 
-  it("stops at the first contact if the Raft masters reach the API too late", async () => {
+  it("accepts writes only until the Raft masters reach the API again", async () => {
     const { kubernetes } = homes;
     const backup = await moveToRaft();
     homes.interfere = () => "fail";
@@ -371,8 +371,8 @@ describe("an obsolete log", () => {
   });
 });
 
-describe("the mark of the Raft masters", () => {
-  it("stays below the clock after a revival, a move, a rewrite and a return", async () => {
+describe("the on-raft annotation of the Lease", () => {
+  it("has a version below the clock after a revival, a move, a rewrite and a return", async () => {
     const { kubernetes, raft, server } = homes;
     await stopRaft([1, 2]);
     await revive(0);
@@ -392,7 +392,7 @@ describe("the mark of the Raft masters", () => {
   });
 
   it.each([401, 403, 429, 503])(
-    "is back in time if the API first responds with %i",
+    "is written again in time to prevent a fork if the API first responds with %i",
     async (status) => {
       let untilMs = 0;
       const openLog = homes.openLog.bind(homes);
@@ -412,7 +412,7 @@ describe("the mark of the Raft masters", () => {
     },
   );
 
-  it("stays beside the mark of another cluster, without further writes", async () => {
+  it("holds the marks of two clusters without repeated writes", async () => {
     await moveToRaft();
     await homes.raft.settle(homes.openLog(3).keepMark({ clusterUuid: "other", version: 7 }));
     const before = lease().body;
@@ -421,7 +421,7 @@ describe("the mark of the Raft masters", () => {
     expect(JSON.stringify(before)).toMatch(/[",]\d+ own,7 other"/);
   });
 
-  it("keeps earlier Raft masters open, and refuses their move", async () => {
+  it("of newer Raft masters blocks a move by older masters, which stay writable", async () => {
     await homes.kubernetes.leader();
     await homes.raft.settle(homes.openLog(3).keepMark({ clusterUuid: "moving", version: 500 }));
     const move = await leaderMove(homes);
@@ -439,7 +439,7 @@ describe("the mark of the Raft masters", () => {
     expect(await acknowledges(homes, homes.kubernetes.plane(0), "moved")).toBe(true);
   });
 
-  it("costs one request per second without a Lease and a right to the log", async () => {
+  it("costs one request per second if there is no Lease and the log is forbidden", async () => {
     const { kubernetes, server, raft } = homes;
     for (const at of kubernetes.places) await kubernetes.stop(at);
     server.answer("DELETE", leaseName());
@@ -465,7 +465,7 @@ describe("the mark of the Raft masters", () => {
     expect(paths.length).toBeLessThanOrEqual(12);
   });
 
-  it("does not bring back the Lease after all objects were deleted", async () => {
+  it("does not cause the Lease to be recreated after all objects were deleted", async () => {
     const empty = { ...homes.server.backup(), objects: new Map() };
     await moveToRaft();
     expect(lease().status).toBe(200);

@@ -78,7 +78,7 @@ describe("a cluster in Raft masters", () => {
     await expect(homes.raft.settle(read)).rejects.toMatchObject({ code: "wrong_state" });
   });
 
-  it("leaves a free Lease when the masters that it has left stop", async () => {
+  it("has a free Lease after it has moved back and the Kubernetes masters stop", async () => {
     const { kubernetes, raft, server } = homes;
     await homes.moveOut();
     await homes.startArriving(5, () => undefined);
@@ -94,7 +94,7 @@ describe("a cluster in Raft masters", () => {
     expect(lease.body.spec).toMatchObject({ holderIdentity: "" });
   });
 
-  it("stays open while the Lease belongs to a master that was killed", async () => {
+  it("is closed for less than 3 s in a move, even if a stopped master has the Lease", async () => {
     const { kubernetes, raft } = homes;
     const killed = await kubernetes.leader();
     await kubernetes.stop(killed);
@@ -106,7 +106,7 @@ describe("a cluster in Raft masters", () => {
     expect(homes.clock.monotonicMs() - closedMs).toBeLessThan(3000);
   });
 
-  it("does not move where another cluster has something", async () => {
+  it("refuses to move if another cluster has data on the Kubernetes API", async () => {
     await homes.change(await kubernetesPlane(), nodeRegister("n1"));
     await expect(homes.moveOut()).rejects.toMatchObject({ code: "wrong_state" });
     await homes.change(await homes.raftPlane(), indexCreate("logs"));
@@ -124,7 +124,7 @@ describe("a cluster in Raft masters", () => {
   });
 
   // 520 writes go once around the ring.
-  it.each([1, 520])("does not overwrite %i writes that came during its read", async (count) => {
+  it.each([1, 520])("does not overwrite %i writes made after its read", async (count) => {
     const [log, there] = [homes.openLog(0), await kubernetesPlane()];
     await homes.pass(500);
     const before = await homes.raft.settle(log.read());
@@ -144,8 +144,8 @@ const crashes: readonly (readonly [string, number, "open" | "closed"])[] = [
   ["when the masters are closed and the API does not have all", 1, "closed"],
 ];
 
-describe("a leader that ends in the middle of a move", () => {
-  it.each(crashes)("%s, has a successor who goes on", async (_, nth, side) => {
+describe("a move whose Raft leader crashes", () => {
+  it.each(crashes)("%s is completed by the next leader", async (_, nth, side) => {
     const writers = homes.write(1);
     let count = 0;
     homes.diesBefore = (at) => {
@@ -168,7 +168,7 @@ describe("a leader that ends in the middle of a move", () => {
   });
 });
 
-describe("taking a move back", () => {
+describe("the cancellation of a move", () => {
   const takeBack = async (): Promise<unknown> => {
     await homes.until("the masters have a leader", () => homes.leading() >= 0);
     const move = assertDefined(homes.moves[homes.leading()], "each master has its part");

@@ -68,7 +68,7 @@ describe("a second master with --from-kubernetes", () => {
     expect(homes.raft.knows(second)?.joining).toBe(true);
   });
 
-  it("exits if both wait, and keeps its copy aside", async () => {
+  it("exits and sets its copy aside if another waiting master wins the takeover", async () => {
     await startWaiting(first);
     await startWaiting(second);
     await requestMove();
@@ -81,8 +81,8 @@ describe("a second master with --from-kubernetes", () => {
   });
 });
 
-describe("a master that has taken over and keeps the flag", () => {
-  it("rejoins after damage", async () => {
+describe("a master that restarts with --from-kubernetes after its takeover", () => {
+  it("rejoins its cluster if its data is damaged", async () => {
     await moveTo(first);
     const admin = homes.raft.admin(first);
     for (const at of [second, third]) {
@@ -120,7 +120,7 @@ describe("a master that has taken over and keeps the flag", () => {
     expect(readdirSync(wal)).toEqual(segments);
   });
 
-  it("sets its log aside if release 0.5 left the mark of the takeover and the formation is lost", async () => {
+  it("sets its log aside if it has a 0.5 takeover mark and no formation file", async () => {
     await moveTo(first);
     await homes.raft.stop(first);
     const { directory, formation, setAside } = homes.raft.paths(first);

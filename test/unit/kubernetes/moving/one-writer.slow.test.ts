@@ -44,7 +44,7 @@ async function startPods(): Promise<void> {
 }
 
 describe("a cancellation after Raft is closed", () => {
-  it("is confirmed twice if it is sent twice while the API is slow", async () => {
+  it("succeeds for both of two concurrent requests while the API is slow", async () => {
     homes = await TwoBackends.start();
     await closeWithoutLeader(homes);
     homes.interfere = (method, path) =>
@@ -58,7 +58,7 @@ describe("a cancellation after Raft is closed", () => {
   });
 
   it.each([0, 1, 2, 3])(
-    "leaves one side if the followers stall for 7 s at write %i",
+    "leaves exactly one writable side if the followers stall for 7 s at write %i",
     async (nth) => {
       homes = await TwoBackends.start();
       await closeWithoutLeader(homes);
@@ -134,7 +134,7 @@ describe("a requested move", () => {
     expect(await writingSides(homes)).toEqual(["kubernetes"]);
   });
 
-  it("loses no write if the snapshot of one leader and the claim of the next are late", async () => {
+  it("loses no write if one leader's snapshot and the next leader's claim are late", async () => {
     homes = await TwoBackends.start();
     const [pointer, claim] = [gate(), gate()];
     const leader = homes.raft.plane(homes.leading());
@@ -284,7 +284,7 @@ describe("closed Raft masters whose log on the API was deleted", () => {
     expect(await writingSides(homes)).toEqual(["raft"]);
   });
 
-  it("wait for an operator if they do not know whether it has finished", async () => {
+  it("stay closed until --accept-data-loss if the outcome of the move is unknown", async () => {
     homes = await TwoBackends.start();
     await closeWithoutLeader(homes);
     deleteObjects(homes.server, "quidditchlogs", "quidditchsnapshots");
@@ -321,7 +321,7 @@ describe("a cluster with feature version 10", () => {
     expect(await writingSides(homes)).toEqual(["kubernetes"]);
   });
 
-  it("cancels such a move, even if the leader changes between the fence and the reopening", async () => {
+  it("cancels a move of release 0.5, even if the leader changes before Raft reopens", async () => {
     await beginOldMove();
     await homes.pass(1500);
     const leader = homes.leading();

@@ -191,7 +191,7 @@ describe("a cancellation", () => {
     expect(await acknowledges(homes, raft.plane(0), "fork")).toBe(false);
   });
 
-  it("does not take a slow list for an outage", async () => {
+  it("succeeds if a list request is slow, which does not count as an outage", async () => {
     await closeWithoutLeader(homes);
     homes.interfere = (_, path) =>
       path.includes("continue=") ? pause(homes.clock, outageMs + 500) : undefined;

@@ -55,7 +55,7 @@ class WatchClient {
 }
 
 describe("a watch", () => {
-  it("gets the first change in Kubernetes mode", async () => {
+  it("gets the first change after a move when it resumes on Kubernetes", async () => {
     const { raft, kubernetes } = homes;
     const client = new WatchClient(raft.plane(0));
     await homes.moveOut();
@@ -66,7 +66,7 @@ describe("a watch", () => {
     expect(client.indices).toContain("first");
   });
 
-  it("gets the first change in Raft mode", async () => {
+  it("gets the first change after a move when it resumes on Raft", async () => {
     const { raft, kubernetes } = homes;
     const identity = { clusterUuid: "own", clusterName: "c", featureVersion: featureVersionMax };
     await homes.change(kubernetes.plane(await kubernetes.leader()), {
@@ -83,7 +83,7 @@ describe("a watch", () => {
     expect(client.indices).toContain("first");
   });
 
-  it("is rejected by the old side if it is new, instead of getting a version of that side", async () => {
+  it("is rejected if it starts on the source masters after the move", async () => {
     await homes.moveOut();
     await homes.pass(2000);
     const plane = homes.raft.plane(0);

@@ -49,7 +49,7 @@ async function resultOf<Result>(work: Promise<Result>): Promise<Result> {
   return work;
 }
 
-it("is Unknown while no leader reports, but not because one master is cut off", async () => {
+it("Ready is Unknown while no leader reports, but not if one master is cut off", async () => {
   masterWith("m2", []);
   kubectl.writes.length = 0;
   await kubectl.pass(60_000);
@@ -70,7 +70,7 @@ it.each([
   ["the leader with a successor", ["me", "", "m2"], 0, "True"],
   ["an earlier leader that is cut off", ["me", ""], -1, "True"],
   ["another master", ["m1", ""], 0, "True"],
-])("after the stop of %s", async (_who, leaderIds, laterEpochsCount, expected) => {
+])("Ready is correct after the stop of %s", async (_who, leaderIds, laterEpochsCount, expected) => {
   await kubectl.changeLeader();
   await kubectl.pass(3_000);
   const { epoch } = kubectl.leader.plane.leader();
@@ -79,7 +79,7 @@ it.each([
   expect(status()).toMatchObject(ready(expected));
 });
 
-it("is Unknown after a stop even if the first write meets a newer report", async () => {
+it("Ready is Unknown after a stop even if the first write gets a conflict", async () => {
   const { client } = kubectl;
   const call = client.call.bind(client);
   kubectl.leader.plane.lead(false);
@@ -89,7 +89,7 @@ it("is Unknown after a stop even if the first write meets a newer report", async
   expect(status()).toMatchObject(ready("Unknown"));
 });
 
-it("has Events for a new leader and a lost node", async () => {
+it("the QuidditchCluster gets Events for a new leader and a lost node", async () => {
   await kubectl.changeLeader();
   kubectl.leader.node("n2").condition = "dead";
   await kubectl.pass(60_000);
@@ -100,7 +100,7 @@ it("has Events for a new leader and a lost node", async () => {
   ).toHaveLength(1);
 });
 
-it("has one Event each time that a kind of finding appears", () => {
+it("a kind of finding causes one Event when it appears, and another if it reappears", () => {
   const events = new ClusterEvents("m1", 1);
   const finding = { kind: "backup_overdue", severity: "warning", text: "late" } as Finding;
   for (const found of [[finding, finding], [finding], [], [finding]]) events.noteFindings(found);
@@ -111,7 +111,7 @@ it("has one Event each time that a kind of finding appears", () => {
 it.each([
   ["raft", "controlPlane.mode=k8s"],
   ["kubernetes", "controlPlane.mode=raft"],
-] as const)("keeps masters in %s mode from founding a cluster, and names %s", async (mode, way) => {
+] as const)("an earlier cluster blocks founding in %s mode, and suggests %s", async (mode, way) => {
   const founder: Founder = {
     mode,
     namespace: "search",
@@ -132,7 +132,7 @@ it.each([
   expect(await why({ clusterUuid: "earlier" })).toBeUndefined();
 });
 
-it.each([403, 429, 500])("keeps a reason not to found after the status %i", async (failure) => {
+it.each([403, 429, 500])("founding stays blocked after an HTTP status %i", async (failure) => {
   const items = [{ metadata: { name: "quidditch" }, status: { clusterUuid: "earlier" } }];
   const responses = [{ status: 503 }, { status: 200, body: { items } }, { status: failure }];
   const call = (): Promise<KubeResponse> =>

@@ -46,7 +46,7 @@ function response(status: number, message: string): Promise<KubeResponse> {
   return Promise.resolve({ status, body: { message }, retryAfterMs: 0, dateMs: undefined });
 }
 
-it("masters that stop release only their finalizer, and no leader adds it again", async () => {
+it("in a terminating namespace, masters remove only their finalizer, permanently", async () => {
   kubectl.patch("books-0", { metadata: { finalizers: ["example.com/other", indexFinalizer] } });
   kubectl.server.terminatingNamespaces.add("search");
   await stop(masterWith("m2"), masterWith("m2"));
@@ -64,7 +64,7 @@ it.each([
   ["the leader", "m1", []],
   ["a master without a leader", "", []],
   ["no follower", "m2", names],
-])("%s acts within the 5 s in which it surely has its rights", async (_who, leaderId, left) => {
+])("%s removes the finalizers within 3 s of a namespace deletion", async (_who, leaderId, left) => {
   masterWith(leaderId);
   await kubectl.pass(4_100);
   kubectl.server.terminatingNamespaces.add("search");
@@ -72,7 +72,7 @@ it.each([
   expect(protectedNames()).toEqual(left);
 });
 
-it("releases objects that are being deleted, and objects that change meanwhile", async () => {
+it("finalizers are also removed from objects being deleted or changed concurrently", async () => {
   kubectl.leader.plane.lead(false);
   kubectl.server.terminatingNamespaces.add("search");
   kubectl.delete("books-1");
@@ -91,7 +91,7 @@ it.each([
   [403, "create not allowed while custom resource definition is terminating"],
   [404, "404 page not found"],
   [503, "the server is terminating"],
-])("releases nothing if the check gets %i %s", async (status, message) => {
+])("finalizers stay if the namespace check gets %i %s", async (status, message) => {
   kubectl.leader.plane.lead(false);
   const master = masterWith("", (method, path, options) =>
     method === "POST" ? response(status, message) : kubectl.client.call(method, path, options),
@@ -110,7 +110,7 @@ it.each([403, 409])("a master stops although each patch gets %i", async (status)
   expect(protectedNames()).toEqual(names);
 });
 
-it("the leader restores a finalizer in a namespace that stays", async () => {
+it("the leader restores a removed finalizer if the namespace is not terminating", async () => {
   kubectl.patch("books-0", { metadata: { finalizers: null } });
   await kubectl.pass(3_000);
   expect(protectedNames()).toEqual(names);

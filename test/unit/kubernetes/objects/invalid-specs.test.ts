@@ -61,7 +61,7 @@ describe("a QuidditchIndex", () => {
     expect(kubectl.leader.plane.cluster.index("products").settings.custom).toEqual({});
   });
 
-  it("keeps an index whose names an older release accepted", async () => {
+  it("can update an index with invalid settings and types from an older release", async () => {
     const name = "products";
     kubectl.create(name, { shards: 1, replicas: 0 });
     await kubectl.pass(1_000);

@@ -60,7 +60,7 @@ describe("an index that a user creates", () => {
     expect(hasIndex("products")).toBe(true);
   });
 
-  it("keeps the spec as it was written, whatever happens", async () => {
+  it("keeps its spec unchanged if its settings are changed through another API", async () => {
     kubectl.create("products", { shards: 1 });
     const { spec } = kubectl.index("products");
     await kubectl.pass(3_000);
@@ -118,7 +118,7 @@ describe("an index that a user creates", () => {
     expect(kubectl.names()).toEqual([]);
   });
 
-  it("is refused for mappings that nest without an end", async () => {
+  it("is refused if its mappings are nested 100 levels deep", async () => {
     let mappings: object = { type: "text" };
     for (let level = 0; level < 100; level += 1) mappings = { properties: { a: mappings } };
     kubectl.create("products", { shards: 1, mappings });
@@ -234,7 +234,7 @@ describe("an index whose object a user deletes", () => {
     expect(kubectl.events("products").at(-1)).toBe("Normal Deleted: the index was deleted");
   });
 
-  it("stays with the policy Retain, and is shown again", async () => {
+  it("is kept with deletionPolicy Retain, and gets a new object", async () => {
     kubectl.create("products", { shards: 2, deletionPolicy: "Retain" });
     await kubectl.pass(3_000);
     const { uid } = kubectl.index("products").metadata;
@@ -266,7 +266,7 @@ describe("an index whose object a user deletes", () => {
     expect(hasIndex("products")).toBe(false);
   });
 
-  it("stays when it is another one of the same name", async () => {
+  it("is kept if it was deleted and created again through another API", async () => {
     kubectl.create("products", { shards: 2 });
     await kubectl.pass(3_000);
     await kubectl.leader.propose({ kind: "index.delete", name: "products" });
@@ -281,7 +281,7 @@ describe("an index whose object a user deletes", () => {
   it.each([
     "unable to create new content in namespace search because it is being terminated",
     "create not allowed while custom resource definition is terminating",
-  ])("stays while everything is being removed: %s", async (message) => {
+  ])("is kept if the namespace or the CRD is terminating: %s", async (message) => {
     kubectl.create("products", { shards: 2 });
     await kubectl.pass(3_000);
     const refusal: KubeResponse = {
@@ -298,7 +298,7 @@ describe("an index whose object a user deletes", () => {
     expect(kubectl.names()).toEqual([]);
   });
 
-  it("is kept while it is unknown whether everything is being removed", async () => {
+  it("is kept until the check for a terminating namespace succeeds", async () => {
     kubectl.create("products", { shards: 2 });
     await kubectl.pass(3_000);
     const refusal = { status: 500, body: { message: "etcd" }, retryAfterMs: 0, dateMs: undefined };
@@ -314,7 +314,7 @@ describe("an index whose object a user deletes", () => {
   });
 });
 
-describe("a leader that ends between any two writes", () => {
+describe("the next leader completes an interrupted operation", () => {
   /** Allows the leader this many writes, then blocks it. Another leader continues. */
   async function interruptAfter(writes: number, act: () => void): Promise<void> {
     let left = writes;
@@ -346,7 +346,7 @@ describe("a leader that ends between any two writes", () => {
     expect(kubectl.names()).toEqual([]);
   });
 
-  it("when the object is deleted before the next one leads", async () => {
+  it("if the object is deleted during the creation, and leaves no index", async () => {
     await interruptAfter(2, () => {
       kubectl.create("products", { shards: 2 });
       kubectl.leader.clock.after(400, () => kubectl.delete("products"));

@@ -86,7 +86,7 @@ describe("a view of an index", () => {
     expect(kubectl.leader.plane.cluster.state.indices.has("logs")).toBe(false);
   });
 
-  it("becomes an order owned by the user who changes its spec", async () => {
+  it("becomes a user-owned object when a user changes its spec", async () => {
     await kubectl.leader.createIndex("logs", { numberOfReplicas: 0 });
     await kubectl.pass(3_000);
     kubectl.patch("logs", { spec: { replicas: 1 } });
@@ -128,8 +128,8 @@ describe("a view of an index", () => {
   });
 });
 
-describe("nodes and the cluster", () => {
-  it("are shown", async () => {
+describe("QuidditchNode and QuidditchCluster objects", () => {
+  it("show the state of each node and the health of the cluster", async () => {
     await kubectl.leader.createIndex("logs", { numberOfShards: 3, numberOfReplicas: 1 });
     await kubectl.pass(3_000);
     expect(kubectl.names("quidditchnodes")).toEqual(["n1", "n2"]);
@@ -205,7 +205,7 @@ describe("nodes and the cluster", () => {
 });
 
 describe("writes to the API server", () => {
-  it("are limited to ten per second, and orders have priority", async () => {
+  it("are limited to ten per second, and user-created objects have priority", async () => {
     kubectl.writes.length = 0;
     for (let n = 0; n < 60; n += 1) {
       await kubectl.leader.propose(indexCreate(`logs-${String(n)}`));
@@ -220,7 +220,7 @@ describe("writes to the API server", () => {
     expect(writesPerSec()).toBe(limits.writesPerSecCount);
   });
 
-  it("end when everything is shown, apart from the reports, also under a new leader", async () => {
+  it("are only periodic status reports while idle, even after a leader change", async () => {
     await kubectl.leader.createIndex("logs", { numberOfShards: 2 });
     kubectl.create("products", { shards: 1 });
     await kubectl.pass(10_000);
@@ -266,7 +266,7 @@ describe("writes to the API server", () => {
     expect(cluster?.status).toMatchObject({ indices: 1, health: "green" });
   });
 
-  it("end with the leadership", async () => {
+  it("stop when the master is no longer the leader", async () => {
     kubectl.leader.plane.lead(false);
     kubectl.writes.length = 0;
     kubectl.create("products", { shards: 1 });
@@ -275,7 +275,7 @@ describe("writes to the API server", () => {
     expect(kubectl.writes).toEqual([]);
   });
 
-  it("resume after a server outage, and after its definitions are installed late", async () => {
+  it("resume after an outage of the server", async () => {
     kubectl.server.stop();
     await kubectl.leader.createIndex("logs", {});
     await kubectl.pass(20_000);
@@ -287,8 +287,8 @@ describe("writes to the API server", () => {
   });
 });
 
-describe("more indices than are shown", () => {
-  it("keep the cluster's object, which reports this, and objects that users created", async () => {
+describe("more indices than shownIndicesCountMax", () => {
+  it("remove the views but not users' objects, and the cluster status says why", async () => {
     const { shownIndicesCountMax: max, shownAgainIndicesCount: again } = limits;
     limits.shownIndicesCountMax = 4;
     limits.shownAgainIndicesCount = 2;
