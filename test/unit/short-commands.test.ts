@@ -1,4 +1,4 @@
-/** Short commands load next to nothing: shells and operators call them all day. */
+/** Short commands load few modules, because scripts and operators run them often. */
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";

@@ -72,7 +72,7 @@ describe("a joint change", () => {
   it.each([
     [joint, "(2 3) learners=(1)"],
     [three, "notJoint"],
-  ])("left from %j gives %s", (from, expected) => {
+  ])("that is left from %j gives %s", (from, expected) => {
     expect(show(changer.leaveJoint(from))).toBe(expected);
   });
 });
@@ -90,7 +90,7 @@ describe("changeMembership", () => {
     expect(show(changeMembership(three, change))).toBe(expected);
   });
 
-  it("keeps every configuration valid, and voters in both halves voting", () => {
+  it("keeps the membership valid after any sequence of changes", () => {
     const step = fc.record({
       kind: fc.constantFrom(...Object.values(kinds)),
       member: fc.integer({ min: 1, max: 6 }),

@@ -80,7 +80,7 @@ function appendOf(
 }
 
 describe("a campaign", () => {
-  it("asks for votes only once its own vote is durable, and counts it only then", () => {
+  it("requests votes, and counts the candidate's own vote, only after that vote is durable", () => {
     const node = nodeOf([1, 2, 3], { preVote: false });
     node.stepLocal({ kind: "hup" });
     const ready = node.ready();
@@ -96,7 +96,7 @@ describe("a campaign", () => {
     expect(node.inspect().role).toBe("leader");
   });
 
-  it("does not count its vote of an earlier term", () => {
+  it("does not count the candidate's own vote from an earlier term", () => {
     const node = nodeOf([1, 2, 3], { preVote: false });
     node.stepLocal({ kind: "hup" });
     const first = node.ready();
@@ -107,7 +107,7 @@ describe("a campaign", () => {
     expect(node.inspect()).toMatchObject({ role: "candidate", term: 2 });
   });
 
-  it("is not for a learner or a stranger", () => {
+  it("is never started by a member that is not a voter", () => {
     const stranger = nodeOf([2, 3]);
     for (let tick = 0; tick < 50; tick += 1) stranger.tick();
     stranger.stepLocal({ kind: "hup" });
@@ -116,7 +116,7 @@ describe("a campaign", () => {
 });
 
 describe("a vote", () => {
-  it("is given once in a term and leaves after its batch", () => {
+  it("is granted once per term, and the response is sent only after the vote is durable", () => {
     const node = nodeOf([1, 2, 3]);
     const request = { to: 1, term: 5, lastLogIndex: 0, lastLogTerm: 0, transfer: false };
     node.step({ kind: "vote", from: 2, ...request });
@@ -146,7 +146,7 @@ describe("a proposal", () => {
   it.each([
     { leader: 0, reason: "noLeader" },
     { leader: 2, reason: "notLeader" },
-  ])("without leading, knowing leader $leader, is refused as $reason", ({ leader, reason }) => {
+  ])("at a follower whose leader is $leader is refused as $reason", ({ leader, reason }) => {
     const node = nodeOf([1, 2, 3]);
     if (leader > 0) {
       node.step({ kind: "heartbeat", from: leader, to: 1, term: 1, commit: 0, readRound: 0 });
@@ -154,13 +154,13 @@ describe("a proposal", () => {
     expect(node.propose([payload(1)])).toEqual({ ok: false, reason });
   });
 
-  it("gets consecutive positions, all or none", () => {
+  it("of several entries gets consecutive log positions", () => {
     const node = leaderOfThree();
     expect(node.propose([payload(1), payload(2)])).toEqual({ ok: true, firstLogIndex: 2, term: 1 });
     expect(node.inspect().lastLogIndex).toBe(3);
   });
 
-  it("is refused while too much waits for commit, and accepted again afterwards, many times", () => {
+  it("is refused while uncommittedBytesMax is reached, and accepted after each commit", () => {
     const node = leaderOfThree({ uncommittedBytesMax: 100 });
     for (let round = 0; round < 20; round += 1) {
       expect(node.propose([payload(60)]).ok).toBe(true);
@@ -171,12 +171,12 @@ describe("a proposal", () => {
     }
   });
 
-  it("of any size is accepted when nothing waits", () => {
+  it("of any size is accepted if there are no uncommitted entries", () => {
     const node = leaderOfThree({ uncommittedBytesMax: 100 });
     expect(node.propose([payload(5000)]).ok).toBe(true);
   });
 
-  it("many between two Readys travel in one append", () => {
+  it("is sent in one append with the other proposals since the last Ready", () => {
     const node = leaderOfThree();
     acknowledge(node, 2, 1);
     node.propose([payload(1)]);
@@ -190,7 +190,7 @@ describe("a membership change", () => {
   const steps = [{ kind: "addLearner", member: 4 }] as const;
   const change = { transition: "auto", steps, context: payload(0) } as const;
 
-  it("waits until everything from before the election is applied", () => {
+  it("is refused until all entries from before the election are applied", () => {
     const node = nodeOf([1, 2, 3], { preVote: false });
     node.step(appendOf(0, 0, [1, 1]));
     settle(node);
@@ -208,7 +208,7 @@ describe("a membership change", () => {
     expect(node.inspect().membership.learners).toEqual([4]);
   });
 
-  it("that makes no sense is refused before it is in the log", () => {
+  it("that is invalid is refused and not appended to the log", () => {
     const node = leaderOfThree();
     acknowledge(node, 2, 1);
     const leave = { transition: "auto", steps: [], context: payload(0) } as const;
@@ -220,7 +220,7 @@ describe("a membership change", () => {
 });
 
 describe("committed entries", () => {
-  it("is handed out only when it is durable here", () => {
+  it("are returned for applying only after they are durable locally", () => {
     const node = leaderOfThree();
     acknowledge(node, 2, 1);
     node.propose([payload(1)]);
@@ -236,7 +236,7 @@ describe("committed entries", () => {
     expect(node.ready().committed.map(({ logIndex }) => logIndex)).toEqual([2]);
   });
 
-  it("need no sync if only the position moved", () => {
+  it("need no sync if only the commit position changed", () => {
     const node = nodeOf([1, 2, 3]);
     node.step(appendOf(0, 0, [1]));
     settle(node);
@@ -268,7 +268,7 @@ describe("a read", () => {
     expect(sent).toMatchObject([{ to: 2, from: 1, requestId: 2 }]);
   });
 
-  it("is held until an entry of the term is committed, and one round answers many", () => {
+  it("waits for the first commit of the term, and one heartbeat round answers all reads", () => {
     const node = leaderOfThree();
     node.readIndex(1);
     node.readIndex(2);
@@ -282,7 +282,7 @@ describe("a read", () => {
     ]);
   });
 
-  it("is not answered by a round that began before it", () => {
+  it("is not confirmed by a heartbeat round that began before the read", () => {
     const node = leaderOfThree();
     acknowledge(node, 2, 1);
     node.readIndex(1);
@@ -299,7 +299,7 @@ describe("a read", () => {
   });
 });
 
-describe("messages that cannot be", () => {
+describe("invalid messages", () => {
   const append = appendOf(0, 0, [1]);
   const rows: readonly (readonly [string, Message])[] = [
     ["for another member", { ...append, to: 3 }],
@@ -321,14 +321,14 @@ describe("messages that cannot be", () => {
     expect(node.ready().events[0]?.event).toBe("message-ignored");
   });
 
-  it("such as a commit position beyond the log are not answered", () => {
+  it("with a commit position beyond the log get no response", () => {
     const node = nodeOf([1, 2, 3]);
     node.step({ kind: "heartbeat", from: 2, to: 1, term: 1, commit: 9, readRound: 0 });
     expect(node.inspect().commit).toBe(0);
     expect(node.ready().sendNow).toEqual([]);
   });
 
-  it("such as an acknowledgement beyond the log do not count", () => {
+  it("that acknowledge a position beyond the log commit nothing", () => {
     const node = leaderOfThree();
     acknowledge(node, 2, 9);
     expect(node.inspect().commit).toBe(0);

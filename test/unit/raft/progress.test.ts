@@ -22,7 +22,7 @@ function replicating(match: number, next: number): Progress {
 }
 
 describe("the window of appends", () => {
-  it("is full by count and frees in order", () => {
+  it("is full at the count limit, and frees appends up to the acknowledged position", () => {
     const window = new Inflights(3, 100);
     window.add(5, 10);
     window.add(7, 10);
@@ -35,7 +35,7 @@ describe("the window of appends", () => {
     expect([window.full, window.count, window.bytes]).toEqual([false, 0, 0]);
   });
 
-  it("is full by bytes, but takes one append of any size", () => {
+  it("is full at the byte limit, but accepts a first append of any size", () => {
     const window = new Inflights(10, 100);
     window.add(1, 5000);
     expect(window.full).toBe(true);
@@ -46,7 +46,7 @@ describe("the window of appends", () => {
     expect([window.full, window.bytes]).toEqual([false, 0]);
   });
 
-  it("keeps no bytes over many rounds and a reset", () => {
+  it("counts zero bytes after all appends are freed, and after a reset", () => {
     const window = new Inflights(3, 100);
     for (let at = 1; at <= 50; at += 1) {
       window.add(at, at);
@@ -75,7 +75,7 @@ describe("a probing member", () => {
     { match: 0, next: 10, rejected: 9, hint: 20, expected: 9, changed: true },
     { match: 7, next: 10, rejected: 9, hint: 2, expected: 8, changed: true },
     { match: 0, next: 10, rejected: 8, hint: 5, expected: 10, changed: false },
-  ])("rejected at $rejected with hint $hint probes at $expected", (row) => {
+  ])("that rejects $rejected with hint $hint is probed at $expected", (row) => {
     const progress = progressOf(row.match, row.next);
     expect(progress.maybeDecrementTo(row.rejected, row.hint)).toBe(row.changed);
     expect(progress.next).toBe(row.expected);
@@ -83,7 +83,7 @@ describe("a probing member", () => {
 });
 
 describe("a replicating member", () => {
-  it("is sent ahead until the window is full", () => {
+  it("is sent appends without waiting for responses until the window is full", () => {
     const progress = replicating(4, 5);
     progress.sentEntries(2, 10);
     progress.sentEntries(1, 10);
@@ -96,13 +96,13 @@ describe("a replicating member", () => {
   it.each([
     { rejected: 4, changed: false, next: 9 },
     { rejected: 8, changed: true, next: 5 },
-  ])("rejected at $rejected continues at $next", (row) => {
+  ])("that rejects position $rejected continues at $next", (row) => {
     const progress = replicating(4, 9);
     expect(progress.maybeDecrementTo(row.rejected, 2)).toBe(row.changed);
     expect(progress.next).toBe(row.next);
   });
 
-  it("ignores known positions and never moves next back on an acknowledgement", () => {
+  it("ignores old acknowledgements, and no acknowledgement lowers its next position", () => {
     const progress = replicating(4, 9);
     expect(progress.maybeUpdate(4)).toBe(false);
     expect(progress.maybeUpdate(3)).toBe(false);
@@ -131,7 +131,7 @@ describe("a replicating member", () => {
 });
 
 describe("a member that needs a snapshot", () => {
-  it("is sent nothing, and probed behind the snapshot afterwards", () => {
+  it("is sent no appends, and is then probed at the position after the snapshot", () => {
     const progress = replicating(4, 9);
     progress.becomeSnapshot(20, 3);
     expect(progress.view()).toMatchObject({ state: "snapshot", next: 21, inflightCount: 0 });
@@ -140,7 +140,7 @@ describe("a member that needs a snapshot", () => {
     expect(progress.view()).toMatchObject({ state: "probe", match: 4, next: 21 });
   });
 
-  it("is probed where it stood when the snapshot failed", () => {
+  it("is probed after its matched position if the snapshot fails", () => {
     const progress = replicating(4, 9);
     progress.becomeSnapshot(20, 3);
     progress.snapshotFailed();

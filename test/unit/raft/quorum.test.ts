@@ -27,7 +27,7 @@ describe("committedIndex", () => {
     expect(committedIndex(row.voters, row.outgoing, ackedOf(row.acked))).toBe(row.expected);
   });
 
-  it("equals a naive count", () => {
+  it("agrees with a naive implementation for random voters and acknowledgements", () => {
     const members = fc.uniqueArray(fc.integer({ min: 1, max: 12 }), { maxLength: 9 });
     const acks = fc.dictionary(fc.integer({ min: 1, max: 12 }).map(String), fc.nat(6));
     fc.assert(
@@ -75,7 +75,7 @@ describe("voteResult", () => {
     expect(voteResult(row.voters, row.outgoing, voteOf)).toBe(row.expected);
   });
 
-  it("is won only when a grant can be committed, and never both won and lost", () => {
+  it("agrees with committedIndex for random voters and votes", () => {
     const members = fc.uniqueArray(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 7 });
     const cast = fc.dictionary(fc.integer({ min: 1, max: 9 }).map(String), fc.boolean());
     fc.assert(

@@ -15,7 +15,7 @@ function settledLeader(options: ScriptedMemberOptions = {}): ScriptedMember {
 }
 
 describe("a read at a leader", () => {
-  it("is answered with the commit position of its arrival, once a quorum confirmed", () => {
+  it("returns the commit position at the time of the request, once a quorum confirms", () => {
     const solo = settledLeader();
     solo.node.readIndex(7);
     const beats = ofKind(solo.settle(), "heartbeat");
@@ -38,7 +38,7 @@ describe("a read at a leader", () => {
     { size: 4, from: [2], answered: false },
     { size: 5, from: [2], answered: false },
     { size: 5, from: [2, 5], answered: true },
-  ])("needs a majority of $size: $from confirm, answered $answered", (row) => {
+  ])("with $size voters, confirmed by $from, is answered: $answered", (row) => {
     const solo = settledLeader({ voters: Array.from({ length: row.size }, (_, at) => at + 1) });
     solo.node.readIndex(1);
     solo.settle();
@@ -56,7 +56,7 @@ describe("a read at a leader", () => {
     expect(solo.readStates.length).toBe(1);
   });
 
-  it("is confirmed by both halves of a joint configuration", () => {
+  it("needs confirmation from both halves of a joint configuration", () => {
     const membership = {
       voters: [1, 2, 3],
       votersOutgoing: [1, 4, 5],
@@ -73,7 +73,7 @@ describe("a read at a leader", () => {
     expect(solo.readStates.length).toBe(1);
   });
 
-  it("waits for the first commit of the term, however old the log is", () => {
+  it("waits for the first commit of the term, even if older entries are committed", () => {
     const solo = ScriptedMember.leader({ terms: [1, 1, 2], commit: 3, term: 2 });
     solo.node.readIndex(1);
     expect(ofKind(solo.settle(), "heartbeat")).toEqual([]);
@@ -85,7 +85,7 @@ describe("a read at a leader", () => {
     expect(solo.readStates).toEqual([{ requestId: 1, logIndex: 4 }]);
   });
 
-  it("alone is answered at once, but not before its own first commit", () => {
+  it("that is the only voter needs no confirmation, but waits for the first commit", () => {
     const solo = new ScriptedMember({ voters: [1] });
     solo.node.stepLocal({ kind: "hup" });
     const campaign = solo.take();
@@ -99,7 +99,7 @@ describe("a read at a leader", () => {
     expect(solo.readStates).toEqual([{ requestId: 1, logIndex: 1 }]);
   });
 
-  it("that is requested twice under one name is confirmed twice", () => {
+  it("that is requested twice with the same ID needs two separate confirmations", () => {
     const solo = settledLeader();
     solo.node.readIndex(5);
     solo.settle();
@@ -116,7 +116,7 @@ describe("a read at a leader", () => {
     expect(solo.readStates.at(-1)).toEqual({ requestId: 5, logIndex: 2 });
   });
 
-  it("is dropped with the leadership, and an old answer does not confirm a later one", () => {
+  it("is dropped when leadership is lost, and its late responses confirm no later read", () => {
     const solo = settledLeader();
     solo.node.readIndex(1);
     solo.settle();
@@ -143,7 +143,7 @@ describe("a read at a leader", () => {
     expect(solo.readStates).toEqual([{ requestId: 1, logIndex: 1 }]);
   });
 
-  it("is refused when too many wait", () => {
+  it("is refused when the maximum number of reads is waiting", () => {
     const solo = settledLeader();
     for (let id = 1; id <= readWaitingCountMax; id += 1) {
       expect(solo.node.readIndex(id)).toEqual({ ok: true });
@@ -165,7 +165,7 @@ describe("a read at another member", () => {
     expect(solo.readStates).toEqual([{ requestId: 4, logIndex: 9 }]);
   });
 
-  it("is answered by the leader to the requesting member", () => {
+  it("is answered by the leader with a readIndexResponse to that member", () => {
     const solo = settledLeader({ learners: [4] });
     solo.hear(4, "readIndex", { requestId: 11, term: 0 });
     const sent = solo.hear(2, "heartbeatResponse", { readRound: 1 });
@@ -191,7 +191,7 @@ describe("a read at another member", () => {
       from: 2,
       atOnce: false,
     },
-  ])("is confirmed by the question of $what: $atOnce", ({ options, from, atOnce }) => {
+  ])("from $what needs no heartbeat round: $atOnce", ({ options, from, atOnce }) => {
     const solo = settledLeader(options);
     const sent = solo.hear(from, "readIndex", { requestId: 11, term: 0 });
     const answers = ofKind(sent, "readIndexResponse");
@@ -199,7 +199,7 @@ describe("a read at another member", () => {
     expect(ofKind(sent, "heartbeat")).toHaveLength(atOnce ? 0 : solo.view.progress.length - 1);
   });
 
-  it("waits for the first commit of the term, and confirms no read but its own", () => {
+  it("waits for the first commit of the term, and does not confirm the leader's reads", () => {
     const solo = ScriptedMember.leader({ terms: [1, 1, 2], commit: 3, term: 2 });
     expect(solo.hear(2, "readIndex", { requestId: 11, term: 0 })).toEqual([]);
     const settled = settledLeader();

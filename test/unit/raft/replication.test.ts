@@ -64,7 +64,7 @@ describe("a leader's proposal (5.3)", () => {
     { size: 5, from: [2], committed: false },
     { size: 5, from: [2, 3], committed: true },
     { size: 5, from: [2, 3, 4, 5], committed: true },
-  ])("is committed once a majority of $size holds it: $from and itself, $committed", (row) => {
+  ])("with $size voters, acknowledged by $from, is committed: $committed", (row) => {
     const voters = Array.from({ length: row.size }, (_, at) => at + 1);
     const solo = settledLeader({ voters });
     solo.propose(1);
@@ -74,7 +74,7 @@ describe("a leader's proposal (5.3)", () => {
     expect(solo.applied.at(-1)?.logIndex).toBe(row.committed ? 2 : 1);
   });
 
-  it("is not committed by learners", () => {
+  it("is not committed by acknowledgements from learners", () => {
     const solo = settledLeader({ learners: [4, 5] });
     solo.propose(1);
     solo.settle();
@@ -83,7 +83,7 @@ describe("a leader's proposal (5.3)", () => {
     expect(solo.view.commit).toBe(1);
   });
 
-  it("is announced as committed at once", () => {
+  it("is announced to all members as soon as it is committed", () => {
     const solo = settledLeader();
     solo.propose(1);
     solo.settle();
@@ -117,7 +117,7 @@ describe("a new leader (5.4.2)", () => {
     { terms: [1, 2] },
     { terms: [1] },
     { terms: [1, 1, 2, 2, 2] },
-  ])("with $terms commits them with its own first entry", ({ terms }) => {
+  ])("commits the old entries $terms together with its first entry", ({ terms }) => {
     const solo = ScriptedMember.leader({ terms, term: 2 });
     expect(solo.terms).toEqual([...terms, 3]);
     expect(solo.view.commit).toBe(0);
@@ -130,7 +130,7 @@ describe("a new leader (5.4.2)", () => {
     { logIndex: 2, commit: 0 },
     { logIndex: 3, commit: 3 },
     { logIndex: 4, commit: 4 },
-  ])("commits nothing of an earlier term alone: $logIndex gives $commit", (row) => {
+  ])("commits no earlier term alone: acknowledging $logIndex commits $commit", (row) => {
     const solo = ScriptedMember.leader({ terms: [1, 2], term: 2 });
     solo.propose(1);
     solo.settle();
@@ -138,7 +138,7 @@ describe("a new leader (5.4.2)", () => {
     expect(solo.view.commit).toBe(row.commit);
   });
 
-  it("does not count its own log before it is durable", () => {
+  it("does not count its own entries toward a quorum until they are durable", () => {
     const solo = settledLeader();
     solo.propose(1);
     const ready = solo.take();
@@ -183,7 +183,7 @@ describe("a new leader (5.4.2)", () => {
     expect(solo.take().committed.map(({ logIndex }) => logIndex)).toEqual([3]);
   });
 
-  it("counts late-synced batches of an old leadership only for entries that still exist", () => {
+  it("counts a batch from its earlier term, synced late, if the entries still exist", () => {
     const solo = settledLeader();
     solo.propose(1, 1);
     solo.take();
@@ -198,7 +198,7 @@ describe("a new leader (5.4.2)", () => {
     expect(solo.progressOf(1).match).toBe(3);
   });
 
-  it("does not count a batch whose entries were overwritten by others of the same place", () => {
+  it("does not treat a synced batch as durable if its entries were overwritten", () => {
     const solo = settledLeader();
     solo.propose(1, 1);
     const overwritten = solo.take();
@@ -217,7 +217,7 @@ describe("a follower's append (5.3)", () => {
     { prev: [2, 2], answer: { logIndex: 2, reject: false } },
     { prev: [2, 1], answer: { logIndex: 2, reject: true, hintLogIndex: 1, hintTerm: 1 } },
     { prev: [3, 3], answer: { logIndex: 3, reject: true, hintLogIndex: 2, hintTerm: 2 } },
-  ] as const)("behind $prev is answered with $answer", ({ prev, answer }) => {
+  ] as const)("after the entry $prev is answered with $answer", ({ prev, answer }) => {
     const solo = new ScriptedMember({ terms: [1, 2], term: 2, commit: 1 });
     const sent = solo.hearAppend(2, { term: 3, prev });
     expect(ofKind(sent, "appendResponse")).toMatchObject([{ to: 2, term: 3, ...answer }]);
@@ -231,7 +231,7 @@ describe("a follower's append (5.3)", () => {
     { prev: [0, 0], terms: [3], after: [3], written: [3] },
     { prev: [1, 1], terms: [2], after: [1, 2], written: [] },
     { prev: [0, 0], terms: [1, 2, 2], after: [1, 2, 2], written: [2] },
-  ] as const)("of $terms behind $prev leaves $after", ({ prev, terms, after, written }) => {
+  ] as const)("of $terms after $prev gives the log $after", ({ prev, terms, after, written }) => {
     const solo = new ScriptedMember({ terms: [1, 2], term: 2 });
     const from = solo.readys.length;
     solo.hearAppend(2, { term: 4, prev, terms });
@@ -259,7 +259,7 @@ describe("a follower's append (5.3)", () => {
     expect(solo.view.commit).toBe(1);
   });
 
-  it("that arrives twice, or after a longer one, takes nothing away", () => {
+  it("that arrives twice, or after a longer append, removes no entries", () => {
     const solo = new ScriptedMember({ term: 1 });
     solo.hearAppend(2, { terms: [1, 1, 1], commit: 1 });
     const sent = solo.hearAppend(2, { terms: [1] });
@@ -268,7 +268,7 @@ describe("a follower's append (5.3)", () => {
     expect(solo.terms).toEqual([1, 1, 1]);
   });
 
-  it("answers are sent only after the entries that they acknowledge are durable", () => {
+  it("is acknowledged only after its entries are durable", () => {
     const solo = new ScriptedMember({ term: 1 });
     const rest = { prevLogIndex: 0, prevLogTerm: 0, commit: 1 };
     solo.say(2, "append", { ...rest, entries: [{ logIndex: 1, term: 1, ...normal }] });
@@ -277,7 +277,7 @@ describe("a follower's append (5.3)", () => {
     expect(ready.sendAfterPersist).toMatchObject([{ kind: "appendResponse", logIndex: 1 }]);
   });
 
-  it("may not start the log of a member that has no configuration", () => {
+  it("is rejected if the member has an empty log and no configuration", () => {
     const solo = new ScriptedMember({ voters: [], term: 1 });
     const sent = solo.hearAppend(2, { terms: [1, 1], commit: 2 });
     expect(ofKind(sent, "appendResponse")).toMatchObject([{ logIndex: 0, reject: true }]);
@@ -359,14 +359,14 @@ describe("repairing a log (5.3)", () => {
     { leader: many(6, 40), follower: [...many(2, 10), ...many(3, 10), ...many(4, 10)], max: 2 },
     { leader: [1, 2, 2, 4, 4, 4, 4], follower: [1, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3], max: 2 },
     { leader: [1, 2, 2, 5, 5, 5], follower: [1, 2, 2, 3, 4, 4, 4, 4], max: 2 },
-  ])("takes at most $max refusals, however long the difference is", (row) => {
+  ])("takes at most $max rejected appends, however many entries differ", (row) => {
     const { leader, follower, refusals } = repair(row.leader, row.follower);
     expect(follower.terms).toEqual(leader.terms);
     expect(refusals).toBeGreaterThan(0);
     expect(refusals).toBeLessThanOrEqual(row.max);
   });
 
-  it("behind a compacted log ends with a snapshot", () => {
+  it("sends a snapshot if the leader has compacted the missing entries", () => {
     const leader = settledLeader();
     leader.propose(1, 1, 1);
     leader.settle();
@@ -394,7 +394,7 @@ describe("an answer to an append", () => {
     expect(solo.view.progress).toEqual(before);
   });
 
-  it("from a probed member that is out of date does not move the probe", () => {
+  it("that is an outdated rejection does not change the probe position", () => {
     const solo = ScriptedMember.leader({ terms: [1, 1, 1, 1], term: 1 });
     expect(solo.progressOf(2)).toMatchObject({ state: "probe", next: 5 });
     expect(solo.refuse(2, 9, [1, 1])).toEqual([]);
@@ -405,7 +405,7 @@ describe("an answer to an append", () => {
     expect(appendTexts(sent, 2)).toEqual(["2/1 [1 1 2] 0"]);
   });
 
-  it("that was given in an earlier leadership counts for nothing in the present one", () => {
+  it("from the leader's earlier term is ignored", () => {
     const solo = settledLeader();
     solo.propose(1, 1);
     solo.settle();
@@ -418,7 +418,7 @@ describe("an answer to an append", () => {
     expect(solo.view.commit).toBe(1);
   });
 
-  it("that a stranger gives is ignored", () => {
+  it("from a non-member is ignored", () => {
     const solo = settledLeader();
     const before = solo.view;
     solo.acknowledge(9, 1);
@@ -426,7 +426,7 @@ describe("an answer to an append", () => {
     expect(solo.view).toEqual(before);
   });
 
-  it("begins to pipeline, and a lost message makes the leader probe again", () => {
+  it("starts pipelining, and the leader probes again if the member becomes unreachable", () => {
     const solo = ScriptedMember.leader();
     expect(solo.progressOf(2)).toMatchObject({ state: "probe", paused: true });
     solo.acknowledge(2, 1);
@@ -442,7 +442,7 @@ describe("an answer to an append", () => {
 });
 
 describe("the flow of appends", () => {
-  it("to a probed member is one until it answers, or lives", () => {
+  it("to a probed member pauses after one append, until the member responds", () => {
     const solo = ScriptedMember.leader();
     for (let round = 0; round < 3; round += 1) {
       solo.propose(1);
@@ -472,7 +472,7 @@ describe("the flow of appends", () => {
     expect(solo.progressOf(2)).toMatchObject({ match: 6, inflightCount: 0, inflightBytes: 0 });
   });
 
-  it("an answer to a later append frees all earlier slots, and an old answer frees none", () => {
+  it("gets all earlier slots back from a later acknowledgement, and none from an old one", () => {
     const solo = settledLeader({ config: { inflightCountMax: 4 } });
     for (let round = 0; round < 4; round += 1) {
       solo.propose(1);
@@ -486,7 +486,7 @@ describe("the flow of appends", () => {
     expect(solo.progressOf(2).inflightCount).toBe(2);
   });
 
-  it("stops when the window is full by bytes, and no byte stays behind over many rounds", () => {
+  it("stops at the window's byte limit, and acknowledgements free all bytes again", () => {
     const config = { inflightBytesMax: 100, appendBytesMax: 60 };
     const solo = settledLeader({ config });
     for (let round = 0; round < 50; round += 1) {
@@ -546,7 +546,7 @@ describe("uncommitted entries", () => {
     }
   });
 
-  it("is not carried from one leadership to the next", () => {
+  it("from an earlier term do not count toward the limit after a new election", () => {
     const solo = settledLeader({ config: { uncommittedBytesMax: 1000 } });
     expect(solo.propose(900).ok).toBe(true);
     solo.settle();

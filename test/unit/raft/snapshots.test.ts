@@ -28,7 +28,7 @@ function offeringLeader(options: ScriptedMemberOptions = {}): ScriptedMember {
 }
 
 describe("a leader whose log is compacted", () => {
-  it("offers the snapshot to a member that lacks what it holds, and knows that it did", () => {
+  it("offers the snapshot to a member that lacks compacted entries, and pauses appends", () => {
     const solo = offeringLeader();
     expect(solo.progressOf(2)).toMatchObject({
       state: "snapshot",
@@ -38,7 +38,7 @@ describe("a leader whose log is compacted", () => {
     });
   });
 
-  it("offers it only to a member that gives signs of life", () => {
+  it("offers the snapshot only after the member responds to a heartbeat", () => {
     const solo = ScriptedMember.leader();
     solo.acknowledge(2, 1);
     solo.propose(1);
@@ -50,7 +50,7 @@ describe("a leader whose log is compacted", () => {
     expect(ofKind(sent, "snapshot")).toMatchObject([{ to: 3, snapshot: { logIndex: 2 } }]);
   });
 
-  it("sends nothing else while the offer stands", () => {
+  it("sends a member no appends and no second snapshot while a snapshot is pending", () => {
     const solo = offeringLeader();
     solo.propose(1);
     const sent = [...solo.settle(), ...solo.acknowledge(3, 13), ...solo.tick(3)];
@@ -59,7 +59,7 @@ describe("a leader whose log is compacted", () => {
     expect(solo.refuse(2, 11, [0, 0])).toEqual([]);
   });
 
-  it("has nothing to offer without a snapshot, says so, and does not spin", () => {
+  it("reports snapshot-missing and stops sending appends if there is no snapshot", () => {
     const solo = ScriptedMember.leader({ voters: [1] });
     expect(solo.view.snapshotLogIndex).toBe(0);
     const joined = ScriptedMember.leader();
@@ -74,7 +74,7 @@ describe("a leader whose log is compacted", () => {
 });
 
 describe("an offered snapshot", () => {
-  it("that failed makes the leader probe where it stood, after a sign of life", () => {
+  it("that failed returns the member to paused probing after its matched position", () => {
     const solo = offeringLeader();
     solo.node.stepLocal({ kind: "snapshotStatus", member: 2, failed: true });
     expect(solo.progressOf(2)).toMatchObject({
@@ -85,7 +85,7 @@ describe("an offered snapshot", () => {
     });
   });
 
-  it("that was accepted makes the leader probe after it, once the member responds", () => {
+  it("that was delivered makes the leader send the next entries once the member responds", () => {
     const solo = offeringLeader();
     solo.node.stepLocal({ kind: "snapshotStatus", member: 2, failed: false });
     expect(solo.progressOf(2)).toMatchObject({ state: "probe", next: 12, paused: true });
@@ -105,7 +105,7 @@ describe("an offered snapshot", () => {
     expect(appendTexts(sent, 2)).toEqual(["11/11 [12] 11"]);
   });
 
-  it("older than what the leader has since compacted is offered again", () => {
+  it("is followed by a newer snapshot if the leader has compacted more meanwhile", () => {
     const solo = offeringLeader();
     solo.propose(1, 1);
     solo.settle();
@@ -144,7 +144,7 @@ describe("an offered snapshot", () => {
 });
 
 describe("a received snapshot", () => {
-  it("replaces the log, and counts as committed at once and as applied when it is durable", () => {
+  it("replaces the log, and counts as committed at once but as applied only when durable", () => {
     const solo = new ScriptedMember({ term: 11, terms: [1, 1] });
     solo.say(2, "snapshot", { snapshot: snapshotAt(11, 11) });
     expect(solo.view).toMatchObject({
@@ -162,13 +162,13 @@ describe("a received snapshot", () => {
     expect(solo.node.termAt(11)).toBe(11);
   });
 
-  it("comes from the leader of its term", () => {
+  it("of a higher term makes the member follow the sender", () => {
     const solo = new ScriptedMember({ term: 1 });
     solo.hear(2, "snapshot", { snapshot: snapshotAt(11, 11), term: 12 });
     expect(solo.view).toMatchObject({ leader: 2, term: 12, role: "follower" });
   });
 
-  it("that says nothing new is answered with the commit position", () => {
+  it("at or below the commit position is only answered with the commit position", () => {
     const solo = new ScriptedMember({ term: 1, terms: [1, 1, 1], commit: 2 });
     solo.settle();
     for (const logIndex of [1, 2]) {
@@ -178,14 +178,14 @@ describe("a received snapshot", () => {
     expect(solo.terms).toEqual([1, 1, 1]);
   });
 
-  it("that the log already leads up to only moves the commit position", () => {
+  it("whose last entry is already in the log only advances the commit position", () => {
     const solo = new ScriptedMember({ term: 2, terms: [1, 1, 2], commit: 1 });
     const sent = solo.hear(2, "snapshot", { snapshot: snapshotAt(2, 1) });
     expect(solo.view).toMatchObject({ commit: 2, lastLogIndex: 3, snapshotLogIndex: 0 });
     expect(ofKind(sent, "appendResponse")).toMatchObject([{ logIndex: 2 }]);
   });
 
-  it("at a held position, but of another history, replaces the log behind it too", () => {
+  it("that conflicts with an entry of the log replaces the whole log", () => {
     const solo = new ScriptedMember({ term: 3, terms: [1, 1, 1, 1], commit: 1 });
     solo.hear(2, "snapshot", { snapshot: snapshotAt(2, 3) });
     expect(solo.view).toMatchObject({ lastLogIndex: 2, commit: 2, applied: 2 });
@@ -199,7 +199,7 @@ describe("a received snapshot", () => {
     expect([solo.terms, solo.view.snapshotLogIndex]).toEqual([[1, 1, 1], 0]);
   });
 
-  it("from before this member was added is installed: the entry that adds it follows", () => {
+  it("from before this member was added is installed, and the member does not campaign", () => {
     const solo = new ScriptedMember({ term: 3 });
     const before = { ...emptyMembership, voters: [2, 3, 4] };
     const sent = solo.hear(2, "snapshot", { snapshot: snapshotAt(9, 3, before) });
@@ -223,14 +223,14 @@ describe("a received snapshot", () => {
     expect(solo.view.membership).toEqual(membership);
   });
 
-  it("makes a learner of a voter's snapshot a voter, which may then campaign", () => {
+  it("that lists a learner as a voter lets that learner campaign", () => {
     const solo = new ScriptedMember({ voters: [2, 3], learners: [1], term: 3 });
     solo.hear(2, "snapshot", { snapshot: snapshotAt(9, 3) });
     solo.hup();
     expect(solo.view).toMatchObject({ role: "candidate", term: 4 });
   });
 
-  it("gives a member without a configuration its first one", () => {
+  it("sets the configuration of a member that has none", () => {
     const solo = new ScriptedMember({ voters: [] });
     solo.hear(2, "snapshot", { snapshot: snapshotAt(9, 3), term: 3 });
     expect(solo.view).toMatchObject({ membership: three, applied: 9 });
@@ -253,7 +253,7 @@ describe("a received snapshot", () => {
     expect(solo.applied.map(({ logIndex }) => logIndex)).toEqual([16]);
   });
 
-  it("followed by another in one batch installs the later one", () => {
+  it("is skipped if a later snapshot arrives in the same batch", () => {
     const solo = new ScriptedMember({ term: 4 });
     solo.say(2, "snapshot", { snapshot: snapshotAt(9, 3) });
     solo.say(2, "snapshot", { snapshot: snapshotAt(15, 4) });
@@ -262,7 +262,7 @@ describe("a received snapshot", () => {
     expect(solo.view).toMatchObject({ applied: 15, commit: 15, stableLogIndex: 15 });
   });
 
-  it("may be followed by entries before it is durable; they wait for it", () => {
+  it("must be durable before the entries that follow it are applied", () => {
     const solo = new ScriptedMember({ term: 4 });
     solo.say(2, "snapshot", { snapshot: snapshotAt(9, 3) });
     const first = solo.take();
@@ -276,7 +276,7 @@ describe("a received snapshot", () => {
 });
 
 describe("compaction", () => {
-  it("does not touch members that are not behind it", () => {
+  it("causes no snapshot for a member that has all compacted entries", () => {
     const solo = ScriptedMember.leader();
     solo.acknowledgeAll();
     solo.propose(1, 1);
@@ -289,7 +289,7 @@ describe("compaction", () => {
     expect(solo.progressOf(3)).toMatchObject({ state: "replicate", match: 3 });
   });
 
-  it("offers entries from the log as long as it holds the position before them", () => {
+  it("still lets the leader send the entries directly after the snapshot", () => {
     const solo = compactedLeader();
     const sent = solo.hear(3, "heartbeatResponse", { readRound: 0 });
     expect(appendTexts(sent, 3)).toEqual(["11/11 [12] 11"]);

@@ -40,14 +40,14 @@ function isolate(of: RaftCoreCluster, id: MemberId): void {
 }
 
 describe("a transfer", () => {
-  it("to a complete member orders it to campaign at once", () => {
+  it("to an up-to-date member sends timeoutNow at once", () => {
     const solo = settledLeader();
     expect(solo.node.transferLeadership(2)).toEqual({ ok: true });
     expect(ofKind(solo.settle(), "timeoutNow")).toMatchObject([{ to: 2, term: 1 }]);
     expect(solo.view.transferTarget).toBe(2);
   });
 
-  it("to a member that lacks entries sends these first, and orders when it has them", () => {
+  it("to a member that lacks entries sends the entries first, then timeoutNow", () => {
     const solo = settledLeader();
     solo.propose(1);
     solo.settle();
@@ -58,7 +58,7 @@ describe("a transfer", () => {
     expect(ofKind(solo.acknowledge(2, 2), "timeoutNow")).toMatchObject([{ to: 2 }]);
   });
 
-  it("to a member that needs a snapshot orders when it has that and the rest", () => {
+  it("to a member that needs a snapshot sends timeoutNow once the member has caught up", () => {
     const solo = settledLeader();
     solo.propose(1, 1);
     solo.settle();
@@ -113,7 +113,7 @@ describe("a transfer", () => {
     expect(solo.propose(1).ok).toBe(true);
   });
 
-  it("to the same member again does not restart", () => {
+  it("that is requested again for the same member does not restart the timeout", () => {
     const solo = settledLeader();
     solo.node.transferLeadership(2);
     solo.settle();
@@ -124,7 +124,7 @@ describe("a transfer", () => {
     expect(solo.view.transferTarget).toBe(0);
   });
 
-  it("to another member takes the place of the first, for a whole election timeout", () => {
+  it("to another member replaces the pending transfer and restarts the timeout", () => {
     const solo = settledLeader();
     solo.node.transferLeadership(2);
     solo.tick(5);
@@ -136,7 +136,7 @@ describe("a transfer", () => {
     expect(solo.view.transferTarget).toBe(0);
   });
 
-  it("back to the leader itself ends it", () => {
+  it("to the leader itself cancels the pending transfer", () => {
     const solo = settledLeader();
     solo.node.transferLeadership(2);
     solo.node.transferLeadership(1);
@@ -144,7 +144,7 @@ describe("a transfer", () => {
     expect(solo.propose(1).ok).toBe(true);
   });
 
-  it("ends with the leadership", () => {
+  it("ends when the leader steps down", () => {
     const solo = settledLeader();
     solo.node.transferLeadership(2);
     solo.hear(3, "vote", { term: 2, lastLogIndex: 9, lastLogTerm: 1, transfer: false });
@@ -179,7 +179,7 @@ describe("a transfer", () => {
 });
 
 describe("a member that is ordered to campaign", () => {
-  it("does so without a pre-vote, despite the others' leases, and marks it as ordered", () => {
+  it("campaigns without a pre-vote despite an active leader, and sets the transfer flag", () => {
     const solo = new ScriptedMember({ term: 3, config: { preVote: true, checkQuorum: true } });
     solo.heartbeat(2);
     const sent = solo.hear(2, "timeoutNow", {});
@@ -190,20 +190,20 @@ describe("a member that is ordered to campaign", () => {
   it.each([
     ["is a learner", { voters: [2, 3], learners: [1] }],
     ["is no member", { voters: [2, 3] }],
-  ])("does not when it %s", (_, options) => {
+  ])("does not campaign if it %s", (_, options) => {
     const solo = new ScriptedMember({ term: 3, ...options });
     solo.heartbeat(2);
     solo.hear(2, "timeoutNow", {});
     expect(solo.view).toMatchObject({ role: "follower", term: 3, leader: 2 });
   });
 
-  it("does not by an order of an old term", () => {
+  it("does not campaign if the timeoutNow has an old term", () => {
     const solo = new ScriptedMember({ term: 3 });
     solo.hear(2, "timeoutNow", { term: 2 });
     expect(solo.role).toBe("follower");
   });
 
-  it("before it knows of its promotion refuses, and the leader resumes after a while", () => {
+  it("ignores timeoutNow before it has applied its promotion, and the transfer times out", () => {
     const leader = settledLeader({ voters: [1, 3], learners: [2] });
     const target = new ScriptedMember({ id: 2, voters: [1, 3], learners: [2], term: 1 });
     leader.node.proposeMembership(changeOf("v2"));
@@ -221,7 +221,7 @@ describe("a member that is ordered to campaign", () => {
 });
 
 describe("a cluster's transfer", () => {
-  it("goes to an up-to-date member and back", () => {
+  it("moves the leadership to each up-to-date member in turn", () => {
     const three = cluster();
     for (const to of [3, 1, 2]) {
       expect(three.leader?.node.transferLeadership(to)).toEqual({ ok: true });
@@ -249,7 +249,7 @@ describe("a cluster's transfer", () => {
     expect(four.leader?.id).toBe(2);
   });
 
-  it("works however recently the others had contact with the leader", () => {
+  it("succeeds even if the followers have just received heartbeats", () => {
     const three = cluster();
     for (let tick = 0; tick < 5; tick += 1) three.tickAll();
     three.leader?.node.transferLeadership(2);
@@ -257,7 +257,7 @@ describe("a cluster's transfer", () => {
     expect(three.leader?.id).toBe(2);
   });
 
-  it("to a member that was away waits for it to catch up", () => {
+  it("to a member that was disconnected succeeds after the member catches up", () => {
     const three = cluster();
     isolate(three, 3);
     three.leader?.node.propose([new Uint8Array(1)]);
@@ -280,7 +280,7 @@ describe("a cluster's transfer", () => {
     expect(three.leader?.id).toBe(3);
   });
 
-  it("to a member that does not answer leaves the leader", () => {
+  it("to an unreachable member leaves the current leader in place", () => {
     const three = cluster();
     isolate(three, 3);
     three.leader?.node.transferLeadership(3);

@@ -22,7 +22,7 @@ describe("the search", () => {
     expect([...stepNames]).toEqual(expect.arrayContaining(expected));
   });
 
-  it("reports a cluster that no master can continue", () => {
+  it("reports a violation if no master can ever accept writes", () => {
     const start = startOf({
       name: "",
       start: "unrecorded",

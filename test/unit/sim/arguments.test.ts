@@ -21,7 +21,7 @@ describe("the command line", () => {
     });
   });
 
-  it("takes one seed without some of its faults", () => {
+  it("parses --seed, and the numbers and ranges of --drop", () => {
     const parsed = parseArguments(["--seed", "7", "--drop", "3,7-9"]);
     expect(parsed).toMatchObject({ seed: 7, dropped: new Set([3, 7, 8, 9]) });
   });
@@ -67,7 +67,7 @@ describe("--from random", () => {
   });
 });
 
-describe("numbers to leave out", () => {
+describe("the numbers for --drop", () => {
   it.each([
     { numbers: [], text: "" },
     { numbers: [4], text: "4" },

@@ -121,7 +121,7 @@ describe("the masters' checker", () => {
     expect(found()).toBe("leader completeness");
   });
 
-  it("accepts the late leader of an earlier term", () => {
+  it("accepts a leader of an earlier term that lacks entries committed in a later term", () => {
     append(0, 1, [create], true);
     append(1, 1, [create], true);
     raft.check(0, statusOf(0, { role: "leader", term: 3, commitLogIndex: 1 }));
@@ -129,20 +129,20 @@ describe("the masters' checker", () => {
     expect(found()).toBeUndefined();
   });
 
-  it("detects another entry at the same position and term", () => {
+  it("detects two different entries with the same position and term", () => {
     append(0, 1, [create], true);
     append(1, 1, [entryOf(1, 1, indexCreate("books"), 2)], true);
     expect(found()).toBe("log matching");
   });
 
-  it("detects a committed entry that is another one elsewhere", () => {
+  it("detects two members that commit different entries at the same position", () => {
     commitFirst();
     append(2, 1, [entryOf(1, 2, indexCreate("books"), 2)], true);
     raft.check(2, statusOf(2, { term: 2, commitLogIndex: 1 }));
     expect(found()).toBe("committed never changes");
   });
 
-  it("detects a state that differs", () => {
+  it("detects a member whose state hash differs from the reference", () => {
     commitFirst();
     const stateHash = "0".repeat(32);
     raft.check(1, statusOf(1, { commitLogIndex: 1, appliedLogIndex: 1, stateHash }));
@@ -164,19 +164,19 @@ describe("the masters' checker", () => {
   it.each([
     { hardState: { term: 0, vote: 0, commit: 0 }, checker: "durable term" },
     { hardState: { term: 1, vote: 0, commit: 0 }, checker: "durable vote" },
-  ])("notices a disk that forgot its promise: $checker", ({ hardState, checker }) => {
+  ])("detects a disk that lost its term or vote: $checker", ({ hardState, checker }) => {
     append(0, 1, [create], true);
     raft.onOpened(0, 11, { ...nothingRecovered, hardState, lastLogIndex: 1, entries: [create] });
     expect(found()).toBe(checker);
   });
 
-  it("detects promises that are not on disk yet", () => {
+  it("detects a vote that is sent before it is on disk", () => {
     const vote: Message = { kind: "voteResponse", from: 12, to: 11, term: 1, reject: false };
     raft.onSent(1, [vote]);
     expect(found()).toBe("promise before disk");
   });
 
-  it("detects an acknowledged entry in whose place the disk still holds an older one", () => {
+  it("detects an acknowledgement while the disk still has an older entry at that position", () => {
     const acknowledged: Message = {
       kind: "appendResponse",
       from: 12,
@@ -237,7 +237,7 @@ describe("the catalogue's checker", () => {
     catalogue.applied(logs, done, reference.state);
   });
 
-  it("accepts an index that exists and is not created twice", () => {
+  it("accepts index_already_exists for a second creation of an index", () => {
     const exists = { ok: false, code: "index_already_exists", message: "", details: {} } as const;
     catalogue.applied(logs, exists, reference.state);
     expect(found()).toBeUndefined();
@@ -265,13 +265,13 @@ describe("the clients' checker", () => {
     clients.settle();
   };
 
-  it("accepts the right answer", () => {
+  it("accepts a response with the committed version and result", () => {
     commitFirst();
     acknowledge(1);
     expect(found()).toBeUndefined();
   });
 
-  it("detects an answer with another version", () => {
+  it("detects a response whose version differs from the committed version", () => {
     commitFirst();
     acknowledge(2);
     expect(found()).toBe("right answer");

@@ -29,7 +29,7 @@ describe("the history", () => {
     return { site, raft: masterOn(site, "raft"), pod: masterOn(site, "kubernetes"), a, b };
   }
 
-  it("accepts an older state for a call that was already open", () => {
+  it("accepts a stale read that began before the newer writes were acknowledged", () => {
     const { site, raft, pod, a, b } = setUp();
     const call = site.history.begin();
     site.history.onAnswer(pod, call, stateWith(a, b), b);
@@ -61,7 +61,7 @@ describe("the history", () => {
     expect(site.findings.first?.checker).toBe("nothing was proposed");
   });
 
-  it("allows only the announced loss", () => {
+  it("accepts the loss of a write only if allowLoss has declared it", () => {
     const { site, raft, a, b } = setUp();
     site.history.onAnswer(raft, site.history.begin(), stateWith(a, b), b);
     site.allowLoss("test", stateWith(a));
@@ -97,7 +97,7 @@ describe("the check of moves", () => {
     ["a timed-out move and a cancellation", [["move", "unknown"], cancel], "cancellation is final"],
     ["a cancellation and a new move", [cancel, move], undefined],
     ["a cancellation with an unknown outcome", [move, ["cancel", "unknown"]], undefined],
-  ])("judges a write on Kubernetes after %s", async (_, commands, checker) => {
+  ])("checks whether Kubernetes may acknowledge a write after %s", async (_, commands, checker) => {
     const { site } = await after(...commands);
     const write = { master: masterOn(site, "kubernetes"), sentMs: site.world.nowMs, version: 9 };
     for (const listener of site.clients.onAcknowledged) listener(write);

@@ -6,14 +6,14 @@ import { allMutants } from "../../sim/mutants/all-mutants.js";
 import { mutate, sourceOf } from "../../sim/mutants/mutant.js";
 
 describe("known bugs", () => {
-  it("have names of their own", () => {
+  it("have unique names", () => {
     const names = allMutants.map(({ name }) => name);
     expect(new Set(names).size).toBe(names.length);
     expect(names.length).toBeGreaterThanOrEqual(32);
   });
 
   it.each(allMutants.map((mutant) => ({ mutant, name: mutant.name })))(
-    "$name changes one place",
+    "$name matches and changes exactly one place in the source",
     ({ mutant }) => {
       const source = sourceOf(mutant);
       const mutated = mutate(mutant, source);
@@ -29,7 +29,7 @@ describe("known bugs", () => {
     expect(mutate(mutant, "")).toEqual({ problem });
   });
 
-  it("are in the product that the simulator runs, and nowhere else", () => {
+  it("are inserted into the simulated product only with --mutant", () => {
     const runWith = (mutant: readonly string[]): string => {
       const args = ["--worker", "--from", "1", "--seeds", "1", ...mutant];
       const program = ["--import", "./test/support/ts-imports.mjs", "test/sim/main.ts", ...args];

@@ -16,7 +16,7 @@ const runs = modeNames.flatMap((name) =>
 
 describe("the simulator", () => {
   it.each(runs)(
-    "finds nothing in seed $seed of the mode $name, twice",
+    "finds no violation in two identical runs of seed $seed in the mode $name",
     async ({ name, seed }) => {
       const report = await runSeed(seed, { dropped: new Set(), isTwice: true, mode: modes[name] });
       expect(report.violation).toBeUndefined();
@@ -51,11 +51,11 @@ describe("the simulator", () => {
     for (const verb of ["adding", "removing"]) expect(seen).toContain(`Job: ${verb} the member`);
   }, 60_000);
 
-  it("finds nothing in seed 410126569, where a failed replica is created late", async () => {
+  it("finds no violation in seed 410126569, where a failed replica is created late", async () => {
     expect((await modes.raft.simulate(410126569, new Set())).violation).toBeUndefined();
   }, 60_000);
 
-  it("finds nothing in seed 424, where a cancelled replica is created late", async () => {
+  it("finds no violation in seed 424, where a cancelled replica is created late", async () => {
     expect((await modes.raft.simulate(424, new Set())).violation).toBeUndefined();
   });
 
@@ -67,7 +67,7 @@ describe("the simulator", () => {
     ["disaster", 142826252, "a master that lags rewrites the log directly after a deletion"],
     ["move", 471230514, "a claim in a full ring gets no snapshot"],
   ] as const)(
-    "finds nothing in the mode %s with seed %i, where %s",
+    "finds no violation in the mode %s with seed %i, where %s",
     async (name, seed, _) => {
       expect((await modes[name].simulate(seed, new Set())).violation).toBeUndefined();
     },
@@ -75,12 +75,12 @@ describe("the simulator", () => {
   );
 
   // 971: an empty disk meets only a member without spares. 983: members change on a full disk.
-  it.each([971, 983])("finds nothing in seed %i with lost masters", async (seed) => {
+  it.each([971, 983])("finds no violation in seed %i with lost masters", async (seed) => {
     const { violation } = await modes["lost-masters"].simulate(seed, new Set());
     expect(violation).toBeUndefined();
   });
 
-  it("runs other things for other seeds, and for a seed without some of its faults", async () => {
+  it("produces a different trace for another seed, and when faults are dropped", async () => {
     const all = await runSeed(1, { dropped: new Set(), isTwice: false });
     const other = await runSeed(2, { dropped: new Set(), isTwice: false });
     const some = await runSeed(1, { dropped: new Set([1, 2, 3]), isTwice: false });
@@ -89,7 +89,7 @@ describe("the simulator", () => {
 });
 
 describe("a plan", () => {
-  it("numbers everything in it from 1 on", () => {
+  it("numbers its parts consecutively from 1", () => {
     const numbers = numbersOf(drawPlan(3, drawConfig(3)));
     expect(numbers).toEqual(numbers.map((_, at) => at + 1));
     expect(numbers.length).toBeGreaterThan(20);

@@ -29,7 +29,7 @@ describe("a failing plan", () => {
     },
   );
 
-  it("keeps failing when the attempts are used up", async () => {
+  it("is partly reduced, and still fails, if the attempts run out", async () => {
     const needed = [2, 40, 77];
     const oracle = failing(needed);
     const kept = await reduce(hundred, 8, oracle.fails);

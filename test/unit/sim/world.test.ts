@@ -18,7 +18,7 @@ function loopIn(world: World, rate = 1): EventLoop {
 }
 
 describe("the world", () => {
-  it("runs events in the order of their time, and equal ones in the order of their planning", async () => {
+  it("runs events by time, and simultaneous events in the order of scheduling", async () => {
     const world = new World();
     const seen: string[] = [];
     for (const [delayMs, name] of [
@@ -63,7 +63,7 @@ describe("the world", () => {
     expect(world.nowMs).toBe(2);
   });
 
-  it("has the same trace for the same events, and another for others", async () => {
+  it("has the same trace for the same events, but not for different events", async () => {
     const traceOf = async (delaysMs: readonly number[]): Promise<string> => {
       const world = new World();
       for (const delayMs of delaysMs) world.after(delayMs, () => undefined);
@@ -76,7 +76,7 @@ describe("the world", () => {
 });
 
 describe("a process", () => {
-  it("runs the callbacks of a pause in order, one per event", async () => {
+  it("queues callbacks while it is paused, then runs them in order, one per event", async () => {
     const world = new World();
     const loop = loopIn(world);
     const seen: string[] = [];

@@ -4,7 +4,7 @@ import { messages } from "../../../src/net/protocol/load.js";
 import { ClusterView } from "../../../src/node-library/routing/cluster-view.js";
 import { Mappings } from "../../../src/sqlite-node/cluster/mappings.js";
 
-it("fetches the mapping of a used index with its change, before the masters can fail", async () => {
+it("refetches a used mapping when it changes, so it survives a master outage", async () => {
   const view = new ClusterView();
   const fetched: string[] = [];
   let version = 0;

@@ -33,7 +33,7 @@ it.each<[string, Scene]>([
   expect(await copiesIn(scene).whyNotBack()).toBeUndefined();
 });
 
-it("waits for the node and its copy, but only once", async () => {
+it("waits until the node is healthy and its copy is active, and never waits again", async () => {
   const scene: Scene = { activeIds: ["n1", "n2"], isHealthy: false };
   const copies = copiesIn(scene);
   expect(await copies.whyNotBack()).toContain("healthy");

@@ -20,7 +20,7 @@ function begin(): StateFixture {
 }
 
 describe("index.adopt", () => {
-  it("keeps uuid, state and age, and waits for each primary at its node", () => {
+  it("keeps the UUID, state and creation time, and reserves each primary for its node", () => {
     const cluster = begin();
     const { indexUuid } = cluster.ok(indexAdopt("logs", ["g2", "g1"], { state: "closed" }));
     expect(indexUuid).toBe("uuid-logs");
@@ -60,7 +60,7 @@ describe("index.adopt", () => {
     ]);
   });
 
-  it("rejects names, uuids and nodes that are in use or do not exist", () => {
+  it("rejects a name or UUID in use, an unsuitable node, and a wrong number of locations", () => {
     const cluster = begin();
     cluster.ok(indexCreate("books"));
     const { uuid } = cluster.index("books");
@@ -75,7 +75,7 @@ describe("index.adopt", () => {
     expect(message).toContain("2 locations for 1 shard");
   });
 
-  it("does not restore an index that was deleted here", () => {
+  it("rejects the files of an index that was deleted in this cluster", () => {
     const cluster = begin();
     cluster.ok(indexAdopt("logs", ["g1"]));
     cluster.ok({ kind: "index.delete", name: "logs" });

@@ -40,7 +40,7 @@ describe("aliases", () => {
     expect(cluster.index("a").aliasOptions).toBeUndefined();
   });
 
-  it("can be given to a new index with all that they say", () => {
+  it("can be set with options at index creation, but not as a second write index", () => {
     const cluster = withIndices("a");
     cluster.ok(indexAliases(aliasAdd("a", "w", { isWriteIndex: true })));
     const create = (isWriteIndex: boolean): ReturnType<typeof indexCreate> =>
@@ -62,7 +62,7 @@ describe("aliases", () => {
     expect(cluster.state.version).toBe(version + 1);
   });
 
-  it("replace an index that is deleted in the same step, in any order", () => {
+  it("can take the name of an index that the same command deletes", () => {
     const cluster = withIndices("other");
     cluster.startedIndex("logs", 0);
     const { uuid } = cluster.index("logs");

@@ -206,7 +206,7 @@ describe("settings of the cluster", () => {
     }
   });
 
-  it("lets the setting of one direction win over that of both", () => {
+  it("prefers node_concurrent_outgoing_recoveries to node_concurrent_recoveries", () => {
     const settings = allocationSettings({
       [`${a}.node_concurrent_recoveries`]: "7",
       [`${a}.node_concurrent_outgoing_recoveries`]: "1",
@@ -214,7 +214,7 @@ describe("settings of the cluster", () => {
     expect(settings).toMatchObject({ nodeIncomingRecoveries: 7, nodeOutgoingRecoveries: 1 });
   });
 
-  it("reads forced values of attributes", () => {
+  it("parses and validates awareness.force.<attribute>.values", () => {
     const { awarenessForced } = allocationSettings({
       [`${a}.awareness.force.zone.values`]: "a, b,c",
       [`${a}.awareness.force.data.rack.values`]: "r1",
@@ -245,7 +245,7 @@ describe("settings of the cluster", () => {
     }
   });
 
-  it("can always be removed, whatever its value was", () => {
+  it("accepts null to remove a setting, even if the name is invalid", () => {
     const changes = { [`${a}.enable`]: null, [`${a}.include._x`]: null };
     expect(validateCommand({ kind: "cluster.settings", changes })).toBeUndefined();
   });
@@ -259,7 +259,7 @@ describe("watermarks", () => {
     return { kind: "cluster.settings", changes: Object.fromEntries(entries) };
   };
 
-  it("are in order over all of them, those by default included", () => {
+  it("must satisfy low <= high <= flood stage, including default values", () => {
     const cluster = StateFixture.withNodes(1);
     for (const marks of [{ low: "91%" }, { high: "84%" }, { flood_stage: "0.89" }]) {
       const { message } = cluster.rejects(set(marks), "invalid_argument");
@@ -272,7 +272,7 @@ describe("watermarks", () => {
     cluster.ok(set({ low: null, high: null, flood_stage: null }));
   });
 
-  it("are all of used or all of free space, which falls", () => {
+  it("must all be used space or all be free space, and free space must not increase", () => {
     const cluster = StateFixture.withNodes(1);
     const { message } = cluster.rejects(set({ low: "10gb" }), "invalid_argument");
     expect(message).toContain("mix used and free space; use the same kind for all three");
@@ -290,7 +290,7 @@ describe("filters", () => {
       (settings: Record<string, string>) =>
         indexAllocationSettings(indexSettings({ custom: settings })).filters,
     ],
-  ])("are read under %s by action and attribute", (prefix, read) => {
+  ])("are parsed from %s by action and attribute", (prefix, read) => {
     const filters = read({
       [`${prefix}.include._name`]: "n1, n2*",
       [`${prefix}.require.zone`]: "a",
@@ -312,7 +312,7 @@ describe("filters", () => {
     expect(read({})).toEqual({ include: [], require: [], exclude: [] });
   });
 
-  it("take labels and the attributes that every node has", () => {
+  it("accept node labels and built-in attributes", () => {
     for (const attribute of ["_name", "_id", "_ip", "_host", "_tier", "zone", "a.b"]) {
       for (const action of ["include", "require", "exclude"]) {
         expect(clusterSettingProblem(`${a}.${action}.${attribute}`, "x")).toBeUndefined();
@@ -321,7 +321,7 @@ describe("filters", () => {
     }
   });
 
-  it("refuse an attribute that no node has", () => {
+  it("reject an unknown built-in attribute", () => {
     const text =
       "names an unknown node attribute; use one of [_name, _id, _ip, _host, _tier, _host_ip, _publish_ip]";
     expect(clusterSettingProblem(`${a}.include._zone`, "x")).toContain(text);
@@ -330,7 +330,7 @@ describe("filters", () => {
     expect(indexSettingProblem(`${i}.exclude._tier_preference`, "x")).toContain(text);
   });
 
-  it("do not take the preferred tiers for one", () => {
+  it("do not include _tier_preference", () => {
     const custom = { [`${i}.include._tier_preference`]: "warm" };
     const { filters } = indexAllocationSettings(indexSettings({ custom }));
     expect(filters.include).toEqual([]);
@@ -359,7 +359,7 @@ describe("settings of an index", () => {
     }
   });
 
-  it("names where the tiers come from, and takes a list from either", () => {
+  it("takes the tiers from _tier_preference or tiering.default_tier, and names the source", () => {
     expect(read({}).tiersSetting).toBe("tiering.default_tier");
     const key = `${i}.include._tier_preference`;
     expect(read({ [key]: "warm" }).tiersSetting).toBe(key);
@@ -399,7 +399,7 @@ describe("the delay after a node left", () => {
     expect(Object.keys(cluster.index("logs").settings.custom)).toEqual(["other"]);
   });
 
-  it("is changed and reset in the same way", () => {
+  it("can be changed and reset through its flat name", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs"));
     const patch = (value: string | null): Command => ({

@@ -40,7 +40,7 @@ describe("a reported backup", () => {
     cluster.unchanged(backedUp(2));
   });
 
-  it("displaces the oldest one when the list is full", () => {
+  it("replaces the oldest backup when the list is full", () => {
     const cluster = upgraded();
     const extraCount = 3;
     for (let n = 0; n < limits.backupsCountMax + extraCount; n += 1) {
@@ -61,7 +61,7 @@ describe("a reported backup", () => {
 });
 
 describe("the stored list of backups", () => {
-  it("is one item, which a restarted master and a snapshot read again", () => {
+  it("is stored as one item, and is restored from the items unchanged", () => {
     const cluster = upgraded();
     cluster.ok(backedUp(1));
     cluster.ok(backedUp(2));
@@ -86,7 +86,7 @@ describe("the stored list of backups", () => {
     }
   });
 
-  it("stays empty, with the same items as before, while an older master may take part", () => {
+  it("adds no item until the feature version supports backups and one is reported", () => {
     const cluster = new StateFixture();
     cluster.ok({ ...founded, featureVersion: featureVersions.backups - 1 });
     const keys = [...itemsOf(cluster.state)].map(([key]) => key);

@@ -19,7 +19,7 @@ const init = {
 } as const;
 
 describe("cluster.init", () => {
-  it("names the cluster once", () => {
+  it("sets the name and UUID once, and rejects a different UUID later", () => {
     const cluster = new StateFixture();
     cluster.ok(init);
     expect(cluster.state).toMatchObject({
@@ -40,7 +40,7 @@ describe("cluster.move", () => {
     return cluster;
   };
 
-  it("closes the cluster where it is, and opens it for a leader of the other home", () => {
+  it("rejects writes on the old backend, and accepts them on the target backend", () => {
     const cluster = founded();
     cluster.ok({ kind: "cluster.move", to: "kubernetes" });
     expect(cluster.state).toMatchObject({ version: 2, home: "kubernetes" });
@@ -61,7 +61,7 @@ describe("cluster.move", () => {
     expect(cluster.state).toEqual({ ...founded().state, version: 5, settingsHistory });
   });
 
-  it("is cancelled by the leader that closed it", () => {
+  it("is cancelled by a move back, which restores the previous state", () => {
     const cluster = founded();
     const before = cluster.state;
     cluster.ok({ kind: "cluster.move", to: "kubernetes" });
@@ -70,7 +70,7 @@ describe("cluster.move", () => {
     cluster.ok({ kind: "cluster.settings", changes: { a: "1" } });
   });
 
-  it("waits until all masters support it, and needs a cluster", () => {
+  it("is rejected before the upgrade is finished, and before cluster.init", () => {
     const old = new StateFixture();
     old.ok(init);
     const { message } = old.rejects({ kind: "cluster.move", to: "kubernetes" }, "wrong_state");
@@ -108,7 +108,7 @@ describe("cluster.settings", () => {
     cluster.unchanged({ kind: "cluster.settings", changes: {} });
   });
 
-  it("is bounded over several commands", () => {
+  it("rejects too many settings, even if they are added by separate commands", () => {
     const cluster = new StateFixture();
     const many = (prefix: string): Record<string, string> =>
       Object.fromEntries(Array.from({ length: 600 }, (_, n) => [`${prefix}${String(n)}`, "x"]));
@@ -130,12 +130,12 @@ describe("feature versions", () => {
     expect(stateFromItems(items)).toEqual({ ok: false, problem });
   });
 
-  it("of builds that were never released name the release to use first", () => {
+  it("of unreleased builds are rejected with the name of the release to run first", () => {
     expect(featureVersionProblem(4)).toContain("release 0.2 (5eabc74)");
     expect([1, 6, 7, 8].map(featureVersionProblem)).toEqual(Array(4).fill(undefined));
   });
 
-  it("are those that the founders support, and only increase", () => {
+  it("start at the value in cluster.init, and never decrease", () => {
     const founded = new StateFixture();
     founded.ok({ ...init, featureVersion: featureVersionMax });
     expect(founded.state.featureVersion).toBe(featureVersionMax);
@@ -148,7 +148,7 @@ describe("feature versions", () => {
     expect(upgraded.state.featureVersion).toBe(featureVersionMax);
   });
 
-  it("that this program does not support stop it", () => {
+  it("above the supported maximum make a command undecodable", () => {
     const featureVersion = featureVersionMax + 1;
     const newer = [
       { kind: "cluster.upgrade", featureVersion },

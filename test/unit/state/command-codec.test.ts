@@ -94,7 +94,7 @@ const commands: readonly Command[] = [
 ];
 
 describe("command codec", () => {
-  it.each(commands)("gives back $kind", (command) => {
+  it.each(commands)("encodes $kind canonically, and decodes it unchanged", (command) => {
     const text = encodeCommand(command);
     expect(decodeCommand(text)).toEqual(command);
     const reversed = Object.fromEntries(Object.entries(command).reverse()) as unknown as Command;
@@ -148,7 +148,7 @@ describe("command codec", () => {
     }
   });
 
-  it("keeps a key that other programs would mistake for a prototype", () => {
+  it("preserves a key named __proto__", () => {
     const changes = Object.fromEntries([["__proto__", "x"]]);
     const decoded = decodeCommand(encodeCommand({ kind: "cluster.settings", changes }));
     expect(decoded?.kind === "cluster.settings" && Object.entries(decoded.changes)).toEqual([

@@ -71,7 +71,7 @@ describe("the wait for Go coordination nodes", () => {
     expect(waitMs(cluster)).toBe(0);
   });
 
-  it("can be forced on and off", () => {
+  it("can be forced on and off with the setting coordination_delays", () => {
     const cluster = new StateFixture();
     cluster.upgrade();
     cluster.ok(register());
@@ -83,7 +83,7 @@ describe("the wait for Go coordination nodes", () => {
     expect(waitMs(cluster)).toBe(0);
   });
 
-  it("adds no field before the upgrade", () => {
+  it("does not store reachableAtMs before the upgrade is finished", () => {
     const cluster = new StateFixture();
     configure(cluster, { [setting]: "on" });
     cluster.ok(nodeRegister("n1"));
@@ -103,7 +103,7 @@ describe("the finding for a new address", () => {
     return cluster;
   }
 
-  it("outlasts restarts, and ends with a call at the new address", () => {
+  it("persists across node restarts, and clears after a call at the new address", () => {
     const cluster = moved();
     cluster.ok({ kind: "node.unregister", nodeId: "e1" });
     cluster.ok(register({ bindAddr: "10.0.0.2" }));
@@ -125,7 +125,7 @@ describe("the finding for a new address", () => {
     ]);
   });
 
-  it("ends with the old address, after a day, or without coordination nodes", () => {
+  it("clears if the node returns to its old address, after a day, or if delays are off", () => {
     const [back, later, off] = [moved(), moved(), moved()];
     back.ok(register());
     configure(later, { [setting]: "on" });

@@ -17,7 +17,7 @@ function stray(nodeId: string, shard = 0, allocationId = "stray"): StrayShard {
 }
 
 describe("index.discard", () => {
-  it("buries an index that is not here, node by node", () => {
+  it("records the nodes and shards of an unknown index in a tombstone", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.upgrade();
     cluster.ok(discard("old", "u", stray("n2", 1), stray("n1", 3), stray("n1", 0)));
@@ -33,7 +33,7 @@ describe("index.discard", () => {
     cluster.rejects(indexAdopt("old", ["n1"], { uuid: "u" }), "wrong_state");
   });
 
-  it("supersedes a copy of an index that is here, which stays as it is", () => {
+  it("marks a dangling copy of an existing index as superseded, and keeps the other copies", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.upgrade();
     cluster.startedIndex("logs", 1);
@@ -46,7 +46,7 @@ describe("index.discard", () => {
     expect(cluster.state.tombstones.size).toBe(0);
   });
 
-  it("never discards a copy that an index needs, or one identified only by name", () => {
+  it("rejects a copy in use, unknown targets, and a node that cannot delete files", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.upgrade();
     cluster.ok(nodeRegister("g1", { capabilities: [] }));

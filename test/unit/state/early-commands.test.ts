@@ -1,5 +1,5 @@
 /**
- * Commands of a newer feature version are refused with advice, and never without effect on others.
+ * Commands that need a newer feature version are refused with advice, and do not change the state.
  */
 import { describe, expect, it } from "vitest";
 import { apply, type Command, featureGateProblem } from "../../../src/state/commands.js";
@@ -56,7 +56,7 @@ const early: readonly (readonly [number, string, Command])[] = [
   ],
 ];
 
-/** An order that no member of an older release can read. */
+/** A command that members of an older release cannot decode. */
 function replacing(): Command {
   const ref = { indexName: "a", indexUuid: "u", shard: 0, expectedShardVersion: 1 };
   const place = { slot: 0, nodeId: "n1", allocationId: "b", acceptDataLoss: true };
@@ -80,7 +80,7 @@ describe("before an upgrade is finished", () => {
     expect(featureGateProblem({ featureVersion: needed }, command)).toBeUndefined();
   });
 
-  it("an index has the same bytes that it had, and still has them afterwards", () => {
+  it("an index is stored in the old format, and the upgrade does not change its bytes", () => {
     const cluster = new StateFixture();
     cluster.ok(indexCreate("a", {}, { aliases: { x: "f" } }));
     const textOf = (): string | undefined => new Map(itemsOf(cluster.state)).get("index/a");
@@ -92,7 +92,7 @@ describe("before an upgrade is finished", () => {
     expect(textOf()).toBe(text);
   });
 
-  it("the same entries produce the same state on every release that supports them", () => {
+  it("commands that need a newer feature version leave the state unchanged", () => {
     const cluster = new StateFixture();
     const context = { nowMs: 1, uuid: "u".repeat(22), epoch: 1 };
     for (const [, , command] of early) {

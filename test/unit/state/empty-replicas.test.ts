@@ -35,7 +35,7 @@ function started(cluster: StateFixture, ...slots: readonly number[]): Command {
   return { kind: "shard.started", items };
 }
 
-describe("an index with places", () => {
+describe("an index that is created with a node for each copy", () => {
   it("is created with all copies assigned and recorded", () => {
     const cluster = placed("n1", "n2");
     expect(cluster.copies("logs")).toEqual([
@@ -45,7 +45,7 @@ describe("an index with places", () => {
     expect(cluster.shard("logs")).toMatchObject({ primaryTerm: 1, inSync: [], lastMoveSeq: 2 });
   });
 
-  it("leaves copies unassigned whose place does not hold", () => {
+  it("leaves a copy unassigned if its node is unknown or already has a copy", () => {
     const cluster = placed("n1", "n1", "n9");
     expect(cluster.copies("logs")).toEqual([
       "0 primary INITIALIZING n1",
@@ -54,7 +54,7 @@ describe("an index with places", () => {
     ]);
   });
 
-  it("gives no empty replica to a node without the capability", () => {
+  it("gets no empty replica on a node without the capability empty_replicas", () => {
     const cluster = clusterOf(1);
     cluster.ok(nodeRegister("old"));
     const places = placesOf("n1", "old");
@@ -62,7 +62,7 @@ describe("an index with places", () => {
     expect(cluster.copy("logs", 1).state).toBe("UNASSIGNED");
   });
 
-  it("has no empty replica beside a primary on a node without the capability", () => {
+  it("gets no empty replica if the primary's node lacks the capability empty_replicas", () => {
     const cluster = clusterOf(1);
     cluster.ok(nodeRegister("old"));
     const places = placesOf("old", "n1");
@@ -79,7 +79,7 @@ describe("empty replicas", () => {
     expect(cluster.shard("logs").inSync).toEqual(["id0", "id1"]);
   });
 
-  it("are given up when that entry lacks them, and never become in-sync", () => {
+  it("are cancelled if their primary starts without them, and never become in-sync", () => {
     const cluster = placed("n1", "n2");
     const late = started(cluster, 1);
     cluster.ok(started(cluster, 0));

@@ -52,7 +52,7 @@ describe("the registration of a node with an engine", () => {
     },
   );
 
-  it("loses the copies that the node ID had with another kind", () => {
+  it("unassigns the copies that the node had with another engine kind", () => {
     const cluster = mixed();
     cluster.startedIndex("logs", 1);
     cluster.ok(nodeRegister("n1", sqlite));
@@ -62,7 +62,7 @@ describe("the registration of a node with an engine", () => {
     ]);
   });
 
-  it("resumes the last copy only after the node has its former kind again", () => {
+  it("blocks resuming the last copy until the node has its former engine kind again", () => {
     const cluster = mixed();
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeRegister("n1", sqlite));
@@ -74,7 +74,7 @@ describe("the registration of a node with an engine", () => {
 });
 
 describe("the engine kind of an index", () => {
-  it("is stored without a change of the version that clients see", () => {
+  it("is stored at the first assignment without changing the index version", () => {
     const cluster = mixed();
     cluster.ok(indexCreate("logs"));
     const { version } = cluster.state;
@@ -129,7 +129,7 @@ describe("the engine kind of an index", () => {
     expect(cluster.index("logs").engineKind).toBeUndefined();
   });
 
-  it("keeps replicas, moves and forced primaries off other kinds", () => {
+  it("rejects replicas, moves and forced primaries on nodes of another kind", () => {
     const cluster = mixed();
     cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
     cluster.assign("logs", 0, "e1");
@@ -173,7 +173,7 @@ describe("the engine kind of an index", () => {
   });
 
   // `StateFixture` checks after each command that no index has a copy on another kind of node.
-  it("holds in random histories", () => {
+  it("matches the nodes of all its copies after random commands", () => {
     const kinds = new Set<string | undefined>();
     let rejectedCount = 0;
     for (let seed = 1; seed <= 60; seed += 1) {
@@ -194,7 +194,7 @@ describe("the engine kind of an index", () => {
 });
 
 describe("the checks of a new index count only the nodes of its kind", () => {
-  it("so it has replicas if its first tier has only Go nodes", () => {
+  it("so the index gets a replica even if its preferred tier has only Go nodes", () => {
     const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 18 });
     cluster.ok(nodeRegister("go", { capabilities: [] }));
@@ -207,7 +207,7 @@ describe("the checks of a new index count only the nodes of its kind", () => {
     expect(newIndexWarnings(cluster.state, index)).toEqual([]);
   });
 
-  it("so old files on all of them reject it, and those on other nodes cause no warning", () => {
+  it("so old files on all such nodes reject the index, and files elsewhere are ignored", () => {
     const { state } = mixed();
     const withOldFiles = (...nodeIds: string[]): typeof state => {
       const dangling = [{ indexName: "logs", indexUuid: "old", shard: 0 }];

@@ -30,7 +30,7 @@ describe("numbers with more digits than JavaScript keeps", () => {
     expect([...itemsOf(read.state)]).toEqual([...itemsOf(cluster.state)]);
   });
 
-  it("differ from each other in every digit", () => {
+  it("count as a mapping change if any digit differs, as in 1.0 and 1.00", () => {
     const cluster = new StateFixture();
     cluster.upgrade();
     cluster.ok(indexCreate("a"));
@@ -42,7 +42,7 @@ describe("numbers with more digits than JavaScript keeps", () => {
     }
   });
 
-  it("pass through alias filters of clusters of any version, as before", () => {
+  it("are kept in alias filters even at feature version 6", () => {
     const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 6 });
     cluster.ok(indexCreate("a", {}, { aliases: { x: `{"id":${id}}` } }));
@@ -52,7 +52,7 @@ describe("numbers with more digits than JavaScript keeps", () => {
   });
 });
 
-it("texts of older releases have no exact numbers, and stay as they are", () => {
+it("numbers from older releases are parsed as plain numbers and written back unchanged", () => {
   const text = JSON.stringify([0, -1.5, 1e21, 1e-7, 5e-324, 1.7976931348623157e308, 2 ** 53]);
   expect(parseJson(text)).toEqual(JSON.parse(text));
   expect(JSON.stringify(parseJson(text))).toBe(text);

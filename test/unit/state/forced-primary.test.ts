@@ -1,4 +1,4 @@
-/** Primaries that an operator forces, copies that are cancelled, and tries that are forgotten. */
+/** Forced primaries, cancelled copies, and the reset of failed attempts. */
 import { describe, expect, it } from "vitest";
 import type { Assignment } from "../../../src/state/commands/shard-assign.js";
 import type { Command } from "../../../src/state/commands.js";
@@ -37,7 +37,7 @@ function refusal(cluster: StateFixture, decision: Decision): string {
 }
 
 describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
-  it("keeps the lost copy in-sync until it is started, and is all that is in-sync then", () => {
+  it("keeps the lost copy in-sync until the forced primary starts, then supersedes it", () => {
     const cluster = lost();
     const { allocationId } = cluster.copy("logs", 1);
     cluster.ok(cluster.decide("logs", force(action)));
@@ -81,7 +81,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
     expect(cluster.shard("logs").primaryTerm).toBe(4);
   });
 
-  it("says on which node it failed, and may be tried again", () => {
+  it("records the node on which it failed, and can be retried on another node", () => {
     const cluster = lost();
     cluster.ok(cluster.decide("logs", force(action)));
     cluster.ok(failure(cluster, "forced", { detail: "no space" }));
@@ -94,7 +94,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
     expect(cluster.shard("logs").primaryTerm).toBe(4);
   });
 
-  it("is rejected without consent, and the error says what would be lost", () => {
+  it("is rejected without acceptDataLoss, and the error says what would be lost", () => {
     const cluster = lost();
     const command = cluster.decide("logs", force(action, { acceptDataLoss: false }));
     const { message } = cluster.rejects(command, "invalid_argument");
@@ -133,7 +133,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
     cluster.ok(cluster.decide("logs", force(action, { allocationId: "again" })));
   });
 
-  it("is allowed while that node is registered but not healthy", () => {
+  it("is allowed while the in-sync copy's node is registered but unhealthy", () => {
     const cluster = lost();
     cluster.ok(nodeRegister("n2"));
     const incarnation = 2;
@@ -169,7 +169,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
     expect(cluster.copy("logs", 1)).toMatchObject({ failedAttempts: 0 });
   });
 
-  it("lets a deleted index remember the node of the lost copy too", () => {
+  it("leaves the lost copy's node in the tombstone if the index is deleted", () => {
     const cluster = StateFixture.withNodes(4);
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeOffline("n1"));
@@ -180,7 +180,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
   });
 });
 
-describe("a stale primary in the place of active copies", () => {
+describe("a stale primary that replaces active copies", () => {
   function replaced(): StateFixture {
     const cluster = StateFixture.withNodes(4);
     cluster.upgrade();
@@ -189,7 +189,7 @@ describe("a stale primary in the place of active copies", () => {
     return cluster;
   }
 
-  it("has the others in-sync until it starts, and copied from it afterwards", () => {
+  it("keeps the former primary in-sync until the stale primary starts, then supersedes it", () => {
     const cluster = replaced();
     expect(cluster.copies("logs")).toEqual([
       "0 primary INITIALIZING n3",
@@ -203,14 +203,14 @@ describe("a stale primary in the place of active copies", () => {
     expect(cluster.shard("logs").superseded).toMatchObject([{ nodeId: "n1" }]);
   });
 
-  it("gives the place back when it fails", () => {
+  it("lets the former primary resume if the stale primary fails", () => {
     const cluster = replaced();
     cluster.ok(failure(cluster, "forced"));
     cluster.ok(cluster.decide("logs", { action: "resume", slot: 0 }));
     expect(cluster.copies("logs")[0]).toBe("0 primary STARTED n1");
   });
 
-  it("is none on a node that has one of them", () => {
+  it("is refused on a node that has one of the active copies", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.upgrade();
     cluster.startedIndex("logs", 1);
@@ -220,7 +220,7 @@ describe("a stale primary in the place of active copies", () => {
 });
 
 describe("stalePrimary", () => {
-  it("does not apply to a shard that was never started, or a node that knows no copies", () => {
+  it("is refused for a shard that never started, and on a node without capabilities", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.ok(indexCreate("logs"));
     const never = force("stalePrimary", { slot: 0 });
@@ -230,7 +230,7 @@ describe("stalePrimary", () => {
     expect(refusal(other, force("stalePrimary", { nodeId: "go" }))).toContain("cannot open files");
   });
 
-  it("takes files that were superseded, which are evidence no longer", () => {
+  it("can use superseded files, and removes them from the superseded list", () => {
     const cluster = StateFixture.withNodes(4);
     cluster.startedIndex("logs", 0);
     cluster.ok(
@@ -243,7 +243,7 @@ describe("stalePrimary", () => {
     expect(cluster.shard("logs").superseded).toEqual([]);
   });
 
-  it("does not supersede its source files if they are those of the lost one", () => {
+  it("on the lost copy's own node does not mark that node's files as superseded", () => {
     const cluster = lost();
     cluster.ok(nodeRegister("n2"));
     const { allocationId } = cluster.copy("logs", 1);
@@ -253,7 +253,7 @@ describe("stalePrimary", () => {
     expect(cluster.shard("logs")).toMatchObject({ inSync: ["forced"], superseded: [] });
   });
 
-  it("must be reported started under its term", () => {
+  it("rejects shard.started with an old primary term", () => {
     const cluster = lost();
     cluster.ok(cluster.decide("logs", force("stalePrimary")));
     for (const primaryTerm of [0, 2]) {
@@ -264,7 +264,7 @@ describe("stalePrimary", () => {
 });
 
 describe("emptyPrimary", () => {
-  it("makes the primary of a shard that was never started, on a node that knows no copies", () => {
+  it("creates the primary of a never-started shard, even on a node without capabilities", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(nodeRegister("go", { capabilities: [] }));
     cluster.ok(indexCreate("logs"));
@@ -276,7 +276,7 @@ describe("emptyPrimary", () => {
 });
 
 describe("assign", () => {
-  it("never makes a copy of stale files", () => {
+  it("rejects the source stale for primaries and replicas", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
     const stale = (slot: number): Decision => {
@@ -323,7 +323,7 @@ describe("cancel", () => {
     });
   });
 
-  it("is refused for the source of a move, naming the target, and for copies at rest", () => {
+  it("is refused for a started copy, and for the source of a move, naming the target", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     expect(refusal(cluster, { action: "cancel", slot: 0 })).toContain("slot 0 is STARTED");

@@ -45,7 +45,7 @@ describe("health", () => {
     });
   });
 
-  it("follows an index from its creation to a lost primary and back", () => {
+  it("changes color as an index is created, loses its copies, and recovers", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
     expect(statuses(cluster)).toEqual(["YELLOW", "YELLOW", "YELLOW"]);
@@ -67,7 +67,7 @@ describe("health", () => {
     expect(clusterHealth(cluster.state).status).toBe("GREEN");
   });
 
-  it("is red once a new primary was refused, until it starts", () => {
+  it("is red after the allocation of a new primary failed, until the primary starts", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs"));
     const id = cluster.assign("logs", 0, "n1");
@@ -88,7 +88,7 @@ describe("health", () => {
     expect(statuses(cluster)).toEqual(["YELLOW", "YELLOW", "YELLOW"]);
   });
 
-  it("is that of the worst shard", () => {
+  it("of the cluster is the status of its worst shard", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 0);
     cluster.ok(indexCreate("books"));
@@ -98,7 +98,7 @@ describe("health", () => {
     expect(indexHealth(cluster.index("books")).status).toBe("YELLOW");
   });
 
-  it("is red when the rules leave a new primary no place, until it has one", () => {
+  it("is red while the allocation rules allow no node for a new primary", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c" });
     cluster.ok(indexCreate("logs", { numberOfShards: 2 }));
@@ -125,7 +125,7 @@ describe("health", () => {
     cluster.rejects(tell(false), "wrong_state");
   });
 
-  it("knows which copies wait for their delay", () => {
+  it("reports a lost copy as delayed until its timeout ends or its node returns", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 2);
     cluster.ok(indexCreate("books", { numberOfReplicas: 1, delayedTimeoutMs: 0 }));
@@ -179,7 +179,7 @@ describe("health", () => {
     });
   });
 
-  it("counts the nodes that are not offline, and those of them that hold shards", () => {
+  it("counts the nodes and the data nodes, except for offline ones", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.ok(nodeRegister("c1", { nodeType: "coordination" }));
     cluster.ok(nodeOffline("n1"));

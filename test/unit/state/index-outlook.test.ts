@@ -51,7 +51,7 @@ function randomState(random: Random): ClusterState {
   return { ...cluster.state, tombstones: PersistentMap.from(graves) };
 }
 
-it("matches a scan of all nodes, for any set of nodes", () => {
+it("the warnings and rejections for a new index agree with a naive scan of random nodes", () => {
   const seen = { refused: 0, warned: 0, hopeless: 0 };
   for (let seed = 1; seed <= 400; seed += 1) {
     const random = createRandom(seed);

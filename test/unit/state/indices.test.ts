@@ -7,7 +7,7 @@ import { indexCreate, indexSettings, nodeOffline } from "../../support/state/com
 import { StateFixture } from "../../support/state/state-fixture.js";
 
 describe("index.create", () => {
-  it("creates every copy unassigned under the entry's uuid", () => {
+  it("creates all copies unassigned, and returns the UUID of the index", () => {
     const cluster = new StateFixture();
     const result = cluster.ok(indexCreate("logs", { numberOfShards: 2, numberOfReplicas: 1 }));
     const index = cluster.index("logs");
@@ -26,7 +26,7 @@ describe("index.create", () => {
     ]);
   });
 
-  it("says it in one change that carries the shards", () => {
+  it("reports one change, which contains the index with its shards", () => {
     const cluster = new StateFixture();
     const { changes } = cluster.apply(indexCreate("logs", { numberOfShards: 3 }));
     expect(changes).toEqual([
@@ -68,7 +68,7 @@ describe("index.create", () => {
 });
 
 describe("index.delete", () => {
-  it("remembers no node if no copy was ever ordered", () => {
+  it("leaves no tombstone if no copy was ever assigned", () => {
     const cluster = new StateFixture();
     cluster.ok(indexCreate("logs"));
     cluster.ok({ kind: "index.delete", name: "logs" });
@@ -76,7 +76,7 @@ describe("index.delete", () => {
     expect(cluster.state.tombstones.size).toBe(0);
   });
 
-  it("remembers every node that has, had or was replaced for a copy", () => {
+  it("lists every node with a current, lost or superseded copy in the tombstone", () => {
     const cluster = StateFixture.withNodes(4);
     cluster.startedIndex("logs", 1, 2);
     cluster.ok(nodeOffline("n2"));
@@ -91,7 +91,7 @@ describe("index.delete", () => {
     });
   });
 
-  it("names the unknown index", () => {
+  it("rejects an unknown index, and names it in the error", () => {
     const cluster = new StateFixture();
     const { message } = cluster.rejects({ kind: "index.delete", name: "logs" }, "index_not_found");
     expect(message).toBe("index not found: logs");
@@ -108,7 +108,7 @@ describe("index.delete", () => {
     cluster.ok({ ...command, expectedVersion: 1, expectedUuid: uuid });
   });
 
-  it("forgets the oldest tombstone at the bound", () => {
+  it("drops the oldest tombstone when the limit is reached", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("first", 0);
     cluster.startedIndex("second", 0);
@@ -163,7 +163,7 @@ describe("index.settings", () => {
     cluster.unchanged(change({ numberOfReplicas, refreshInterval, compression, tiering }));
   });
 
-  it("checks name, version and bounds", () => {
+  it("rejects an unknown index, a wrong expected version, and too many settings", () => {
     const cluster = new StateFixture();
     cluster.rejects(change({ refreshInterval: "5s" }), "index_not_found");
     cluster.ok(indexCreate("logs"));
@@ -210,7 +210,7 @@ describe("index.settings", () => {
     expect(shard.inSync).toHaveLength(2);
   });
 
-  it("never removes a primary, wherever it is", () => {
+  it("never removes the primary, even if it is in the highest slot", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     cluster.ok(cluster.decide("logs", { action: "swapPrimary", slot: 1 }));
@@ -246,7 +246,7 @@ describe("index.settings", () => {
 describe("index.state", () => {
   const set = (state: "open" | "closed"): Command => ({ kind: "index.state", name: "logs", state });
 
-  it("closes and opens, and leaves the copies where they are", () => {
+  it("closes and opens an index without changing its copies", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const copies = cluster.copies("logs");
@@ -262,7 +262,7 @@ describe("index.state", () => {
     expect(cluster.index("logs")).toMatchObject({ state: "open", version: version + 2 });
   });
 
-  it("is still maintained while it is closed", () => {
+  it("still allows failover, recovery, setting changes and deletion of a closed index", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     cluster.ok(set("closed"));
@@ -276,7 +276,7 @@ describe("index.state", () => {
     cluster.ok({ kind: "index.delete", name: "logs" });
   });
 
-  it("names the unknown index, and checks uuid and version", () => {
+  it("rejects an unknown index, and a wrong expected UUID or version", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.rejects(set("closed"), "index_not_found");
     cluster.ok(indexCreate("logs"));

@@ -18,7 +18,7 @@ function noted(nodeId: string, copies: number, bytes: number): Command {
 }
 
 describe("node.intent", () => {
-  it("is kept by kind and node, also for a node that is not registered", () => {
+  it("is stored by kind and node, even for a node that is not registered", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(intentSet("n1"));
     cluster.ok(intentSet("n1", { intent: "restart", expiresAtMs: 9_000 }));
@@ -46,7 +46,7 @@ describe("node.intent", () => {
     expect(changes).toEqual([{ kind: "intent", key: "drain/n1", before, after: undefined }]);
   });
 
-  it("continues with new text, and keeps its start time and initial amount of work", () => {
+  it("that is repeated with a new reason keeps its start time and initial amount of work", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(intentSet("n1"));
     cluster.ok(noted("n1", 12, 3_400));
@@ -63,7 +63,7 @@ describe("node.intent", () => {
     });
   });
 
-  it("restarts after it expired, and with another replacement", () => {
+  it("gets a new start time if it is set again after expiry or with another replacement", () => {
     const cluster = StateFixture.withNodes(1);
     const expiresAtMs = cluster.nowMs + 50;
     cluster.ok(intentSet("n1", { expiresAtMs }));
@@ -103,7 +103,7 @@ describe("node.intent", () => {
     cluster.rejects(intentSet("n2", { intent: "replace", replacementId: "n1" }), "wrong_state");
   });
 
-  it("is limited across all nodes, but can always be repeated", () => {
+  it("is rejected at the limit of intents, unless it updates an existing intent", () => {
     const { state } = StateFixture.withNodes(1);
     const entries = Array.from({ length: limits.intentsCountMax }, (_, at) => {
       const nodeId = `n${String(at)}`;
@@ -127,7 +127,7 @@ describe("node.intent", () => {
     expect(apply(full, intentSet("n1", { owner: "bob" }), context).result.ok).toBe(true);
   });
 
-  it("outlives the registration of its node", () => {
+  it("remains after its node unregisters", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(intentSet("n1", { intent: "restart" }));
     cluster.ok({ kind: "node.unregister", nodeId: "n1" });
@@ -136,7 +136,7 @@ describe("node.intent", () => {
 });
 
 describe("node.intentClear", () => {
-  it("cancels one kind, once", () => {
+  it("removes only the given kind of intent, and changes nothing when repeated", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(intentSet("n1"));
     cluster.ok(intentSet("n1", { intent: "exclude" }));
@@ -145,7 +145,7 @@ describe("node.intentClear", () => {
     expect(cluster.state.intents.sortedKeys()).toEqual(["exclude/n1"]);
   });
 
-  it("cancels only expired intents during the leader's cleanup", () => {
+  it("with onlyExpired removes an intent only after its expiry, and checks the epoch", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(intentSet("n1"));
     const tidy = clear("n1", { onlyExpired: true, epoch: 1 });
@@ -173,7 +173,7 @@ describe("node.intentNoted", () => {
   });
 });
 
-describe("the shape of intents", () => {
+describe("the validation of intents", () => {
   const problem = (command: Command): string | undefined => validateCommand(command)?.message;
 
   it.each([
@@ -192,7 +192,7 @@ describe("the shape of intents", () => {
     expect(problem(intentSet("n1", overrides))).toContain(text);
   });
 
-  it("refuses bad notes and bad clearings", () => {
+  it("refuses invalid fields in node.intentNoted and node.intentClear", () => {
     expect(problem(noted("n1", -1, 0))).toContain("copies");
     expect(problem(noted("n1", 0, 0.5))).toContain("bytes");
     expect(problem(noted("", 0, 0))).toContain("node id");

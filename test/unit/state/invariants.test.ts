@@ -57,7 +57,7 @@ function withBackups(
 }
 
 describe("checkState", () => {
-  it("finds nothing in a sound state", () => {
+  it("finds no violation in a valid state", () => {
     expect(checkState(sound().state)).toEqual([]);
   });
 
@@ -264,7 +264,7 @@ describe("checkDelta", () => {
     expect(step(cluster, { copies: ordered.copies, primaryTerm: 9 })).toBe("");
   });
 
-  it("finds versions and changes that do not belong together", () => {
+  it("finds a version step that does not match the list of changes", () => {
     const { state } = sound();
     const after = { ...state, version: state.version + 2 };
     const change = { kind: "cluster" } as const;
@@ -283,7 +283,7 @@ function withMove(cluster: StateFixture, at: number, change: Partial<MoveRecord>
   return { ...cluster.state, moves: moves.set(String(at), { ...move, ...change }) };
 }
 
-/** Not there, but another in its stead, so that the ring keeps its size. */
+/** Replaces the record with another, so that the ring keeps its size. */
 function withoutMove(cluster: StateFixture, at: number): ClusterState {
   return withMove(cluster, at, { seq: at + 1 });
 }

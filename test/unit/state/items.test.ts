@@ -82,7 +82,7 @@ function step(cluster: StateFixture, run: () => void): StateDelta {
 }
 
 describe("itemsOf", () => {
-  it("gives one item a record and a shard, each once", () => {
+  it("returns exactly one item for each record and each shard", () => {
     const keys = [...itemsOf(rich().state)].map(([key]) => key).sort();
     const tombstone = keys.find((key) => key.startsWith("tombstone/"));
     expect(keys).toEqual([
@@ -113,13 +113,13 @@ describe("itemsOf", () => {
     expect(items.get("index/books")).not.toContain('shards":[');
   });
 
-  it("gives the first state its two items", () => {
+  it("returns only meta and settings for the initial state", () => {
     expect([...itemsOf(initialState())].map(([key]) => key)).toEqual(["meta", "settings"]);
   });
 });
 
 describe("itemDelta", () => {
-  it("costs one item for a shard, its step, and the version", () => {
+  it("puts only the shard, its move record and meta when one shard changes", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0, 5);
     const delta = step(cluster, () => {
@@ -186,7 +186,7 @@ describe("stateFromItems", () => {
     }
   });
 
-  it("refuses a state with any one item missing that others need", () => {
+  it("fails if an item is missing, unless it is a node, an intent or a tombstone", () => {
     const items = [...itemsOf(rich().state)];
     for (const [key] of items) {
       const without = items.filter(([other]) => other !== key);
@@ -260,7 +260,7 @@ describe("the state hash", () => {
     }
   });
 
-  it("is kept up from changes, below zero and above the modulus too", () => {
+  it("is updated incrementally, and wraps around at zero and at 2^128", () => {
     const large = (): bigint => (1n << 128n) - 1n;
     const put: Item = ["a", "1"];
     const one = updateHash(emptyHash, { puts: [put], deletes: [], previous: [] }, large);

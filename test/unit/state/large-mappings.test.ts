@@ -47,7 +47,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-it("a mapping is checked and combined with a step for each field", () => {
+it("checking or combining mappings yields at least once per field", () => {
   const mapping = { properties: fields("f", { type: "long" }) };
   const all = [
     parseMapping(mapping),
@@ -119,7 +119,7 @@ it("the state machine does not parse _meta or the content of a template", () => 
   expect(cluster.state.indices.get("books")?.mappings).toBe(textOf(merged));
 });
 
-it("the state machine gets the result of merging the whole trees", () => {
+it("the state machine's merge gives the same result as mergeMappings on whole trees", () => {
   const { group } = fc.letrec<{ group: Record<string, unknown>; fields: object }>((tie) => ({
     fields: fc.dictionary(
       fc.constantFrom("a", "b", "9", "10"),

@@ -51,7 +51,7 @@ describe("a mapping in OpenSearch's form", () => {
     });
   });
 
-  it("results from merging it into the fields of gRPC clients", () => {
+  it("can be merged into a mapping that was created through gRPC", () => {
     const cluster = new StateFixture();
     cluster.upgrade();
     const properties = { name: leaf("keyword", { index: false }) };
@@ -65,7 +65,7 @@ describe("a mapping in OpenSearch's form", () => {
     expect(toFieldMappings(merged)).toEqual({ ...mappings, year: leaf("date") });
   });
 
-  it("accepts new fields, more ways to index a field, and updatable parameters", () => {
+  it("accepts new fields, new multi-fields, and changes of updatable parameters", () => {
     const cluster = withMapping(books);
     const title = { type: "text", analyzer: "english", boost: 2, fields: { en: { type: "text" } } };
     cluster.ok(
@@ -108,21 +108,21 @@ describe("a mapping in OpenSearch's form", () => {
     expect(message).toContain(text);
   });
 
-  it("keeps the source of documents as it is", () => {
+  it("rejects a change of _source.enabled", () => {
     const cluster = withMapping(books);
     cluster.ok(put({ _source: { enabled: true } }));
     const off = put({ _source: { enabled: false } });
     expect(cluster.rejects(off, "invalid_argument").message).toContain(`[_source] ${conflict}`);
   });
 
-  it("is changed only in the index that was meant", () => {
+  it("is rejected for an unknown index or a wrong expected UUID", () => {
     const cluster = withMapping(books);
     const more = put({ properties: { x: { type: "long" } } });
     cluster.rejects({ ...more, name: "none" }, "index_not_found");
     cluster.rejects({ ...more, expectedUuid: "another" }, "version_conflict");
   });
 
-  it("has bounds that hold for the merged one, too", () => {
+  it("is rejected if the merged mapping has too many fields or characters", () => {
     const fields = (from: number, count: number): object =>
       Object.fromEntries(
         Array.from({ length: count }, (_, at) => [`f${String(from + at)}`, { type: "long" }]),

@@ -30,7 +30,7 @@ function chain(cluster: StateFixture, name: string, shard = 0): readonly MoveRec
   }
 }
 
-describe("a record", () => {
+describe("a move record", () => {
   it("records action, copy, source, target, time, reason, initiator and plan", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0);
@@ -106,7 +106,7 @@ describe("a record", () => {
     expect(newest(cluster)).toMatchObject({ fromNode: "n2", toNode: "", slot: 1 });
   });
 
-  it("of a promotion gives the reason of the loss, and follows it", () => {
+  it("of a promotion follows the record of the lost primary, and has the same reason", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     cluster.ok(nodeOffline("n1"));
@@ -117,7 +117,7 @@ describe("a record", () => {
     expect(promoted?.previous).toBe(lost?.seq);
   });
 
-  it("is bounded in size, whatever the input", () => {
+  it("truncates a long reason and a long origin", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     cluster.ok(failure(cluster, { reason: "copy_missing", detail: "x".repeat(5_000) }, 0));
@@ -131,8 +131,8 @@ describe("a record", () => {
   });
 });
 
-describe("the chain of a shard", () => {
-  it("has every step of it, newest first, and none of another shard", () => {
+describe("the chain of move records of a shard", () => {
+  it("has all records of that shard, newest first, and none of other shards", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1, 2);
     cluster.ok(cluster.decide("logs", { action: "swapPrimary", slot: 1 }, 1));
@@ -161,8 +161,8 @@ describe("the chain of a shard", () => {
   });
 });
 
-describe("the ring", () => {
-  it("overwrites the oldest record, says so, and is read back whole", () => {
+describe("the ring of move records", () => {
+  it("overwrites the oldest record when full, reports the change, and can be decoded", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const size = limits.moveRecordsCountMax;

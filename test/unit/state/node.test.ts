@@ -1,4 +1,4 @@
-/** Registration, good-bye, verdicts and dangling lists. */
+/** Registration, unregistration, health verdicts and lists of dangling shards. */
 import { describe, expect, it } from "vitest";
 import type { NodeDangling } from "../../../src/state/commands/nodes.js";
 import { limits } from "../../../src/state/limits.js";
@@ -32,7 +32,7 @@ describe("node.register", () => {
     });
   });
 
-  it("counts each registration, keeps the join time, and accepts new values", () => {
+  it("increments the incarnation, keeps the join time, and stores new values", () => {
     const cluster = StateFixture.withNodes(1);
     const joinedAtMs = cluster.nowMs;
     cluster.ok(nodeRegister("n1"));
@@ -51,7 +51,7 @@ describe("node.register", () => {
     expect(cluster.copies("books")).toEqual(["0 primary INITIALIZING n1"]);
   });
 
-  it("brings an offline node back without its copies", () => {
+  it("marks an offline node healthy, but leaves its copies unassigned", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeOffline("n1"));
@@ -83,7 +83,7 @@ describe("node.unregister", () => {
 });
 
 describe("node.verdict", () => {
-  it("changes the status and its reason only", () => {
+  it("sets the status and reason, and unassigns copies only if the node is offline", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeOffline("n1", { status: "unhealthy", reason: "silent for 5 s" }));
@@ -116,7 +116,7 @@ describe("node.verdict", () => {
     expect(cluster.state.nodes.get("n1")?.statusReason).toHaveLength(limits.detailLengthMax);
   });
 
-  it("takes the copies of all indices in one entry, and is repeated without effect", () => {
+  it("unassigns the node's copies of all indices in one version, and is idempotent", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("a", 1, 3);
     cluster.startedIndex("b", 1, 2);
@@ -165,7 +165,7 @@ describe("node.dangling", () => {
     expect(cluster.state.nodes.get("n1")?.dangling).toEqual([]);
   });
 
-  it("takes whatever names a disk has, up to its bound", () => {
+  it("accepts invalid index names, and truncates the list at its limit", () => {
     const cluster = StateFixture.withNodes(1);
     const many = Array.from({ length: 1_500 }, (_, n) => dangling("../BAD Name", n));
     cluster.ok(command(many));

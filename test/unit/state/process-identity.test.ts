@@ -1,4 +1,4 @@
-/** Of the processes that use one node id, only the one that registered last is believed. */
+/** If processes share a node ID, only reports from the last registered process are accepted. */
 import { describe, expect, it } from "vitest";
 import type {
   ReportingProcess,
@@ -36,7 +36,7 @@ function failed(cluster: StateFixture, process: ReportingProcess): ShardFailed {
 }
 
 describe("the registered process", () => {
-  it("is kept with the node, and replaced by the next registration", () => {
+  it("is stored with the node, and replaced by the next registration", () => {
     const cluster = creating();
     expect(cluster.state.nodes.get("n1")?.processUuid).toBe("first");
     cluster.ok(nodeRegister("n1", { processUuid: "second" }));
@@ -45,7 +45,7 @@ describe("the registered process", () => {
     expect(cluster.state.nodes.get("n1")?.processUuid).toBe("");
   });
 
-  it("starts and fails copies; one that was replaced does neither", () => {
+  it("can report copies as started or failed, but a replaced process cannot", () => {
     const cluster = creating();
     cluster.ok(nodeRegister("n1", { processUuid: "second" }));
     cluster.rejects(started(cluster, first), "wrong_state");
@@ -58,19 +58,19 @@ describe("the registered process", () => {
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
   });
 
-  it("is believed without a name, as nodes report that give none", () => {
+  it("is not checked for a report that names no process", () => {
     const cluster = creating();
     cluster.ok(started(cluster));
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
   });
 
-  it("is absent if the node is not registered or gave no name", () => {
+  it("matches no report for a node that is unknown or registered without a process UUID", () => {
     const cluster = creating();
     cluster.rejects(started(cluster, { nodeId: "n9", processUuid: "first" }), "node_not_found");
     cluster.rejects(started(cluster, { nodeId: "n2", processUuid: "first" }), "wrong_state");
   });
 
-  it("says good-bye for the node; one that was replaced says it for itself only", () => {
+  it("can unregister the node, but a replaced process cannot", () => {
     const cluster = creating();
     cluster.ok(nodeRegister("n1", { processUuid: "second" }));
     cluster.unchanged({ kind: "node.unregister", nodeId: "n1", processUuid: "first" });
@@ -79,7 +79,7 @@ describe("the registered process", () => {
     expect(cluster.state.nodes.has("n1")).toBe(false);
   });
 
-  it("has a name of bounded length", () => {
+  it("is rejected if its UUID is too long, or is empty in a report", () => {
     const long = "x".repeat(limits.uuidLengthMax + 1);
     const cluster = creating();
     expect(validateCommand(nodeRegister("n1", { processUuid: long }))?.code).toBe(

@@ -421,7 +421,7 @@ describe("random histories", () => {
   const events = new Set<string>();
   const outcomes = new Set<string>();
 
-  it("keep every invariant and move copies along the table only", () => {
+  it("keep all invariants, and make only the copy transitions that copyTable allows", () => {
     fc.assert(
       fc.property(fc.array(stepArbitrary, { maxLength: 60, size: "max" }), (steps) => {
         const cluster = StateFixture.withNodes(4);
@@ -452,7 +452,7 @@ describe("random histories", () => {
     );
   }, 60_000);
 
-  it("reach every step between stages that one entry can make", () => {
+  it("cover every transition between copy stages that one entry can make", () => {
     const missing = [...allowed].filter((each) => {
       const [from, to] = each.split(">");
       return from !== "absent" && from !== to && !seen.has(each);
@@ -460,7 +460,7 @@ describe("random histories", () => {
     expect(missing).toEqual([]);
   });
 
-  it("take and refuse each command about names", () => {
+  it("include accepted and rejected alias, mapping, template, token and index commands", () => {
     const kinds = ["index.aliases", "index.mappings", "template.set", "template.delete"] as const;
     for (const kind of [
       ...kinds,
@@ -474,7 +474,7 @@ describe("random histories", () => {
     }
   });
 
-  it("leave a record of each kind of step", () => {
+  it("produce every kind of move record", () => {
     expect([...events].sort()).toEqual([
       "assigned",
       "cancelled",

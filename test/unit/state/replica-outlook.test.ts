@@ -104,7 +104,7 @@ function stateOf({ nodes = four, cluster: settings = {}, drained }: Case): Clust
 }
 
 describe("a new index", () => {
-  it.each(Object.entries(cases))("is judged by the nodes that can have it: %s", (_, one) => {
+  it.each(Object.entries(cases))("gets a warning only if copies cannot be placed: %s", (_, one) => {
     const settings = indexSettings({ numberOfReplicas: 5, ...one.index });
     const found = newIndexWarnings(stateOf(one), { name: "wide", settings });
     if (one.warns === undefined) expect(found).toEqual([]);

@@ -137,7 +137,7 @@ describe("a setting", () => {
     expect(never.map(({ row }) => row.key)).toEqual([]);
   });
 
-  it("whose name is up to two letters off is rejected with the intended name", () => {
+  it("with up to two typos in its name is rejected with a suggestion", () => {
     const letter = fc.constantFrom("a", "e", "x", "_", ".");
     const edit = fc.record({
       at: fc.nat(),
@@ -187,7 +187,7 @@ function mistyped(
 }
 
 describe("docs/settings.md", () => {
-  it("has the rows of the table and no others", () => {
+  it("documents exactly the settings of the settings table", () => {
     const page = readFileSync(new URL("../../../docs/settings.md", import.meta.url), "utf8");
     const documented = page
       .split("\n")
@@ -247,7 +247,7 @@ it.each([
   ["index.unassigned.node_left.delayed_timeout", "5 min", "5m"],
   ["index.unassigned.node_left.delayed_timeout", "90sec", "90s"],
   ["index.unassigned.node_left.delayed_timeout", "1 day", "1d"],
-])("%s takes %s, in the form that every release reads", (key, text, value) => {
+])("%s accepts %s, and stores it in a form that every release can read", (key, text, value) => {
   const scope = key.startsWith("index.") ? "index" : "cluster";
   expect(checkSetting(scope, key, text)).toMatchObject({ key, value });
 });
@@ -264,7 +264,7 @@ it.each([
   expect(give("index", name, value)).toMatchObject({ refused: false, warned });
 });
 
-it("a plan with a default tier is rejected with the setting to use instead", () => {
+it("a what-if plan rejects index.tiering.default_tier, and suggests _tier_preference", () => {
   const cluster = new StateFixture();
   cluster.ok(indexCreate("logs"));
   const plan = (key: string) => (): unknown =>

@@ -37,7 +37,7 @@ describe("a rollover", () => {
     expect(indexNamesOfAlias(cluster.state, "logs")).toEqual(["a2"]);
   });
 
-  it("leaves the alias to a marked write index, for searches", () => {
+  it("keeps the alias on the old index for searches if that index had is_write_index", () => {
     const cluster = clusterWith(indexCreate("a"), indexCreate("b"));
     cluster.ok(indexAliases(aliasAdd("a", "logs", { isWriteIndex: true }), aliasAdd("b", "logs")));
     cluster.ok(rollover("c", "a"));
@@ -45,7 +45,7 @@ describe("a rollover", () => {
     expect(marks).toEqual([{ isWriteIndex: false }, {}, { isWriteIndex: true }]);
   });
 
-  it("changes nothing if the alias writes to another index meanwhile", () => {
+  it("is rejected if the old index is no longer the write index of the alias", () => {
     const cluster = clusterWith(indexCreate("a", {}, { aliases: { logs: "" } }), indexCreate("b"));
     cluster.ok(indexAliases(aliasAdd("b", "logs"), aliasRemove("a", "logs")));
     cluster.rejects(rollover("a2", "a"), "version_conflict");
@@ -61,7 +61,7 @@ describe("a rollover", () => {
     expect(indexNamesOfAlias(cluster.state, "logs")).toEqual(["a"]);
   });
 
-  it("waits until all members support it", () => {
+  it("is rejected until the upgrade is finished", () => {
     const older = { clusterUuid: "c", featureVersion: featureVersions.rollover - 1 };
     const why = featureGateProblem(older, rollover("a2", "a"));
     expect(why?.message).toContain("quidditch-admin upgrade finish");

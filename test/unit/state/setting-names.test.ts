@@ -77,7 +77,7 @@ describe("a setting of an index", () => {
     "index.highlihgt.max_analyzed_offset",
     "index.request.cache.enable",
     "index.blocks.reed",
-  ])("%s is not", (name) => {
+  ])("with the misspelled name %s is not accepted", (name) => {
     const isRefused = typeof checkSetting("index", name, null) === "string";
     expect(isRefused || !isAcceptedSetting("index", name, null)).toBe(true);
   });

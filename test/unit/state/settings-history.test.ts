@@ -173,7 +173,7 @@ describe("the history", () => {
     expect(cluster.state.settings).toEqual({ a: "209" });
   });
 
-  it("lets every last change be reverted, and settings stay valid, in random histories", () => {
+  it("can always revert the last change, and settings stay valid, in random histories", () => {
     const value = fc.constantFrom(null, "80%", "88%", "92%", "94%");
     const step = fc.record({
       changes: fc.dictionary(fc.constantFrom(low, high, "a"), value, { noNullPrototype: true }),

@@ -41,7 +41,7 @@ describe("parseSettledShard", () => {
     expect(readAgain(three)).toEqual(three);
   });
 
-  it("leaves every other shard to the codec", () => {
+  it("returns undefined for a shard with moving, stale, superseded or no copies", () => {
     const [a, b] = [started(0, "primary", "a"), started(1, "replica", "b")];
     const others: readonly ShardRecord[] = [
       shardOf([a, b], { inSync: ["a"] }),

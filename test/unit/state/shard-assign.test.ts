@@ -39,7 +39,7 @@ function started(replicas = 1, nodes = 3): StateFixture {
 }
 
 describe("assign", () => {
-  it("orders an empty primary in a new term", () => {
+  it("assigns an empty primary in a new term", () => {
     const cluster = fresh();
     cluster.ok(cluster.decide("logs", toNode(0, "n1", "empty")));
     expect(cluster.shard("logs")).toMatchObject({
@@ -61,7 +61,7 @@ describe("assign", () => {
     });
   });
 
-  it("gives each new try of a primary a new term and keeps evidence of the old one", () => {
+  it("starts a new term for each attempt at a primary, and supersedes the earlier copy", () => {
     const cluster = fresh();
     const allocationId = cluster.assign("logs", 0, "n1");
     cluster.ok(nodeOffline("n1"));
@@ -73,7 +73,7 @@ describe("assign", () => {
     });
   });
 
-  it("keeps a limited amount of evidence when the same node gets the copy again", () => {
+  it("limits the list of superseded copies when attempts on one node keep failing", () => {
     const cluster = fresh();
     for (let n = 0; n < limits.supersededPerShardCountMax + 3; n += 1) {
       const id = cluster.assign("logs", 0, "n1");
@@ -88,7 +88,7 @@ describe("assign", () => {
     });
   });
 
-  it("copies a replica from its peer", () => {
+  it("initializes a replica from its peer without changing the term", () => {
     const cluster = fresh();
     cluster.assign("logs", 0, "n1");
     cluster.start("logs", 0);
@@ -97,7 +97,7 @@ describe("assign", () => {
     expect(cluster.shard("logs").primaryTerm).toBe(1);
   });
 
-  it("refuses what the rules forbid", () => {
+  it("refuses a wrong source, an unsuitable node, and an unknown or assigned slot", () => {
     const cluster = fresh();
     cluster.ok(nodeRegister("go", { capabilities: [] }));
     cluster.ok(nodeRegister("ingest", { nodeType: "ingest" }));
@@ -119,7 +119,7 @@ describe("assign", () => {
     expect(rejects(toNode(1, "n1"), "wrong_state")).toContain("has a copy of it already");
   });
 
-  it("never creates a primary again that was started once", () => {
+  it("refuses to recreate a primary that was once started", () => {
     const cluster = started(0);
     cluster.ok(nodeOffline("n1"));
     for (const source of ["empty", "peer"] as const) {
@@ -180,7 +180,7 @@ describe("assign", () => {
     expect(cluster.state.version).toBe(version + 1);
   });
 
-  it("is fenced by the epoch, except an operator's", () => {
+  it("is refused in another epoch, but accepts epoch 0, which operators use", () => {
     const cluster = fresh();
     cluster.epoch = 5;
     const command = cluster.decide("logs", toNode(0, "n1", "empty"));
@@ -216,7 +216,7 @@ describe("resume", () => {
 });
 
 describe("relocate", () => {
-  it("hands a replica over", () => {
+  it("moves a replica to another node, and supersedes the source copy", () => {
     const cluster = started();
     const source = cluster.copy("logs", 1);
     cluster.ok(cluster.decide("logs", move(1, "n3")));
@@ -234,7 +234,7 @@ describe("relocate", () => {
     expect(primaryTerm).toBe(1);
   });
 
-  it("hands a primary over in a new term", () => {
+  it("moves a primary to another node in a new term", () => {
     const cluster = started(0);
     cluster.ok(cluster.decide("logs", move(0, "n2")));
     expect(cluster.copies("logs")).toEqual([

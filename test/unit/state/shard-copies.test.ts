@@ -41,7 +41,7 @@ const copies: Readonly<Record<string, ShardCopy>> = {
   relocating: { ...base, state: "RELOCATING", targetSlot: 1 },
 };
 
-describe("the life of a copy", () => {
+describe("the transition table of a copy", () => {
   const [header, ...rows] = expected
     .trim()
     .split("\n")
@@ -52,7 +52,7 @@ describe("the life of a copy", () => {
     expect(rows.map(([event]) => event)).toEqual([...copyEvents]);
   });
 
-  it("is as drawn", () => {
+  it("equals the expected table", () => {
     const drawn = copyEvents.map((event) => [
       event,
       ...copyStages.map((stage) => copyTable[stage][event] ?? "-"),
@@ -60,7 +60,7 @@ describe("the life of a copy", () => {
     expect(drawn).toEqual(rows);
   });
 
-  it("determines the stage of a copy and consults the table", () => {
+  it("agrees with stageOf and isLegal for a copy in each stage", () => {
     for (const stage of copyStages) {
       const copy = copies[stage];
       if (copy === undefined) continue;

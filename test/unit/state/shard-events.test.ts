@@ -63,7 +63,7 @@ describe("shard.started", () => {
     }
   });
 
-  it("may be repeated", () => {
+  it("changes nothing for a copy that is already started", () => {
     const cluster = started();
     cluster.unchanged(report(cluster, 0, 1));
     cluster.unchanged(report(cluster, 1, 0));
@@ -101,7 +101,7 @@ describe("shard.started", () => {
 });
 
 describe("shard.failed: allocation_failed", () => {
-  it("counts tries and keeps why, cut to its bound", () => {
+  it("counts the failed attempts, and stores the truncated reason", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs"));
     cluster.assign("logs", 0, "n1");
@@ -153,7 +153,7 @@ describe("shard.failed: copy_missing", () => {
     expect(cluster.shard("logs").inSync).not.toContain(missing);
   });
 
-  it("keeps the last in-sync copy in the set, to be resumed only", () => {
+  it("keeps the last copy in the in-sync set, so that it can be resumed", () => {
     const cluster = started(0);
     const { allocationId } = cluster.copy("logs", 0);
     cluster.ok(failure(cluster, 0, { reason: "copy_missing" }));
@@ -172,7 +172,7 @@ describe("shard.failed: copy_missing", () => {
     cluster.unchanged(failure(cluster, 0, { reason: "copy_missing" }));
   });
 
-  it("changes nothing about a stale copy, and is no case for one that initializes", () => {
+  it("is ignored for a stale copy, and refused for an initializing copy", () => {
     const cluster = started(1);
     cluster.ok(nodeOffline("n2"));
     cluster.unchanged(failure(cluster, 1, { reason: "copy_missing" }));
@@ -201,7 +201,7 @@ describe("shard.failed: primary_failed", () => {
     expect(cluster.shard("logs").superseded).toEqual([{ nodeId: "n2", allocationId }]);
   });
 
-  it("is refused from anyone but the present primary in its term", () => {
+  it("is accepted only from the current primary in the current term", () => {
     const cluster = started(2);
     const old = primaryFails(cluster, 2);
     cluster.ok(cluster.decide("logs", { action: "swapPrimary", slot: 1 }));
@@ -214,7 +214,7 @@ describe("shard.failed: primary_failed", () => {
     cluster.ok(primaryFails(cluster, 2));
   });
 
-  it("is settled for a copy that is gone, but only for the present primary", () => {
+  it("succeeds without change for an unknown copy, but only from the current primary", () => {
     const cluster = started();
     const gone = (): ReturnType<typeof failure> => {
       const { items, ...command } = primaryFails(cluster, 1);
@@ -276,7 +276,7 @@ describe("a lost node", () => {
     cluster.rejects(cluster.decide("logs", { action: "resume", slot: 0 }), "wrong_state");
   });
 
-  it("ends the move whose target it was", () => {
+  it("that was the target of a move ends that move", () => {
     const cluster = started();
     relocate(cluster, 0, "n3");
     cluster.ok(nodeOffline("n3"));
@@ -284,7 +284,7 @@ describe("a lost node", () => {
     expect(cluster.shard("logs").superseded).toEqual([{ nodeId: "n3", allocationId: "to-n3" }]);
   });
 
-  it("leaves the target of a lost replica as a plain replica", () => {
+  it("that had a moving replica turns the move's target into a normal replica", () => {
     const cluster = started();
     const lost = cluster.copy("logs", 1).allocationId;
     relocate(cluster, 1, "n3");
@@ -294,7 +294,7 @@ describe("a lost node", () => {
     expect(cluster.shard("logs").superseded).toEqual([{ nodeId: "n2", allocationId: lost }]);
   });
 
-  it("drops the target of a lost primary and promotes another copy", () => {
+  it("that had a moving primary cancels the move and promotes a replica", () => {
     const cluster = started();
     relocate(cluster, 0, "n3");
     cluster.ok(nodeOffline("n1"));
@@ -304,7 +304,7 @@ describe("a lost node", () => {
     ]);
   });
 
-  it("drops the target of a lost primary that was alone, which waits for its node", () => {
+  it("that had the only copy during a move cancels the move and keeps the copy in-sync", () => {
     const cluster = started(0);
     relocate(cluster, 0, "n3");
     const { inSync } = cluster.shard("logs");
@@ -327,7 +327,7 @@ describe("a lost node", () => {
     expect(cluster.shard("logs").primaryTerm).toBe(3);
   });
 
-  it("keeps the time of a stamp that is ahead of the clock", () => {
+  it("does not move the copy's sinceMs back if the clock has gone back", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(indexCreate("logs"));
     cluster.assign("logs", 0, "n1");
@@ -339,7 +339,7 @@ describe("a lost node", () => {
 });
 
 describe("shard.cleaned", () => {
-  it("forgets exactly the evidence that the node confirmed", () => {
+  it("removes a superseded copy only when its own node confirms the deletion", () => {
     const cluster = started();
     const { allocationId } = cluster.copy("logs", 1);
     cluster.ok(nodeOffline("n2"));
@@ -353,7 +353,7 @@ describe("shard.cleaned", () => {
     cluster.unchanged({ ...cleaned, nodeId: "n2" });
   });
 
-  it("forgets a tombstone when its last holder confirmed", () => {
+  it("removes a tombstone after the last of its nodes confirms the deletion", () => {
     const cluster = started();
     const { uuid } = cluster.index("logs");
     const superseded = [{ ...cluster.ref("logs"), allocationId: "gone" }];

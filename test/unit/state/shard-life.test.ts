@@ -226,8 +226,8 @@ shard_not_found: assign 2, start 2, cancel 2, resume 2, move 2, swap 2, fail 2, 
 `,
 };
 
-describe("the life of a shard", () => {
-  it("is spelled out for each situation", () => {
+describe("the result of each event for a shard", () => {
+  it("has an expected table for each situation", () => {
     expect(Object.keys(life)).toEqual(Object.keys(situations));
   });
 

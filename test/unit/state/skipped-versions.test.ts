@@ -23,17 +23,17 @@ function riseAtReopening(featureVersion: number, acceptsDataLoss: boolean, atMs:
   return cluster.state.version - version;
 }
 
-it("skips to the time in microseconds, above an earlier revival of the lost side", () => {
+it("reopening Raft with data loss raises the version by the time in microseconds", () => {
   const aheadCount = riseAtReopening(skippedVersions, true, nowMs) - nowMs * 1000;
   expect(aheadCount).toBeGreaterThan(0);
   expect(aheadCount).toBeLessThan(1_000_000);
 });
 
-it.each([2000, 9e15])("skips a fixed number if the clock shows %d", (atMs) => {
+it.each([2000, 9e15])("skips a fixed number of versions if the clock is %d", (atMs) => {
   expect(riseAtReopening(skippedVersions, true, atMs)).toBe(1_000_000_001);
 });
 
-it("skips nothing without data loss, or while older members may apply the entry", () => {
+it("skips no versions without data loss, or before the upgrade is finished", () => {
   expect(riseAtReopening(skippedVersions, false, nowMs)).toBe(1);
   expect(riseAtReopening(skippedVersions - 1, true, nowMs)).toBe(1);
 });

@@ -32,7 +32,7 @@ const logs = {
 const base = { template: { settings: { number_of_shards: "2" } }, version: 3 };
 
 describe("a template", () => {
-  it("is returned as it was sent, and says where it applies", () => {
+  it("is stored as it was sent, and its outline has the patterns, priority and components", () => {
     const cluster = upgraded();
     cluster.ok(set("component", "base", base));
     cluster.ok(set("index", "logs", logs));
@@ -44,7 +44,7 @@ describe("a template", () => {
     cluster.rejects(set("index", "logs", logs, true), "invalid_argument");
   });
 
-  it("of the first kind has an order in the place of a priority", () => {
+  it("of the legacy kind uses its order as the priority", () => {
     const cluster = upgraded();
     cluster.ok(set("legacy", "old", { index_patterns: "a*", order: -3, composed_of: 1 }));
     const kept = cluster.state.templates.get("legacy/old");
@@ -52,7 +52,7 @@ describe("a template", () => {
     expect(kept && outlineOf(kept)).toEqual(outline);
   });
 
-  it("needs its components, which stay as long as it does", () => {
+  it("requires existing components, which cannot be deleted while it uses them", () => {
     const cluster = upgraded();
     const early = cluster.rejects(set("index", "logs", logs), "invalid_argument");
     expect(early.message).toContain("component templates [base] that do not exist");
@@ -92,7 +92,7 @@ describe("a template", () => {
     expect(message).toContain(text);
   });
 
-  it("has bounds, in number and in all", () => {
+  it("is rejected above the limits for count and total length, unless it replaces one", () => {
     const filled = (count: number, length: number): StateFixture => {
       const body = `"${"x".repeat(length - 2)}"`;
       const all = Array.from({ length: count }, (_, at): [string, Template] => {

@@ -52,7 +52,7 @@ describe("a token", () => {
     expect(token(cluster, "ci")).toMatchObject({ hash: c, former: { hash: b } });
   });
 
-  it("does not keep a secret beside one with another role", () => {
+  it("cannot change its role while the old secret stays valid", () => {
     const cluster = upgraded();
     cluster.ok(tokenSet("ci", "a"));
     const raised = tokenSet("ci", "b", { role: "admin", formerUntilMs: 60_000 });
@@ -61,7 +61,7 @@ describe("a token", () => {
     expect(token(cluster, "ci")).toMatchObject({ role: "admin", hash: b });
   });
 
-  it("never shares a secret, the former ones included", () => {
+  it("is rejected if its secret is the current or former secret of any token", () => {
     const cluster = upgraded();
     cluster.ok(tokenSet("ci", "a"));
     cluster.ok(tokenSet("ci", "b", { formerUntilMs: 60_000 }));
@@ -69,7 +69,7 @@ describe("a token", () => {
     cluster.rejects(tokenSet("ci", "b"), "invalid_argument");
   });
 
-  it("replaces the token that expired first, or finds no free place", () => {
+  it("replaces an expired token at the limit, and is rejected if none has expired", () => {
     const cluster = upgraded();
     const many = Array.from({ length: limits.tokensCountMax }, (_, at): [string, AccessToken] => {
       const name = `t${String(at)}`;

@@ -56,7 +56,7 @@ describe("a transient setting", () => {
       {},
       { a: "2" },
     ],
-  ])("%s", (_name, steps, persistent, transient) => {
+  ])("%s gives the expected layers", (_name, steps, persistent, transient) => {
     const settings = stored(steps);
     expect(settingLayers(settings)).toEqual({ persistent, transient });
     // All releases read the value in effect by its own name.
@@ -64,12 +64,12 @@ describe("a transient setting", () => {
     expect(settingsInEffect(settings)).toEqual({ ...persistent, ...transient });
   });
 
-  it("leaves no trace after both are removed", () => {
+  it("leaves no stored key after the transient and persistent values are removed", () => {
     const both = { persistent: { a: "1" }, transient: { a: "2" } };
     expect(stored([both, { persistent: { a: null }, transient: { a: null } }])).toEqual({});
   });
 
-  it("is replaced by a change that knows no layers", () => {
+  it("is replaced by a change that does not specify transient or persistent", () => {
     const settings = stored([{ persistent: { a: "1" }, transient: { a: "2" } }]);
     const after = patched(settings, overridingTransient(settings, { a: "3" }));
     expect(settingLayers(after)).toEqual({ persistent: { a: "3" }, transient: {} });

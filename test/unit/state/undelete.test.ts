@@ -22,7 +22,7 @@ function withLogs(featureVersion = featureVersionMax): StateFixture {
 }
 
 describe("a deleted index", () => {
-  it("returns as it was, also from stored items", () => {
+  it("is restored unchanged by index.undelete, even after the state was reloaded", () => {
     const first = withLogs();
     const { shards, version, ...metadata } = first.index("logs");
     first.ok(remove);
@@ -40,7 +40,7 @@ describe("a deleted index", () => {
     cluster.rejects(undelete(metadata.uuid), "index_not_found");
   });
 
-  it("never returns after a purge, and its nodes must still delete it", () => {
+  it("cannot be restored after a purge, and its nodes must still delete the files", () => {
     const cluster = withLogs();
     const { indexUuid } = cluster.ok(remove);
     cluster.ok({ kind: "index.purge", uuids: [indexUuid, "unknown"] });
@@ -85,7 +85,7 @@ describe("a deleted index", () => {
     expect(cluster.shard("logs").inSync).toHaveLength(1);
   });
 
-  it("keeps the copy in-sync whose node can return", () => {
+  it("is restored with the copy of an offline node in-sync, not of an unregistered node", () => {
     const cluster = withLogs();
     const { allocationId } = cluster.copy("logs", 1);
     const { indexUuid } = cluster.ok(remove);
@@ -96,7 +96,7 @@ describe("a deleted index", () => {
     expect(cluster.copies("logs")).toContain("1 primary UNASSIGNED n2 node_left");
   });
 
-  it("returns without the move that was running", () => {
+  it("is restored without the move that was running", () => {
     const cluster = withLogs();
     const move = { action: "relocate", slot: 0, nodeId: "n3", allocationId: "target" } as const;
     cluster.ok(cluster.decide("logs", move));
@@ -105,7 +105,7 @@ describe("a deleted index", () => {
     expect(cluster.shard("logs").superseded).toEqual([{ nodeId: "n3", allocationId: "target" }]);
   });
 
-  it("waits until a later index with its name is deleted and purged", () => {
+  it("cannot be restored until a later index of that name is deleted, purged and cleaned", () => {
     const cluster = withLogs();
     const first = cluster.ok(remove).indexUuid;
     cluster.startedIndex("logs", 0);
@@ -127,7 +127,7 @@ describe("a deleted index", () => {
       indexAliases(aliasAdd("next", "all", { isWriteIndex: true })),
       "wrong_state",
     ],
-  ] as const)("returns only without its aliases if one belongs to %s", (_, conflict, code) => {
+  ] as const)("can be restored only without aliases if one belongs to %s", (_, conflict, code) => {
     const cluster = withLogs();
     const { indexUuid } = cluster.ok(remove);
     cluster.ok(indexCreate("next"));
@@ -157,7 +157,7 @@ describe("index.blocks.delete", () => {
     cluster.ok(remove);
   });
 
-  it("has no effect while older members would delete the index", () => {
+  it("has no effect before the upgrade is finished", () => {
     const cluster = withLogs(9);
     cluster.ok(block("true"));
     cluster.ok(remove);

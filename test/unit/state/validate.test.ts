@@ -82,7 +82,7 @@ describe("index names", () => {
     expect(validateCommand(withAlias, 1)?.message).toContain("lowercase; use [logs]");
   });
 
-  it("does not judge a name that is only looked up", () => {
+  it("checks only the length of the name in index.delete", () => {
     expect(problem({ kind: "index.delete", name: "Not A Name" })).toBeUndefined();
     expect(problem({ kind: "index.delete", name: "" })).toContain("empty");
     expect(problem({ kind: "index.delete", name: "x".repeat(2_000) })).toContain("2000");
@@ -134,7 +134,7 @@ describe("index settings", () => {
     expect(problem({ kind: "index.settings", name: "logs", patch })).toContain(text);
   });
 
-  it("limits the expected figures of the index", () => {
+  it("rejects a negative expected version and an overlong expected UUID", () => {
     const command = { kind: "index.delete", name: "logs" } as const;
     expect(problem({ ...command, expectedVersion: 3, expectedUuid: "u" })).toBeUndefined();
     expect(problem({ ...command, expectedVersion: -1 })).toContain("expected version");
@@ -170,7 +170,7 @@ describe("mappings", () => {
     expect(problem(indexCreate("logs", {}, { mappings: over }))).toContain("too many fields");
   });
 
-  it("have proper names, types and analyzers", () => {
+  it("are rejected with an invalid field name, type or analyzer", () => {
     const bad: readonly (readonly [string, FieldMapping])[] = [
       ["", field()],
       ["__proto__", field()],
@@ -223,14 +223,14 @@ describe("nodes", () => {
     expect(problem(nodeRegister(id, overrides))).toContain(text);
   });
 
-  it("are judged by whole numbers", () => {
+  it("are rejected with a fractional epoch, a negative incarnation or an empty ID", () => {
     expect(problem(nodeOffline("n1"))).toBeUndefined();
     expect(problem(nodeOffline("n1", { epoch: 0.5 }))).toContain("epoch");
     expect(problem(nodeOffline("n1", { incarnation: -1 }))).toContain("incarnation");
     expect(problem({ kind: "node.unregister", nodeId: "" })).toContain("node id");
   });
 
-  it("report dangling shards with names of a bounded length", () => {
+  it("may report dangling shards with any name up to 1024 characters", () => {
     const command = { kind: "node.dangling", epoch: 1, nodeId: "n1" } as const;
     const dangling = { indexName: "../X", indexUuid: "", shard: 3 };
     expect(problem({ ...command, dangling: [dangling] })).toBeUndefined();
@@ -241,14 +241,14 @@ describe("nodes", () => {
 });
 
 describe("the cluster", () => {
-  it("has a name and a uuid", () => {
+  it("is rejected with an empty UUID or a control character in its name", () => {
     const init = { kind: "cluster.init", clusterUuid: "u", clusterName: "c" } as const;
     expect(problem(init)).toBeUndefined();
     expect(problem({ ...init, clusterUuid: "" })).toContain("cluster uuid");
     expect(problem({ ...init, clusterName: "\u0000" })).toContain("cluster name");
   });
 
-  it("has bounded settings", () => {
+  it("rejects a setting value that is too long", () => {
     const changes = { "cluster.routing.allocation.enable": "all", other: null };
     expect(problem({ kind: "cluster.settings", changes })).toBeUndefined();
     const long = { a: "x".repeat(524_289) };
@@ -257,7 +257,7 @@ describe("the cluster", () => {
 });
 
 describe("the state of an index", () => {
-  it("is set by name and proper expectations", () => {
+  it("is not changed with an empty name or a negative expected version", () => {
     const close = { kind: "index.state", name: "logs", state: "closed" } as const;
     expect(problem(close)).toBeUndefined();
     expect(problem({ ...close, name: "" })).toContain("index name");
@@ -284,7 +284,7 @@ describe("shard commands", () => {
     assignments: [{ ...assign, ...overrides }],
   });
 
-  it("refer to shards by proper values", () => {
+  it("reject invalid fields in shard.assign and shard.retry", () => {
     expect(problem(command({}))).toBeUndefined();
     const bad: readonly (readonly [object, string])[] = [
       [{ indexName: "" }, "index name"],
@@ -307,7 +307,7 @@ describe("shard commands", () => {
     expect(problem({ kind: "shard.retry", shards: [badShard] })).toContain("shard");
   });
 
-  it("report with proper ids and terms", () => {
+  it("reject invalid terms, epochs and UUIDs in reports from nodes", () => {
     const startedItem = { ...ref, allocationId: "a", primaryTerm: 0 };
     expect(problem({ kind: "shard.started", items: [startedItem] })).toBeUndefined();
     const badTerm = { ...startedItem, primaryTerm: -1 };
@@ -335,7 +335,7 @@ describe("shard commands", () => {
 });
 
 describe("limits", () => {
-  it("fit together", () => {
+  it("are positive, and the largest index fits the limits for copies and batches", () => {
     const copiesPerIndex = limits.shardsPerIndexCountMax * (1 + limits.replicasPerShardCountMax);
     expect(copiesPerIndex).toBeLessThanOrEqual(limits.shardCopiesCountMax);
     expect(limits.shardsPerIndexCountMax).toBeLessThanOrEqual(limits.batchItemsCountMax);

@@ -89,7 +89,7 @@ describe("the log in the background", () => {
     await wal.close();
   });
 
-  it("lets the main loop continue while the disk stalls, until the watchdog ends it", async () => {
+  it("does not block while the disk stalls, and the watchdog reports a fatal error", async () => {
     const { wal, clock, held, durable } = openSlow();
     const fatal: FatalError[] = [];
     const member = {
@@ -137,7 +137,7 @@ describe("the log in the background", () => {
     expect(memory.mutations).toBe(mutations);
   });
 
-  it("writes batches while the next segment is prepared, until they need it", async () => {
+  it("keeps writing while the next segment is prepared, until the current is full", async () => {
     const { memory, wal, held, durable, release } = openSlow();
     const bytes = walPrepareStepBytes / 2;
     held.add(preparedName);
@@ -159,7 +159,7 @@ describe("the log in the background", () => {
     expect(memory.openCount).toBe(0);
   });
 
-  it("deletes discarded data while batches are written", async () => {
+  it("deletes truncated segments even while a write is blocked", async () => {
     const { memory, wal, held, durable, release } = openSlow(8 * 512);
     for (let seq = 1; seq <= 20; seq += 1) {
       append(wal, seq, 1000);

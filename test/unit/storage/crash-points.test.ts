@@ -79,8 +79,8 @@ function afterCrash(disk: MemoryDisk, seed: number, style: CrashStyle): MemoryDi
   return after;
 }
 
-describe("a life of the storage", () => {
-  it("interrupted at any call keeps its durable data", { timeout: 300_000 }, async () => {
+describe("a storage workload", () => {
+  it("keeps its durable data if power fails at any call", { timeout: 300_000 }, async () => {
     const visited = new Map<string, number>();
     let pointCount = 0;
     for (const { mutation, call, path, disk, promised } of await pointsOfLife()) {
@@ -97,7 +97,7 @@ describe("a life of the storage", () => {
     expect([...visited.keys()].sort()).toEqual(calls);
   });
 
-  it("killed at every call, and later cut off, keeps it too", { timeout: 300_000 }, async () => {
+  it("keeps its data after a kill and then a power cut", { timeout: 300_000 }, async () => {
     let pointCount = 0;
     for (const { mutation, disk, promised } of await pointsOfLife()) {
       const killed = disk.restart();
@@ -111,7 +111,7 @@ describe("a life of the storage", () => {
     expect(pointCount).toBeGreaterThan(pointsFloors.killed);
   });
 
-  it("cut off again at every call of its recovery keeps it too", { timeout: 300_000 }, async () => {
+  it("keeps its data if power fails again during recovery", { timeout: 300_000 }, async () => {
     let pointCount = 0;
     for (const { mutation, disk, promised } of await pointsOfLife()) {
       if (mutation % 16 !== 3) continue;
@@ -168,7 +168,7 @@ describe("a failing disk", () => {
     },
   );
 
-  it("that cannot read a sector of any file is damage, never a crash", async () => {
+  it("with an unreadable sector gives intact data or a refusal, never another error", async () => {
     const whole = bootedDisk();
     const workload = new StorageWorkload(whole, await peers);
     await workload.run();

@@ -1,4 +1,4 @@
-/** The data directory refuses damage by name, and belongs to one process. */
+/** Damaged files in the data directory are refused and named. Only one process can lock it. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -49,7 +49,7 @@ function refusal(work: () => unknown): FatalError {
 }
 
 describe("the data directory", () => {
-  it("is unformatted when empty, and keeps identity and formation", () => {
+  it("has no identity when empty, and stores the identity and the bootstrap record", () => {
     const disk = new MemoryDisk();
     prepareDataDirectory(disk, directory);
     expect(readIdentity(disk, directory)).toBeUndefined();
@@ -60,7 +60,7 @@ describe("the data directory", () => {
     expect(readBootstrapRecord(disk, directory)).toEqual(formation);
   });
 
-  it("is formatted and formed only once", () => {
+  it("refuses to write the identity or the bootstrap record twice", () => {
     const disk = formatted();
     expect(() => {
       writeIdentity(disk, directory, identity);
@@ -104,7 +104,7 @@ describe("the data directory", () => {
     );
   });
 
-  it("refuses data without an identity, and a log without a formation", () => {
+  it("refuses data without an identity, and a log or snapshots without a bootstrap record", () => {
     const orphan = new MemoryDisk();
     orphan.plant(segment, Uint8Array.of(1));
     expect(refusal(() => readIdentity(orphan, directory)).message).toContain(
@@ -120,7 +120,7 @@ describe("the data directory", () => {
     );
   });
 
-  it("may have a mount point where the log is to be", () => {
+  it("counts as empty if the log directory contains only lost+found", () => {
     const disk = new MemoryDisk();
     disk.makeDirectory(`${paths.wal}/lost+found`);
     prepareDataDirectory(disk, directory);
@@ -147,7 +147,7 @@ describe("the data directory", () => {
     expect(readIdentity(member, directory)).toEqual(identity);
   });
 
-  it("is the old or the new one after a power cut at any call", () => {
+  it("has a complete identity or none after a power cut at any call", () => {
     const whole = formatted();
     for (let crashAt = 1; crashAt <= whole.mutations; crashAt += 1) {
       for (let seed = 0; seed < 10; seed += 1) {
@@ -169,7 +169,7 @@ describe("the data directory", () => {
     }
   });
 
-  it.each(["/", "//", "/data/.."])("is never the root: %s", (root) => {
+  it.each(["/", "//", "/data/.."])("is refused if it is the root directory: %s", (root) => {
     const error = refusal(() => {
       prepareDataDirectory(new MemoryDisk(), root);
     });
@@ -177,13 +177,13 @@ describe("the data directory", () => {
     expect(error.message).toContain("root");
   });
 
-  it("may be the current one", () => {
+  it("may be the current working directory", () => {
     const disk = new MemoryDisk();
     prepareDataDirectory(disk, ".");
     expect(disk.stat("lock")?.isDirectory).toBe(true);
   });
 
-  it.each(["ENOSPC", "EDQUOT", "EIO"])("may have free space later: %s is temporary", (code) => {
+  it.each(["ENOSPC", "EDQUOT", "EIO"])("treats %s at creation as a temporary failure", (code) => {
     const disk = new MemoryDisk();
     disk.makeDirectory = () => {
       throw Object.assign(new Error(code), { code });
@@ -213,7 +213,7 @@ describe("the process lock", () => {
     setInterval(() => {}, 1000);
   `;
 
-  it("is held by one process, and free when that one is killed", async () => {
+  it("is exclusive, and is released when its process is killed", async () => {
     const lock = join(scratchDirectory(), "lock");
     const child = spawn(process.execPath, ["--input-type=module", "-e", holder, lock], {
       stdio: ["ignore", "pipe", "inherit"],
@@ -232,7 +232,7 @@ describe("the process lock", () => {
   });
 
   it.each(["No locks available", "Operation not supported", "Function not implemented"])(
-    "names a file system without locks: %s",
+    "reports a file system without file locks: %s",
     async (words) => {
       const cause = new Error(`IO error: lock /mnt/q/lock/LOCK: ${words}`);
       const open = new Error("Database failed to open", {

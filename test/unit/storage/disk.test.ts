@@ -38,7 +38,7 @@ describe("a failed write", () => {
     ["EMFILE", exitCode.temporary, /restart/],
     ["EACCES", exitCode.config, /chown/],
     ["ENOTDIR", exitCode.dataRefused, /replace this member/],
-  ])("with %s ends the process with %d and words", (code, exit, message) => {
+  ])("with %s gives exit status %d and advice", (code, exit, message) => {
     const thrown = Object.assign(new Error(`${code}: no`), { code });
     const failure = { exit, message: expect.stringMatching(message) as string };
     expect(writeFailure("the log", "/data/wal", thrown)).toMatchObject(failure);
@@ -46,7 +46,7 @@ describe("a failed write", () => {
 });
 
 describe("the machine's disk", () => {
-  it("gives up on a directory whose parent accepts no entries", () => {
+  it("fails with ENOENT to create a directory under /proc", () => {
     const disk = createDisk();
     expect(
       codeOf(() => {
@@ -55,7 +55,7 @@ describe("the machine's disk", () => {
     ).toBe("ENOENT");
   });
 
-  it("makes no directory where a file is", () => {
+  it("fails to create a directory at or below the path of a file", () => {
     const disk = createDisk();
     const path = join(scratchDirectory(), "file");
     disk.close(disk.open(path, "create"));
@@ -122,7 +122,7 @@ describe.each(disks)("a disk: $name", ({ create }) => {
 });
 
 describe("the machine's disk", () => {
-  it("keeps directories and files to their owner", () => {
+  it("creates directories with mode 700 and files with mode 600", () => {
     const disk = createDisk();
     const path = join(scratchDirectory(), "private");
     disk.makeDirectory(path);
@@ -148,7 +148,7 @@ describe("the disk in memory", () => {
     expect(seen.size).toBe(16);
   });
 
-  it("forgets names whose directory was not synced", () => {
+  it("may lose a file in a crash if its directory was not synced", () => {
     const disk = new MemoryDisk();
     disk.fdatasync(disk.open("/f", "create"));
     const outcomes = new Set<boolean>();
@@ -175,7 +175,7 @@ describe("the disk in memory", () => {
     expect(disk.freeBytes()).toBe(2000);
   });
 
-  it("moves a directory with all that is in it, durably once both ends are synced", () => {
+  it("renames a directory with its content, durably once both parents are synced", () => {
     const disk = new MemoryDisk();
     disk.makeDirectory("/a/wal");
     disk.makeDirectory("/b");

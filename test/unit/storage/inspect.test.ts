@@ -68,14 +68,14 @@ describe("inspecting a log", () => {
     expect(batches[8]).toMatchObject({ snapshot: { logIndex: 40, term: 3 }, lastLogIndex: 42 });
   });
 
-  it("says that there is none", () => {
+  it("returns undefined if the log directory is missing or empty", () => {
     const disk = new MemoryDisk();
     expect(inspectWal(disk, directory)).toBeUndefined();
     disk.makeDirectory(directory);
     expect(verifyWal(disk, directory)).toBeUndefined();
   });
 
-  it("judges as opening does, whichever byte is changed, and names that place", () => {
+  it("gives the same verdict as opening for any changed byte, and names the file", () => {
     const disk = writtenDisk();
     const random = createRandom(4);
     const rows = new Set<string>();
@@ -109,7 +109,7 @@ describe("inspecting a log", () => {
     ["term", 80],
     ["commit position", 96],
     ["floor", 120],
-  ])("takes an impossible %s under a right checksum for damage, as opening does", (_, at) => {
+  ])("reports an impossible %s with a valid checksum as damage, like opening", (_, at) => {
     const disk = writtenDisk();
     const path = segmentPath(disk, 0);
     disk.damage(path, (bytes) => {
@@ -122,7 +122,7 @@ describe("inspecting a log", () => {
     expect(() => openSmall(disk)).toThrow(/damaged segment header.*invalid values/);
   });
 
-  it("shows the intact entries after damage, and the positions in between", () => {
+  it("shows the intact batches after damage, and the log positions that were lost", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmall(disk);
     for (const first of [1, 4, 7]) {
@@ -183,7 +183,7 @@ describe("inspecting a log", () => {
     expect(found).toEqual(files.map((file) => [file, "newerFormat"]));
   });
 
-  it("takes witnesses into account, and shows a missing segment and an unreadable sector", () => {
+  it("reports a state store ahead of the log, an unreadable sector and a missing segment", () => {
     const disk = writtenDisk();
     const witnesses = [{ source: "the state store", logIndex: 46 }];
     expect(verifyWal(disk, directory, { identity, witnesses })?.row).toBe("claimBeyondLast");
@@ -194,7 +194,7 @@ describe("inspecting a log", () => {
     expect(inspected(disk).row).toBe("sequenceBroken");
   });
 
-  it("would cut a torn tail, and lists the copies of earlier ones", () => {
+  it("reports a torn tail, and lists its saved copy after the log was opened", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmall(disk);
     appendAll(writer, [{ seq: 1, entries: entriesOf(1, 2) }]);
@@ -224,7 +224,7 @@ describe("inspecting a snapshot", () => {
     return { disk, file: `${place}/${id}.snap` };
   }
 
-  it("shows its head, its size and that every checksum fits", async () => {
+  it("shows the header and sizes of an intact file, with no findings", async () => {
     const { disk, file } = await taken();
     expect(await inspectSnapshot(disk, file)).toEqual({
       file,
@@ -255,7 +255,7 @@ describe("inspecting a snapshot", () => {
     }
   });
 
-  it.each([16, 24])("takes an impossible number at byte %i for damage", async (at) => {
+  it.each([16, 24])("reports an impossible number at byte %i as damage", async (at) => {
     const { disk, file } = await taken();
     disk.damage(file, (bytes) => {
       bytes.fill(0xff, at, at + 8);
@@ -267,7 +267,7 @@ describe("inspecting a snapshot", () => {
     expect(findings).toMatchObject([{ fact: "snapshotDamaged", offset: 16 }]);
   });
 
-  it("reports a file under another position's name, and takes a backup's own name", async () => {
+  it("reports a file named after another position, but accepts a backup's name", async () => {
     const { disk, file } = await taken();
     const other = `${place}/${snapshotId({ term: 4, logIndex: 71 })}.snap`;
     disk.rename(file, other);

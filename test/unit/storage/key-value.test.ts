@@ -78,7 +78,7 @@ describe.each(engines)("a store of keys and values: %s", (_name, engine) => {
     await again.close();
   });
 
-  it("is created once, opened only if it exists, and has one holder", async () => {
+  it("is created only once, opened only if it exists, and locked while open", async () => {
     const { open, directory } = engine();
     await expect(open(directory, "existing")).rejects.toThrow();
     const store = await open(directory, "create");
@@ -88,7 +88,7 @@ describe.each(engines)("a store of keys and values: %s", (_name, engine) => {
     await (await open(directory, "either")).close();
   });
 
-  it("stays intact and no larger than its content requires", async () => {
+  it("returns the latest values after many overwrites and a reopening", async () => {
     const { open, directory } = engine();
     const store = await open(directory, "create");
     for (let round = 0; round < 400; round += 1) {
@@ -149,7 +149,7 @@ describe("the store of keys and values in memory", () => {
     expect(await contentOf(again)).toEqual([...before, ["z", "last"]]);
   });
 
-  it("returns the value with a flipped bit, or loses the batch", async () => {
+  it("may return an altered value or lose a batch after a bit flip", async () => {
     const whole = (await written()).restart();
     const random = createRandom(5);
     const outcomes = new Set<string>();

@@ -292,7 +292,7 @@ const situations: readonly Situation[] = [
   },
 ];
 
-describe("each situation ends in its row, whatever the log holds", () => {
+describe("each kind of damage selects the expected row of the recovery table", () => {
   it.each(situations)("$name: $row", ({ row, arrange }) => {
     for (let seed = 0; seed < 12; seed += 1) {
       const disk = new MemoryDisk();
@@ -302,7 +302,7 @@ describe("each situation ends in its row, whatever the log holds", () => {
     }
   });
 
-  it("and no row is without a situation", () => {
+  it("the situations cover every row of the table", () => {
     const meant = new Set(situations.map(({ row }) => row));
     expect([...meant].sort()).toEqual(recoveryTable.map(({ name }) => name).sort());
   });
@@ -310,7 +310,7 @@ describe("each situation ends in its row, whatever the log holds", () => {
 
 describe("random damage", () => {
   it(
-    "reaches every row, and never opens a log in a state it never had",
+    "reaches every row of the recovery table, and never opens a log in a state it never had",
     { timeout: 120_000 },
     () => {
       const reached = new Map<string, number>(recoveryTable.map(({ name }) => [name, 0]));

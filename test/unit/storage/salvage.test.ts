@@ -65,7 +65,7 @@ interface Damaged {
 
 const covered = { terms: [1, 1, 1, 1], lost: 1, last: [4, 1] };
 
-describe("behind damage", () => {
+describe("salvage of a log with a damaged batch", () => {
   it.each<Damaged>([
     { ...covered, when: "the state covers it", base: [3, 1] },
     { ...covered, when: "the state ends there", base: [2, 1] },
@@ -87,7 +87,7 @@ describe("behind damage", () => {
       leftOut: [4, 3],
     },
     { ...covered, when: "the log is an older one", base: [3, 2], last: [3, 2], leftOut: [4, 1] },
-  ])("the entries used when $when", ({ terms, lost, base, last, leftOut }) => {
+  ])("keeps the expected entries when $when", ({ terms, lost, base, last, leftOut }) => {
     const disk = writtenDisk(logOf(...terms));
     destroy(disk, lost);
     const found = salvaged(disk, markerOf(base));
@@ -95,7 +95,7 @@ describe("behind damage", () => {
     expect(found.leftOut).toEqual(leftOut && markerOf(leftOut));
   });
 
-  it("entries that the log replaced later are not used, even if the replacement is unconnected", () => {
+  it("drops replaced entries, even if the damage separates them from their replacements", () => {
     const replacing = { seq: 5, entries: entriesOf(3, 3, { term: 3 }) };
     const disk = writtenDisk([...logOf(1, 1, 1, 1), { seq: 9, entries: [] }, replacing]);
     expect(salvaged(disk, nothing).last).toEqual({ logIndex: 5, term: 3 });
@@ -107,7 +107,7 @@ describe("behind damage", () => {
     });
   });
 
-  it("the last write counts, although its term is older", () => {
+  it("uses the entry that was written last, even if its term is older", () => {
     const at = (term: number, commit: number): WalBatch["hardState"] => ({ term, vote: 0, commit });
     // The leader of term 6 has entries of term 3 where this log had one of term 5.
     const disk = writtenDisk([
@@ -122,7 +122,7 @@ describe("behind damage", () => {
     expect({ last, leftOut }).toEqual({ last: { logIndex: 6, term: 3 }, leftOut: undefined });
   });
 
-  it("one batch may hold entries and their replacements", () => {
+  it("uses the replacement if one batch has both an entry and its replacement", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmall(disk);
     appendAll(writer, logOf(1, 1, 1));
@@ -138,21 +138,21 @@ describe("behind damage", () => {
     });
   });
 
-  it("a duplicate entry connects to the entries that follow it", () => {
+  it("continues past the damage if a later batch repeats an earlier entry", () => {
     const again = { seq: 4, entries: entriesOf(3, 3, { term: 2 }) };
     const disk = writtenDisk([...logOf(1, 1, 2), { seq: 9, entries: [] }, again]);
     destroy(disk, 3);
     expect(salvaged(disk, nothing).last).toEqual({ logIndex: 5, term: 2 });
   });
 
-  it("a term may start where both sides know that the earlier entries were committed", () => {
+  it("accepts a new term after the damage if the earlier entries are known as committed", () => {
     const hardState = { term: 2, vote: 0, commit: 2 };
     const disk = writtenDisk([...logOf(1, 1, 2), { seq: 4, hardState, entries: [] }]);
     destroy(disk, 1);
     expect(salvaged(disk, { logIndex: 2, term: 1 }).last).toEqual({ logIndex: 3, term: 2 });
   });
 
-  it("entries above a floor count although the record of the floor is not read", () => {
+  it("uses entries above the floor even if the record of the floor is not read", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmall(disk);
     for (let n = 1; n <= 30; n += 1) {
@@ -205,7 +205,7 @@ describe("a segment that is missing", () => {
     expect(salvaged(disk, base).last).toEqual({ logIndex: 30, term: 1 });
   });
 
-  it("may be every one", () => {
+  it("leaves only the position of the state if no segment exists", () => {
     expect(salvaged(new MemoryDisk(), { logIndex: 7, term: 2 })).toEqual({
       entries: [],
       last: { logIndex: 7, term: 2 },
@@ -232,12 +232,12 @@ describe("a segment of another member", () => {
   });
 });
 
-describe("bytes of an older log behind the end", () => {
+describe("stale bytes of an older log after the end of the log", () => {
   it.each([
     { older: [1, 1, 1, 1, 1], present: [1, 1], last: [5, 1] },
     { older: [1, 1, 1, 1, 1], present: [1, 2], last: [2, 2], leftOut: [5, 1] },
     { older: [1, 1, 1, 3, 3], present: [1, 2], last: [2, 2], leftOut: [5, 3] },
-  ])("$older behind $present", ({ older, present, last, leftOut }) => {
+  ])("are used only if terms match: $older after $present", ({ older, present, last, leftOut }) => {
     const disk = writtenDisk(logOf(...present));
     const [path = ""] = segmentPaths(disk);
     const stale = writtenDisk(logOf(...older)).bytesOf(path);
@@ -280,8 +280,8 @@ function followedLeaders(random: Random): WalBatch[] {
   });
 }
 
-describe("whatever is damaged", () => {
-  it("the result was in the log at some time, with all committed entries below it", () => {
+describe("after random damage", () => {
+  it("salvage returns only a prefix of a log that existed at some time", () => {
     let joinedCount = 0;
     for (let seed = 1; seed <= 400; seed += 1) {
       const random = createRandom(seed);

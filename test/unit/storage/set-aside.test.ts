@@ -97,8 +97,8 @@ function expectAllOf(disk: MemoryDisk, base: string): void {
   expect(readSuspicion(disk, base)?.reason).toBe("suspect-tail");
 }
 
-describe("a member that becomes another one", () => {
-  it("moves everything to a separate place and starts with only its identity", () => {
+describe("replacing a member's identity", () => {
+  it("moves all old data to set-aside, and leaves only the new identity", () => {
     const disk = grown();
     expect(replaceIdentity(disk, directory, plan)).toBe(place);
     expectAllOf(disk, place);
@@ -108,7 +108,7 @@ describe("a member that becomes another one", () => {
     expect(readSuspicion(disk, directory)).toBeUndefined();
   });
 
-  it("is exactly one of the two after a power cut at any call, and nothing is lost", () => {
+  it("leaves the old or the new identity after a power cut at any call, and loses nothing", () => {
     const whole = grown();
     const before = whole.mutations;
     replaceIdentity(whole, directory, plan);
@@ -168,7 +168,7 @@ describe("a member that becomes another one", () => {
     }
   });
 
-  it("may happen twice in a second, but not forever", () => {
+  it("numbers folders from the same second, and is refused after setAsideCountMax times", () => {
     const disk = grown();
     replaceIdentity(disk, directory, plan);
     for (let next = 2; next <= setAsideCountMax; next += 1) {
@@ -195,7 +195,7 @@ describe("a member that becomes another one", () => {
     expect(disk.mutations).toBe(before);
   });
 
-  it("is refused when its plan is damaged, wherever", () => {
+  it("is refused if any byte of the plan file is damaged", () => {
     const disk = grown();
     disk.crashAt = disk.mutations + 6;
     expect(() => replaceIdentity(disk, directory, plan)).toThrow(DiskCrash);
@@ -215,7 +215,7 @@ describe("a member that becomes another one", () => {
     }
   });
 
-  it("reports what cannot be moved, and resumes once it can", () => {
+  it("reports a folder that cannot be moved, and resumes once it can be moved", () => {
     const disk = grown();
     const unmountLog = mountLog(disk);
     const error = thrownBy(() => replaceIdentity(disk, directory, plan));
@@ -242,8 +242,8 @@ describe("a member that becomes another one", () => {
   });
 });
 
-describe("the mark of a member that is not trusted", () => {
-  it("stays as it was first written, and says so when it is unreadable", () => {
+describe("the suspicion file of a member", () => {
+  it("keeps the first reason, and reads as mark-damaged if any byte is changed", () => {
     const disk = new MemoryDisk();
     prepareDataDirectory(disk, directory);
     expect(readSuspicion(disk, directory)).toBeUndefined();
@@ -262,7 +262,7 @@ describe("the mark of a member that is not trusted", () => {
     }
   });
 
-  it("either exists or does not after a power cut at any call", () => {
+  it("can be written again and read after a power cut at any call", () => {
     const whole = new MemoryDisk();
     prepareDataDirectory(whole, directory);
     const before = whole.mutations;

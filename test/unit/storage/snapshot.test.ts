@@ -108,7 +108,7 @@ describe("snapshots", () => {
     expect(await bodyFrom(store, id)).toHaveLength(0);
   });
 
-  it("keeps the newest two", async () => {
+  it("are deleted except for the newest two", async () => {
     const disk = new MemoryDisk();
     const store = storeOn(disk);
     for (const logIndex of [10, 20, 30, 40]) await take(store, logIndex);
@@ -116,7 +116,7 @@ describe("snapshots", () => {
     expect(disk.list(directory)).toHaveLength(2);
   });
 
-  it("leaves nothing when aborted, and removes leftovers at start", async () => {
+  it("that are unfinished are never listed, and leave no file when aborted", async () => {
     const disk = new MemoryDisk();
     const writer = await storeOn(disk).create({ logIndex: 5, term: 1, meta: new Uint8Array() });
     await writer.write(new Uint8Array(10));
@@ -127,7 +127,7 @@ describe("snapshots", () => {
     expect(disk.openCount).toBe(0);
   });
 
-  it("reports each changed byte, and takes the older one instead", async () => {
+  it("with any changed byte are reported as damaged, and the older one is used", async () => {
     const original = new MemoryDisk();
     const store = storeOn(original);
     await take(store, 10);
@@ -149,7 +149,7 @@ describe("snapshots", () => {
     }
   });
 
-  it("reports each truncation and bytes behind the end", async () => {
+  it("that are truncated or have trailing bytes are reported as damaged", async () => {
     const original = new MemoryDisk();
     const { id, bytes } = await take(storeOn(original), 20);
     for (let length = 0; length <= bytes + 1; length += 1) {
@@ -166,7 +166,7 @@ describe("snapshots", () => {
     }
   });
 
-  it("counts an unreadable sector, another cluster's and a renamed file as damaged", async () => {
+  it("with an unreadable sector, another cluster's UUID or a wrong name are damaged", async () => {
     const disk = new MemoryDisk();
     const { id } = await take(storeOn(disk), 20, 2000);
     expect((await newestOf(storeOn(disk, "other"))).damaged[0]?.error.message).toContain("other");
@@ -180,7 +180,7 @@ describe("snapshots", () => {
     expect(disk.openCount).toBe(0);
   });
 
-  it("names the other cluster of a file even if its body is damaged, too", async () => {
+  it("of another cluster name that cluster in the error, even with a damaged body", async () => {
     const disk = new MemoryDisk();
     const writer = await storeOn(disk).create({ logIndex: 20, term: 3, meta: new Uint8Array(1) });
     await writer.write(bodyOf(20, 2000));
@@ -189,7 +189,7 @@ describe("snapshots", () => {
     expect(disk.openCount).toBe(0);
   });
 
-  it("does not count a damaged, unreadable one among the two it keeps", async () => {
+  it("that are damaged do not count among the two that are kept", async () => {
     const disk = new MemoryDisk();
     await take(storeOn(disk), 10);
     const { id } = await take(storeOn(disk), 20);
@@ -203,7 +203,7 @@ describe("snapshots", () => {
     expect(store.list().map((file) => file.logIndex)).toEqual([40, 30]);
   });
 
-  it("received in a row without being used leave the ones that can be, and are few", async () => {
+  it("that are received but unused are limited to two, and displace no usable ones", async () => {
     const source = storeOn(new MemoryDisk());
     const disk = new MemoryDisk();
     await take(storeOn(disk), 9);
@@ -222,7 +222,7 @@ describe("snapshots", () => {
     expect(target.list().map((file) => file.logIndex)).toEqual([100, 90]);
   });
 
-  it("named by a process that ended at once survive a later power cut", async () => {
+  it("that are listed after a process crash also survive a later power cut", async () => {
     for (let crashAt = 1; ; crashAt += 1) {
       const disk = new MemoryDisk();
       disk.crashAt = crashAt;
@@ -239,7 +239,7 @@ describe("snapshots", () => {
     }
   });
 
-  it("travels to a peer in pieces and is verified there", async () => {
+  it("are sent to a peer in chunks and verified there", async () => {
     const source = storeOn(new MemoryDisk());
     const { id, bytes } = await take(source, 9, snapshotChunkBytesMax + 5000);
     const target = storeOn(new MemoryDisk());
@@ -256,7 +256,7 @@ describe("snapshots", () => {
     expect((await newestOf(target)).newest?.id).toBe(id);
   });
 
-  it("rejects data from a peer that is damaged, incomplete or has another id", async () => {
+  it("from a peer are rejected if they are damaged, incomplete or have another id", async () => {
     const disk = new MemoryDisk();
     const source = storeOn(new MemoryDisk());
     const { id } = await take(source, 9);
@@ -278,7 +278,7 @@ describe("snapshots", () => {
     expect(disk.openCount).toBe(0);
   });
 
-  it("says when there is no such snapshot", async () => {
+  it("cannot be read with an invalid or unknown id", async () => {
     const store = storeOn(new MemoryDisk());
     await expect(store.open("../../etc/passwd")).rejects.toBeInstanceOf(MasterError);
     await expect(store.readChunkAt(snapshotId({ term: 1, logIndex: 1 }), 0)).rejects.toMatchObject({
@@ -286,7 +286,7 @@ describe("snapshots", () => {
     });
   });
 
-  it("after a power cut at any call leave the older one or both, verified", async () => {
+  it("are never damaged by a power cut at any call, and the old or new one is usable", async () => {
     const whole = new MemoryDisk();
     await take(storeOn(whole), 10);
     const before = whole.mutations;

@@ -75,7 +75,7 @@ describe("the state store", () => {
     await store.close();
   });
 
-  it("returns puts without deletes, with what was applied", async () => {
+  it("returns the latest items and the applied position after a reopening", async () => {
     const directory = join(scratchDirectory(), "state");
     const store = await open(directory);
     const first = new Map([
@@ -98,7 +98,7 @@ describe("the state store", () => {
     await again.close();
   });
 
-  it("is written to only after it was loaded", async () => {
+  it("rejects a write before the existing items were loaded", async () => {
     const directory = join(scratchDirectory(), "state");
     await (await filled(directory, manyItems(3))).close();
     const store = await open(directory);
@@ -107,7 +107,7 @@ describe("the state store", () => {
     await store.close();
   });
 
-  it("says rebuild when the caller's hash does not fit", async () => {
+  it("requires a rebuild if the state hash does not match the items", async () => {
     const directory = join(scratchDirectory(), "state");
     await (await filled(directory, manyItems(3))).close();
     const store = await open(directory);
@@ -119,7 +119,7 @@ describe("the state store", () => {
     await store.close();
   });
 
-  it("trusts a restart of the process, but not of the machine", async () => {
+  it("requires a rebuild after a reboot, unless it was closed cleanly", async () => {
     const directory = join(scratchDirectory(), "state");
     const items = manyItems(10);
     const store = await filled(directory, items);
@@ -139,7 +139,7 @@ describe("the state store", () => {
     await clean.close();
   });
 
-  it("takes no two unnamed boots for the same one", async () => {
+  it("assumes a reboot after an unclean stop if the boot id is unknown", async () => {
     const directory = join(scratchDirectory(), "state");
     const store = await open(directory, "");
     const items = manyItems(3);
@@ -152,7 +152,7 @@ describe("the state store", () => {
     await store.close();
   });
 
-  it("replaces everything, and keeps one generation", async () => {
+  it("replaces all items with replaceAll, and keeps only one generation", async () => {
     const directory = join(scratchDirectory(), "state");
     const store = await filled(directory, manyItems(30));
     const items = manyItems(5000, 20);
@@ -171,7 +171,7 @@ describe("the state store", () => {
     await again.close();
   });
 
-  it("leaves nothing of a replacement that failed or was killed", async () => {
+  it("deletes the new generation if replaceAll failed or was killed", async () => {
     const directory = join(scratchDirectory(), "state");
     const store = await filled(directory, manyItems(4));
     const fullDisk = async function* (): AsyncGenerator<readonly [string, string]> {
@@ -190,7 +190,7 @@ describe("the state store", () => {
   });
 
   it(
-    "is the old or the new one when replacing stops at any call",
+    "has the old or the new items if replaceAll stops at any call",
     { timeout: 60_000 },
     async () => {
       const parent = scratchDirectory();
@@ -250,7 +250,7 @@ describe("the state store", () => {
     },
   );
 
-  it("notices a vanished record by its count", async () => {
+  it("detects lost records by comparing the item count", async () => {
     const directory = join(scratchDirectory(), "state");
     const items = manyItems(400, 200);
     const store = await open(directory);
@@ -268,7 +268,7 @@ describe("the state store", () => {
     await damaged.close();
   });
 
-  it("says rebuild when its markers or its tables are gone or damaged", async () => {
+  it("requires a rebuild if its marker files or tables are missing or damaged", async () => {
     const parent = scratchDirectory();
     const original = join(parent, "original");
     await (await filled(original, manyItems(10))).close();

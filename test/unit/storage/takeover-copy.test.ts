@@ -9,7 +9,7 @@ const paths = dataPaths("/data");
 const parts = [paths.wal, paths.snapshots, paths.state];
 
 describe("an unfinished copy that was set aside", () => {
-  it.each([0, 1, 2, 3, 4, 5, 6, 7])("leaves no data, with the empty folders of mask %i", (mask) => {
+  it.each([0, 1, 2, 3, 4, 5, 6, 7])("leaves no data, for empty folders in bit mask %i", (mask) => {
     const disk = new MemoryDisk();
     for (const [at, part] of parts.entries()) {
       disk.makeDirectory(part);

@@ -64,7 +64,7 @@ describe("the recovery table", () => {
     }
   });
 
-  it("has a combination for each row, and decides as the reference says", () => {
+  it("has no unreachable row, and agrees with a reference implementation", () => {
     const reached = new Set<string>();
     for (let bits = 0; bits < 2 ** recoveryFacts.length; bits += 1) {
       const holding = recoveryFacts.filter((_, n) => (bits & (1 << n)) !== 0);
@@ -146,7 +146,7 @@ describe("recovery of a log that was closed", () => {
     expect(openSmall(disk).recovered.lastLogIndex).toBe(4);
   });
 
-  it("cuts a very large append into records and reports it once", () => {
+  it("splits a very large append into records, and reports it durable after the last", () => {
     const records = encodeAppend({
       seq: 9,
       hardState: { term: 4, vote: 2, commit: 3 },
@@ -173,7 +173,7 @@ describe("an append in several records, cut off after each of them", () => {
     { name: "with nothing new committed", first: 3, commit: 2, expected: [2, 2, 2, 2, 2] },
     { name: "behind a snapshot", first: 41, snapshot: 40, commit: 44, expected: [42, 44, 44] },
   ])(
-    "has the commit of every entry that the leader knew as committed: $name",
+    "recovers the commit position up to the last entry that was written: $name",
     ({ first, snapshot, commit, expected }) => {
       const count = 2 * expected.length;
       const batch: WalBatch = {
@@ -197,7 +197,7 @@ describe("an append in several records, cut off after each of them", () => {
   );
 });
 
-describe("giving up a prefix", () => {
+describe("truncating a prefix of the log", () => {
   it("deletes whole segments, oldest first, and keeps entries above the floor", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmall(disk);
@@ -216,7 +216,7 @@ describe("giving up a prefix", () => {
     expect(recovered.lastLogIndex).toBe(120);
   });
 
-  it("keeps vote, commit and marker when every older segment is gone", () => {
+  it("keeps the vote, commit position and snapshot marker when all older segments are gone", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmall(disk);
     appendAll(writer, sampleBatches());
@@ -234,7 +234,7 @@ describe("giving up a prefix", () => {
     expect(recovered).toMatchObject({ floorLogIndex: 45, lastLogIndex: 45, entries: [] });
   });
 
-  it("refuses when a segment above the floor is missing in front", () => {
+  it("makes opening fail if a missing first segment had entries above the floor", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmall(disk);
     appendAll(writer, sampleBatches().slice(0, 8));
@@ -244,7 +244,7 @@ describe("giving up a prefix", () => {
   });
 });
 
-describe("a snapshot that was complete before the log knew of it", () => {
+describe("a snapshot that was saved but is not yet recorded in the log", () => {
   function diskUpTo(lastLogIndex: number): MemoryDisk {
     const disk = new MemoryDisk();
     const { writer } = openSmall(disk);
@@ -258,7 +258,7 @@ describe("a snapshot that was complete before the log knew of it", () => {
   it.each([
     { name: "beyond the log", snapshot: { logIndex: 50, term: 2 } },
     { name: "where the log differs", snapshot: { logIndex: 4, term: 2 } },
-  ])("resets the log when it is $name", ({ snapshot }) => {
+  ])("resets the log if the snapshot is $name", ({ snapshot }) => {
     const disk = diskUpTo(6);
     const { recovered, writer } = openSmall(disk, [], snapshot);
     const { logIndex } = snapshot;
@@ -271,7 +271,7 @@ describe("a snapshot that was complete before the log knew of it", () => {
     expect(again).toMatchObject({ floorLogIndex: logIndex, lastLogIndex: logIndex + 2 });
   });
 
-  it("leaves a log alone that holds its position and term, or was cut above it", () => {
+  it("leaves the log unchanged if the log has that entry, or was truncated above it", () => {
     const disk = diskUpTo(6);
     const held = openSmall(disk, [], { logIndex: 4, term: 1 });
     expect(held.recovered).toMatchObject({ floorLogIndex: 0, lastLogIndex: 6 });
@@ -281,7 +281,7 @@ describe("a snapshot that was complete before the log knew of it", () => {
     expect(cut.recovered).toMatchObject({ floorLogIndex: 5, lastLogIndex: 6 });
   });
 
-  it("does not excuse what the state store has seen", () => {
+  it("does not prevent a refusal if the log is missing or is behind the state store", () => {
     const disk = diskUpTo(6);
     const witness = { source: "the state store", logIndex: 50 };
     expect(() => openSmall(disk, [witness], { logIndex: 50, term: 2 })).toThrow(/according to/);
@@ -308,7 +308,7 @@ describe("a log that must be refused", () => {
     expect(openSmall(disk).recovered.finding.kind).toBe("clean");
   });
 
-  it("names file, byte, reason and the ways out in one line", () => {
+  it("names the file, byte, reason and remedies in one line", () => {
     const disk = writtenDisk();
     const path = segmentPaths(disk)[0] ?? "";
     disk.damage(path, (bytes) => {
@@ -415,7 +415,7 @@ describe("a log that must be refused", () => {
     expect(refusalOf(disk).details["row"]).toBe("claimBeyondLast");
   });
 
-  it("refuses a log whose segments all vanished when something has seen it", () => {
+  it("refuses a log without segments if the state store records a position", () => {
     const disk = writtenDisk();
     for (const path of segmentPaths(disk)) disk.vanish(path);
     const witness = { source: "the state store", logIndex: 3 };
@@ -483,7 +483,7 @@ describe("a torn tail", () => {
     return { disk, start, end: writtenEnd(disk.bytesOf(lastSegment(disk))) };
   }
 
-  it("starts with any subset of the last batch's sectors missing, and keeps a copy", () => {
+  it("is dropped and saved as a copy, whichever sectors of the last batch are missing", () => {
     const { disk, start, end } = diskWithWideTail();
     const sectors = (end - start) / sector;
     expect(sectors).toBeGreaterThanOrEqual(4);
@@ -523,7 +523,7 @@ describe("a torn tail", () => {
     expect(error.message).toContain("log positions up to 2 (term 1) are intact");
   });
 
-  it("is suspect, damaged or not, when a witness or the commit position is beyond", () => {
+  it("with damage is refused as suspect if the state store is ahead of the log", () => {
     const { disk, start } = diskWithWideTail();
     disk.damage(lastSegment(disk), (bytes) =>
       bytes.fill(0x55, start + sector, start + sector + 10),
@@ -533,7 +533,7 @@ describe("a torn tail", () => {
     expect(error.details).toMatchObject({ row: "claimBeyondLast", decision: "suspect" });
   });
 
-  it("is kept a bounded number of times, the newest ones", () => {
+  it("is saved as a copy, and only the newest copies are kept", () => {
     const disk = new MemoryDisk();
     openSmall(disk).writer.close();
     const offsets: number[] = [];
@@ -567,7 +567,7 @@ describe("a torn tail", () => {
     expect(refusalOf(disk).details["row"]).toBe("laterWritten");
   });
 
-  it("is refused when a witness has seen the missing batch", () => {
+  it("is refused if the state store has applied the missing batch", () => {
     const { disk, start } = diskWithWideTail();
     disk.damage(lastSegment(disk), (bytes) => bytes.fill(0, start, start + sector));
     const witness = { source: "the state store", logIndex: 8 };
@@ -612,7 +612,7 @@ describe("power cuts", () => {
     return error instanceof FatalError && error.cause instanceof DiskCrash;
   }
 
-  it("at every call lose nothing acknowledged and start again", { timeout: 60_000 }, () => {
+  it("at any call lose no acknowledged entry, and the log reopens", { timeout: 60_000 }, () => {
     const whole = new MemoryDisk();
     const pictures = modelPictures(sampleBatches());
     expect(runUntilCrash(whole)).toBe(10);
@@ -633,7 +633,7 @@ describe("power cuts", () => {
     expect([...outcomes].sort()).toEqual(["clean", "created", "torn"]);
   });
 
-  it("during recovery itself lose nothing either", () => {
+  it("during recovery lose no acknowledged entry", () => {
     const pictures = modelPictures(sampleBatches());
     const { start, acknowledged } = tornDisk();
     const probe = start.restart();
@@ -647,7 +647,7 @@ describe("power cuts", () => {
     }
   });
 
-  it("after a failed sync: the writer fails permanently, and a restart trusts no page cache", () => {
+  it("after a failed sync, which stops the writer, lose nothing that a restart has read", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmall(disk);
     appendAll(writer, [{ seq: 1, entries: entriesOf(1, 1) }]);

@@ -52,8 +52,8 @@ function durableOf(wal: Wal): number[] {
   return seqs;
 }
 
-describe("the log on the caller's schedule", () => {
-  it("merges queued appends into one batch and reports the highest", () => {
+describe("the log with manually scheduled disk writes", () => {
+  it("merges queued appends into one batch, and reports the highest sequence number", () => {
     const { wal, runDisk } = openManual(new MemoryDisk());
     const durable = durableOf(wal);
     for (const batch of sampleBatches().slice(0, 3)) wal.append(batch);
@@ -68,7 +68,7 @@ describe("the log on the caller's schedule", () => {
     expect(stats.oldestQueuedMs).toBe(0);
   });
 
-  it("reports in order across batches", () => {
+  it("reports durable sequence numbers in order across batches", () => {
     const { wal, runDisk } = openManual(new MemoryDisk());
     const durable = durableOf(wal);
     for (const batch of sampleBatches()) {
@@ -91,7 +91,7 @@ describe("the log on the caller's schedule", () => {
     expect(pictureOf(openSmall(disk).recovered)).toEqual(last);
   });
 
-  it("deletes given-up segments only after the floor is durable", () => {
+  it("deletes truncated segments only after the truncation is durable", () => {
     const disk = new MemoryDisk();
     const { wal, runDisk } = openManual(disk);
     for (let n = 1; n <= 20; n += 1) {
@@ -108,7 +108,7 @@ describe("the log on the caller's schedule", () => {
     expect(disk.list(directory).filter((name) => name.endsWith(".wal"))).toHaveLength(1);
   });
 
-  it("prepares the next segment and deletes old ones while there is always more to write", () => {
+  it("prepares the next segment and deletes old ones under continuous writes", () => {
     const disk = new MemoryDisk();
     const { wal, runDisk } = openManual(disk, 8 * walPrepareStepBytes);
     let seq = 0;
@@ -136,7 +136,7 @@ describe("the log on the caller's schedule", () => {
     expect(wal.stats().segmentsCount).toBeLessThan(4);
   });
 
-  it("stops at the first failed sync, says so once, and acknowledges nothing more", () => {
+  it("stops at the first failed sync, reports one error, and acknowledges nothing more", () => {
     const disk = new MemoryDisk();
     const { wal, runDisk } = openManual(disk);
     const durable = durableOf(wal);
@@ -153,7 +153,7 @@ describe("the log on the caller's schedule", () => {
     expect(errors[0]?.message).toContain("cannot be written");
   });
 
-  it("rejects appends that cannot follow", () => {
+  it("rejects an append that has or leaves a gap in the log positions", () => {
     const { wal, runDisk } = openManual(new MemoryDisk());
     const errors: FatalError[] = [];
     wal.onError((error) => errors.push(error));
@@ -234,7 +234,7 @@ describe("the log of the daemon", () => {
     await again.wal.close();
   });
 
-  it("passes a refusal on with its exit code", async () => {
+  it("fails to open a damaged segment, with the exit status dataRefused", async () => {
     const options = optionsIn(temporaryDirectory());
     const { wal } = await openWal(options);
     wal.append({ seq: 1, entries: entriesOf(1, 5) });

@@ -1,4 +1,4 @@
-/** The tables have all that is served, and nothing else. */
+/** The permission tables list exactly the methods and routes that are served. */
 import fastify from "fastify";
 import { expect, it } from "vitest";
 
@@ -13,14 +13,14 @@ import { wire } from "../../../../src/net/protocol/load.js";
 import { FakeLog } from "../../../support/api/grpc-harness.js";
 import { httpPermissions, isChange } from "../../../support/api/http-permissions.js";
 
-it("has every gRPC method of ours, and none that is gone", () => {
+it("the gRPC permission table lists exactly the methods of the Quidditch services", () => {
   const services = [wire.MasterService, wire.AdminService, wire.AllocationAdmin];
   const served = services.flatMap(({ service }) => Object.values(service).map(({ path }) => path));
   const known = [...grpcPermissions.keys()].filter((path) => path.startsWith("/quidditch."));
   expect(known.toSorted()).toEqual(served.toSorted());
 });
 
-it("requires more than reading for every HTTP route that is not GET, with these exceptions", () => {
+it("HTTP routes other than GET require more than read permission, with listed exceptions", () => {
   const others = [...httpPermissions].filter(
     ([route, permission]) => !route.startsWith("GET ") && !isChange(permission),
   );
@@ -45,7 +45,7 @@ it("requires more than reading for every HTTP route that is not GET, with these 
   ]);
 });
 
-it("closes an HTTP route that has no permission", async () => {
+it("an HTTP route that is missing from the permission table responds with 403", async () => {
   const app = fastify();
   respondToErrors(app, new FakeLog());
   const admission = new Admission({ plainRoles: ["admin"] });
@@ -65,7 +65,7 @@ const mayDo: Readonly<Record<string, string>> = {
   metrics: "open metrics",
 };
 
-it("gives each role the documented permissions", () => {
+it("each role has the documented permissions", () => {
   const permissions = (mayDo["admin"] ?? "").split(" ") as Permission[];
   const given = accessRoles.map((role) => {
     const caller = { name: "x", via: "token", roles: [role] } as const;
@@ -74,7 +74,7 @@ it("gives each role the documented permissions", () => {
   expect(Object.fromEntries(given)).toEqual(mayDo);
 });
 
-it("names the role that is enough", () => {
+it("leastRoleFor returns the least privileged role that has a permission", () => {
   const names = (["metrics", "read", "index", "node", "operate", "administer"] as const).map(
     (permission) => leastRoleFor(permission),
   );

@@ -19,7 +19,7 @@ function clusterWith(
   return cluster;
 }
 
-it("is the token's caller until it expires", () => {
+it("a secret identifies the caller of its token until the token expires", () => {
   const secret = newSecret();
   const { state } = clusterWith("ci", secret);
   const caller = { name: "ci", via: "token", roles: ["reader"] };
@@ -27,7 +27,7 @@ it("is the token's caller until it expires", () => {
   expect(tokenAt(state, secret, 10_000)).toEqual({ kind: "expired", name: "ci" });
 });
 
-it("is valid for one data node only", () => {
+it("a token with the role node is bound to the data node of the same name", () => {
   const secret = newSecret();
   const { state } = clusterWith("data-1", secret, "node");
   expect(tokenAt(state, secret, 1)).toMatchObject({
@@ -35,7 +35,7 @@ it("is valid for one data node only", () => {
   });
 });
 
-it("identifies no caller for any other value", () => {
+it("an empty, altered, hashed or unrelated secret identifies no caller", () => {
   const secret = newSecret();
   const { state } = clusterWith("ci", secret);
   const others = ["", "qm_", secret.slice(0, -1), `${secret}a`, ` ${secret}`, newSecret()];
@@ -44,7 +44,7 @@ it("identifies no caller for any other value", () => {
   }
 });
 
-it("has two secrets while one takes the place of the other", () => {
+it("after a rotation, the old and the new secret are both valid until the overlap ends", () => {
   const [old, young] = [newSecret(), newSecret()];
   const cluster = clusterWith("ci", old);
   cluster.ok(tokenSet("ci", "", { hash: hashOfSecret(young), formerUntilMs: 5_000 }));
@@ -56,10 +56,10 @@ it("has two secrets while one takes the place of the other", () => {
   expect(kindsAt(1)).toEqual(["unknown", "unknown"]);
 });
 
-describe("a time of day that jumps", () => {
+describe("a jump of the wall clock", () => {
   const hourMs = 3_600_000;
 
-  it.each([hourMs, -hourMs])("by %d ms ends no secret early or late", (jumpMs) => {
+  it.each([hourMs, -hourMs])("by %d ms makes no secret expire early or late", (jumpMs) => {
     const [old, young, other] = [newSecret(), newSecret(), newSecret()];
     const clock = new VirtualClock();
     const cluster = new StateFixture();
@@ -88,7 +88,7 @@ describe("a time of day that jumps", () => {
     expect(reader.tokenOf(cluster.state, other).kind).toBe("caller");
   });
 
-  it("ends all that has expired when it jumps by more than a day: the process was suspended", () => {
+  it("by more than a day counts as a suspended process, so tokens expire", () => {
     const secret = newSecret();
     const clock = new VirtualClock();
     const cluster = new StateFixture();

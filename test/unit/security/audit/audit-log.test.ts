@@ -96,7 +96,7 @@ it("records caller, origin, action, target and result of each request", async ()
   expect(statSync(path).mode & 0o777).toBe(0o600);
 });
 
-it("has nothing of a request but names, and not without end", () => {
+it("records only the names in a request, and truncates long names and lists", () => {
   const changes = Array.from({ length: 12 }, () => ({ key: "k", value: "secret" }));
   const names = namesIn({ changes, token: "secret", reason: "secret", owner: "o".repeat(1000) });
   expect(JSON.stringify(names)).not.toContain("secret");
@@ -184,7 +184,7 @@ it("allows changes while the disk is full, buffers lines, and counts lost ones",
   expect(log.lines.at(-1)?.fields).toMatchObject({ event: "audit-written-again" });
 });
 
-it("limits the waiting lines by their bytes, not by their characters", async () => {
+it("limits the queue of unwritten lines by bytes, not by characters", async () => {
   const { audit } = opened({ path: join(scratchDirectory(), "missing", "audit.log") });
   await eventually("it is said", () => audit.trouble);
   const owner = "語".repeat(250);
@@ -193,7 +193,7 @@ it("limits the waiting lines by their bytes, not by their characters", async () 
   expect(audit.trouble).toMatch(/ [1-9]\d* lost/);
 });
 
-it("refuses changes while it cannot be written, if it is required", async () => {
+it("refuses changes while the audit log cannot be written, if audit.required is set", async () => {
   const path = join(scratchDirectory(), "audit.log");
   symlinkSync("/dev/full", path);
   const { audit, clock } = opened({ path, isRequired: true });
@@ -205,7 +205,7 @@ it("refuses changes while it cannot be written, if it is required", async () => 
   expect(await refusalOf(audit)).toBeUndefined();
 });
 
-it("does not let denied requests displace the records of others", async () => {
+it("limits the rate of lines for denied requests, and counts the omitted lines", async () => {
   const { audit, path, clock } = opened();
   const denied = { ...entry, outcome: "denied" } as const;
   for (let n = 0; n < deniedBurstCount + 5; n += 1) audit.write(denied);

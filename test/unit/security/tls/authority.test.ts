@@ -12,7 +12,7 @@ afterAll(() => {
 });
 
 it.each(["prod:eu", "prod:1a", "a:b:1", "prod.", "prod..eu"])(
-  "rejects the cluster name %s, which is not the host of a URI",
+  "rejects the cluster name %s, which is not valid as the host of a URI",
   (name) => {
     const directory = join(folder, name);
     expect(() => CertificateAuthority.create(directory, name, () => 0)).toThrow("Choose a name");

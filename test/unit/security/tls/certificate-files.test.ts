@@ -61,7 +61,7 @@ async function open(port: number): Promise<TLSSocket> {
   return socket;
 }
 
-it("uses new files for new connections, while calls continue", async () => {
+it("uses a renewed certificate for new connections, and keeps old ones open", async () => {
   const tls = await opened();
   const harness = new GrpcHarness({ security: tls.of("grpc") });
   await harness.start();
@@ -76,7 +76,7 @@ it("uses new files for new connections, while calls continue", async () => {
   expect(before.destroyed).toBe(false);
 });
 
-it("keeps the current files while the new ones do not match, and logs that once", async () => {
+it("keeps the old files while key and certificate mismatch, and logs that once", async () => {
   const tls = await opened();
   copyFileSync(certificates.path("m2", "key"), certificates.path("m1", "key"));
   for (let n = 0; n < 2; n += 1) {
@@ -189,7 +189,7 @@ it.each(mistakes)("refuses %s", async (_, text, make) => {
   });
 });
 
-it("a check reports a missing file once for all listeners, and nothing else about it", async () => {
+it("checkTlsFiles reports a missing file only once, although three listeners use it", async () => {
   const listener = {
     mode: "required",
     caFile: "/none/ca.crt",
@@ -202,7 +202,7 @@ it("a check reports a missing file once for all listeners, and nothing else abou
   expect(mistakes).toEqual([expect.stringMatching(/^\/none\/ca\.crt: there is no such file/)]);
 });
 
-it("issues and revokes after the folder of a certificate was moved away", () => {
+it("the CA can issue and revoke certificates after the folder of one was deleted", () => {
   const gone = dirname(certificates.path("m2", "key"));
   rmSync(gone, { recursive: true });
   certificates.issue("node");

@@ -71,7 +71,7 @@ const placements: readonly (readonly [string, ca: string, chain: string])[] = [
   ["behind each certificate", rootCa.cert, intermediateCa.cert],
 ];
 
-it.each(placements)("the intermediate certificate is %s", async (_, ca, chain) => {
+it.each(placements)("all clients connect if the intermediate CA is %s", async (_, ca, chain) => {
   const tls = await openMaster(filesWith(ca, master, chain));
   const ann = await openClient(filesWith(ca, person, chain));
   const paths = filesWith(ca, node, chain).paths();

@@ -58,7 +58,7 @@ describe.each(["members", "gRPC", "HTTP"] as const)("the listener %s", (kind) =>
     ],
     ["required", kind === "members" ? ["m2"] : ["no certificate", ...everybody]],
   ];
-  it.each(rows)("serves in mode %s: %j", async (mode, served) => {
+  it.each(rows)("in mode %s serves only %j", async (mode, served) => {
     const { port, protocol } = await started(kind, await daemon(mode));
     const outcomes = await Promise.all(
       callers.map(async (caller) => [caller, await knock(port, protocol, shownBy(caller))]),
@@ -68,7 +68,7 @@ describe.each(["members", "gRPC", "HTTP"] as const)("the listener %s", (kind) =>
 });
 
 describe("a secured listener", () => {
-  it("gets health checks that use its own certificate", async () => {
+  it("answers a health probe with TLS, but not one in plain text", async () => {
     const { port } = await started("HTTP", await daemon("required"));
     const target = { http: { host: "127.0.0.1", port }, timeoutMs: 3_000 };
     const tls = {
@@ -123,7 +123,7 @@ describe("members", () => {
     ["required", "required", "secured"],
     ["off", "required", "apart"],
   ];
-  it.each(rows)("%s and %s are connected: %s", async (mode, other, how) => {
+  it.each(rows)("with the TLS modes %s and %s end up: %s", async (mode, other, how) => {
     const logs = [new FakeLog(), new FakeLog()] as const;
     const one = await certificates.daemon(mode, { clock: systemClock, log: logs[0] });
     const two = await certificates.daemon(other, { clock: systemClock, log: logs[1] }, "m2");
@@ -151,7 +151,7 @@ describe("members", () => {
     expect(two.isUnsecuredMember("127.0.0.1")).toBe(how === "plain text");
   });
 
-  it("of two authorities say on both sides once why they are apart, and when they are not", async () => {
+  it("with different CAs each log that once, and connect when they trust both CAs", async () => {
     const strangers = new Certificates();
     ends.push(() => {
       strangers.remove();
@@ -197,7 +197,7 @@ describe("members", () => {
     ["required", "another CA"],
     ["required", "no TLS"],
     ["optional", "no TLS"],
-  ] as const)("in mode %s do not report a former address with %s", async (mode, other) => {
+  ] as const)("in mode %s log nothing about a former address with %s", async (mode, other) => {
     const strangers = new Certificates();
     ends.push(() => {
       strangers.remove();
@@ -219,7 +219,7 @@ describe("members", () => {
     expect(tls.distrustedPeers).toEqual([]);
   });
 
-  it("never use plain text with a member that uses TLS with the wrong certificate", async () => {
+  it("do not fall back to plain text if the peer's certificate is revoked", async () => {
     const log = new FakeLog();
     const one = await certificates.daemon("optional", { clock: systemClock, log });
     // Its certificate was revoked since, which this member knows and the other one does not.

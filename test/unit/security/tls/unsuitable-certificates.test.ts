@@ -406,7 +406,7 @@ describe("a suitable certificate", () => {
 });
 
 describe("the certificate in use", () => {
-  it("is distrusted after it was revoked, and the revocation takes effect", async () => {
+  it("is reported as distrusted after its revocation, also after a restart", async () => {
     const serial = new X509Certificate(good.cert).serialNumber;
     const tls = await renewed({ revoked: `${serial}\n` });
     const text = expect.stringMatching(/^The certificate is revoked/) as string;
@@ -415,7 +415,7 @@ describe("the certificate in use", () => {
     expect((await open()).findings()).toMatchObject(revoked);
   });
 
-  it("is replaced by another one that peers reject only if they reject both", async () => {
+  it("that has expired is replaced even by a certificate that is not valid yet", async () => {
     write(filesOf(issued(past)));
     const tls = await open();
     write(filesOf(issued({ fromDays: 1 })));
@@ -429,7 +429,7 @@ describe("the certificate in use", () => {
     [365, 30],
   ];
   it.each(lifetimes)(
-    "that is valid for %d days is reported %d days before",
+    "that is valid for %d days is reported %d days before it expires",
     async (days, notice) => {
       write(filesOf(issued({ fromDays: 0, toDays: days })));
       const tls = await open();

@@ -16,7 +16,7 @@ describe("the demo's command line", () => {
     });
   });
 
-  it("takes counts and a folder", () => {
+  it("parses --once, --dir, --masters, --nodes and --mode", () => {
     const args = ["--once", "--dir", "/tmp/d", "--masters", "5", "--nodes", "1", "--mode=k8s"];
     expect(parseDemoArguments(args, "/home/me")).toEqual({
       once: true,
@@ -29,16 +29,16 @@ describe("the demo's command line", () => {
     });
   });
 
-  it("accepts TLS with masters that have their own cluster", () => {
+  it("accepts --tls, except with --mode=k8s", () => {
     expect(parseDemoArguments(["--tls"], "/")).toMatchObject({ tls: true });
     expect(() => parseDemoArguments(["--tls", "--mode=k8s"], "/")).toThrow("--tls requires");
   });
 
-  it("takes the delay of a restart in seconds", () => {
+  it("parses --restart as seconds", () => {
     expect(parseDemoArguments(["--restart", "3"], "/")).toMatchObject({ restartMs: 3000 });
   });
 
-  it("asks for help", () => {
+  it("returns undefined for --help", () => {
     expect(parseDemoArguments(["--help"], "/")).toBeUndefined();
   });
 

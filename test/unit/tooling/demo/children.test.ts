@@ -11,7 +11,7 @@ import { eventually } from "../../../support/processes.js";
 
 const root = fileURLToPath(new URL("../../../..", import.meta.url));
 
-it("end when the demo is killed, also those that were started last", async () => {
+it("child processes exit when the demo is killed, even if they have just started", async () => {
   const folder = mkdtempSync(join(tmpdir(), "quidditch-children-"));
   onTestFinished(() => {
     rmSync(folder, { recursive: true });

@@ -51,8 +51,8 @@ const replaceShard = (shard: ShardView): ClusterView => ({
   shards: green.shards.map((one) => (one.shard === shard.shard ? shard : one)),
 });
 
-describe("all is green", () => {
-  it("when every copy of every shard is started", () => {
+describe("the demo's readiness check", () => {
+  it("passes when every copy of every shard is started", () => {
     expect(isAllGreen(green, 1)).toBe(true);
   });
 
@@ -74,7 +74,7 @@ describe("all is green", () => {
       { ...green, status: "YELLOW", registered: green.registered.slice(1) },
       "not registered: n1",
     ],
-  ])("not when %s", (_what, view, missing) => {
+  ])("names what is missing when %s", (_what, view, missing) => {
     if (view.status === "GREEN" && view.leaderId !== "") expect(isAllGreen(view, 1)).toBe(false);
     expect(whatIsMissing(view, 1)).toContain(missing);
   });
@@ -103,8 +103,8 @@ describe("the screen", () => {
   });
 });
 
-describe("the lines about changes", () => {
-  it("report everything at first, and nothing if nothing changed", () => {
+describe("renderChanges", () => {
+  it("reports everything at first, and nothing if nothing changed", () => {
     const first = renderChanges(undefined, { ...green, shards: [started(0)] });
     expect(first).toEqual([
       "m1 leads in term 4",
@@ -117,7 +117,7 @@ describe("the lines about changes", () => {
     expect(renderChanges(green, green)).toEqual([]);
   });
 
-  it("report the differences", () => {
+  it("reports only the changed leader, copies and cluster status", () => {
     const after: ClusterView = {
       ...replaceShard(
         shardWith(2, copy("primary", "n2", "STARTED"), copy("replica", "n1", "UNASSIGNED")),

@@ -16,7 +16,7 @@ const plan: DemoPlan = {
   nodes: [{ id: "n1", grpcPort: 9303, httpPort: 9200 }],
 };
 
-describe("how to talk to the demo", () => {
+describe("the list of example commands", () => {
   it("starts with the dashboard, so that a short terminal also shows it", () => {
     expect(exampleCommands(plan, "127.0.0.1")[0]).toContain("http://127.0.0.1:9400/");
   });

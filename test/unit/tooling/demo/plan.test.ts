@@ -66,13 +66,13 @@ describe("the folder of a demo", () => {
     expect(await place({})).toMatchObject({ directory: "/d/demo", reused: false });
   });
 
-  it("is used again by the same plan", async () => {
+  it("is reused if it has a plan with the same mode and counts", async () => {
     const plan = await makePlan(counts, portsWith([9300]));
     const placed = await place({ "/d/demo": { kind: "plan", plan } });
     expect(placed).toEqual({ directory: "/d/demo", plan, reused: true });
   });
 
-  it("is a fresh one when the data is of another size, of others, or in use", async () => {
+  it("is a new one if the old one has another plan, other files or busy ports", async () => {
     const plan = await makePlan(counts, portsWith([]));
     const smaller = await makePlan({ ...counts, masters: 1 }, portsWith([]));
     const other = await makePlan({ ...counts, mode: "kubernetes" }, portsWith([]));
@@ -97,14 +97,14 @@ describe("the folder of a demo", () => {
       expect(await contentOf(path)).toEqual({ kind: "foreign" });
   });
 
-  it("is none when every folder is taken", async () => {
+  it("is undefined if all candidate folders are taken", async () => {
     const foreign = (): Promise<FolderContent> => Promise.resolve({ kind: "foreign" });
     expect(await placeDemo(wanted, portsWith([]), foreign)).toBeUndefined();
   });
 });
 
-describe("a kept plan", () => {
-  it("is read back", async () => {
+describe("a saved plan", () => {
+  it("is parsed back unchanged", async () => {
     const plan = await makePlan(counts, portsWith([]));
     expect(parsePlan(JSON.parse(JSON.stringify(plan)))).toEqual(plan);
   });
@@ -117,7 +117,7 @@ describe("a kept plan", () => {
     { masters: [], nodes: [{ id: "n1", grpcPort: 70_000 }] },
     { masters: [], nodes: [{ id: "n1", grpcPort: 7, httpPort: "9200" }] },
     { masters: [], nodes: [{ id: 1, grpcPort: 7 }] },
-  ])("is none when it is %j", (value) => {
+  ])("is rejected if it is %j", (value) => {
     expect(parsePlan(value)).toBeUndefined();
   });
 });

@@ -48,7 +48,7 @@ describe("a terminal with few lines", () => {
     return lines.map((line) => line.replace(/^\u001b\[\d+A/, ""));
   };
 
-  it("keeps the view, then the newest messages, then the footer", () => {
+  it("shows the whole view, and shortens the messages and the footer to fit", () => {
     const output = capture(true, 10);
     const terminal = createTerminal(output);
     terminal.show(view, undefined);
@@ -58,7 +58,7 @@ describe("a terminal with few lines", () => {
     expect(lastDrawn(output.written)).toEqual([...drawn, "said 2", "said 3", "foot 1", "foot 2"]);
   });
 
-  it("never draws more lines than it can draw over again", () => {
+  it("never draws more lines than the terminal has", () => {
     const rows = 4;
     const output = capture(true, rows);
     const terminal = createTerminal(output);

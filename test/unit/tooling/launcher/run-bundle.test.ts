@@ -18,7 +18,7 @@ const { keepCode, keptCode } = createRequire(import.meta.url)(
   readonly keptCode: (path: string, bundle: Buffer) => Buffer | undefined;
 };
 
-it("a stack trace names lines of the sources, wherever the program is", () => {
+it("a stack trace names source lines, even if dist/ is copied to another path", () => {
   const folder = mkdtempSync(join(tmpdir(), "quidditch (a copy) "));
   for (const part of ["run-bundle.js", "package.json", "storage"]) {
     cpSync(join(root, "dist", part), join(folder, part), { recursive: true });
@@ -38,7 +38,7 @@ it.each([
   ["storage/wal/worker", "quidditch-master"],
   ["cli/main", "quidditch-admin"],
   ["devnode/main", "quidditch-devnode"],
-])("V8 accepts its compiled code of %s, with the flags of %s", (name, program) => {
+])("V8 accepts the code cache of %s, with the flags of %s", (name, program) => {
   const path = `dist/${name}.bundle.js`;
   const look = `
     const bundle = require("node:fs").readFileSync("${path}");
@@ -74,7 +74,7 @@ it.each(["quidditch-master", "quidditch-admin", "quidditch-devnode"])(
   },
 );
 
-it("V8 is not given damaged code, or that of another bundle", () => {
+it("a code cache is ignored if it is damaged or belongs to another bundle", () => {
   const folder = mkdtempSync(join(tmpdir(), "quidditch-code-"));
   const path = join(folder, "any.js");
   const bundle = Buffer.from("(function () { return 1; })");
