@@ -84,7 +84,7 @@ function damage(path: string, offset: number): void {
 }
 
 describe("wal inspect", () => {
-  it("shows the log and its segments, by data directory or by folder", async () => {
+  it("shows the log and its segments, given the data directory or the wal folder", async () => {
     writeLog();
     const count = segments().length;
     expect(count).toBeGreaterThan(3);
@@ -106,7 +106,7 @@ describe("wal inspect", () => {
     expect(terminal.stderr).toEqual([]);
   });
 
-  it("has every batch in its JSON", async () => {
+  it("lists every batch in the JSON output", async () => {
     writeLog();
     await run("wal", "inspect", "/data", true);
     expect(terminal.stdout).toHaveLength(1);
@@ -135,7 +135,7 @@ describe("wal inspect", () => {
 });
 
 describe("wal verify", () => {
-  it("finds a good log good", async () => {
+  it("reports an undamaged log as intact", async () => {
     writeLog();
     expect(await run("wal", "verify", "/data")).toBe(exitCode.clean);
     expect(terminal.stdout.join("\n")).toMatch(/verdict +intact$/m);
@@ -152,7 +152,7 @@ describe("wal verify", () => {
     expect(text).toMatch(/expected .+, found .+; log index(es)? \d+.* (is|are) unreadable/);
   });
 
-  it("says the same in JSON", async () => {
+  it("reports the file, offset and values of the damage in JSON", async () => {
     writeLog();
     const file = join("/data/wal", segments()[1] ?? "");
     damage(file, 3 * 512 + 40);
@@ -231,7 +231,7 @@ describe("a log in a data directory", () => {
     ["its own", { memberId, clusterUuid }, /verdict +intact$/m],
     ["another member's", { memberId: 5, clusterUuid }, /expected a log of member 5/],
     ["another cluster's", { memberId, clusterUuid: "c" }, /expected a log of cluster c/],
-  ])("is judged as its daemon does when it is %s", async (whose, owner, text) => {
+  ])("passes only if it matches the identity file: the log is %s", async (whose, owner, text) => {
     const code = whose === "its own" ? exitCode.clean : exitCode.dataRefused;
     belongTo(owner.memberId, owner.clusterUuid);
     writeLog();
@@ -247,7 +247,7 @@ describe("a log in a data directory", () => {
   it.each([
     [60, exitCode.clean],
     [61, exitCode.dataRefused],
-  ])("must contain the applied entries: position %i", async (logIndex, code) => {
+  ])("of 60 entries is checked against applied position %i", async (logIndex, code) => {
     belongTo(memberId, clusterUuid);
     writeLog();
     const place = { disk, directory: "/data/state", bootId: "" };
@@ -259,7 +259,7 @@ describe("a log in a data directory", () => {
     expect(await run("wal", "verify", "/data")).toBe(code);
   });
 
-  it("is shown, but not reported as sound, if its expected owner is unknown", async () => {
+  it("can be inspected, but fails verification, if the identity file is damaged", async () => {
     belongTo(memberId, clusterUuid);
     writeLog();
     damage("/data/identity", 30);
@@ -270,7 +270,7 @@ describe("a log in a data directory", () => {
 });
 
 describe("a directory without a log", () => {
-  it("reports that, and distinguishes a deleted log from one that never existed", async () => {
+  it("exits with status 1 if a log never existed, and with 79 if it was deleted", async () => {
     disk.makeDirectory("/data/wal");
     const none = await failure(run("wal", "verify", "/data"));
     expect(none).toMatchObject({
@@ -289,7 +289,7 @@ describe("a directory without a log", () => {
     expect((await failure(run("wal", "verify", "/data/wal"))).exit).toBe(exitCode.dataRefused);
   });
 
-  it("says that the folder does not exist, or is a file", async () => {
+  it("is reported by its path if it does not exist or is a file", async () => {
     expect((await failure(run("wal", "verify", "/nowhere"))).message).toContain("/nowhere");
     disk.makeDirectory("/data");
     disk.close(disk.open("/data/file", "create"));
@@ -313,7 +313,7 @@ describe("snapshots", () => {
     path = `/data/snapshots/${id}.snap`;
   });
 
-  it("are shown with what they stand for", async () => {
+  it("are shown with their cluster, log position, state hash and size", async () => {
     expect(await run("snapshot", "inspect", path)).toBe(exitCode.clean);
     const text = terminal.stdout.join("\n");
     expect(text).toContain(`snapshot ${path}`);
@@ -365,7 +365,7 @@ describe("snapshots", () => {
     expect(await run("snapshot", "verify", "/data/copy")).toBe(exitCode.clean);
   });
 
-  it("are files, not folders", async () => {
+  it("are not verified if the path is a directory or does not exist", async () => {
     for (const folder of ["/data", "/data/snapshots"]) {
       const { exit, message } = await failure(run("snapshot", "verify", folder));
       expect(exit).toBe(1);
@@ -394,7 +394,7 @@ describe("a running daemon", () => {
     expect(runningMaster(alias)).toBe(process.pid);
   });
 
-  it("is none where processes cannot be seen", () => {
+  it("is not found if the process list is missing or no process holds the lock", () => {
     const processes = scratchDirectory();
     mkdirSync(join(processes, "12"));
     expect(runningMaster("/data", processes)).toBeUndefined();
@@ -417,7 +417,7 @@ describe("the user that a data directory belongs to", () => {
 });
 
 describe("files that this user may not read", () => {
-  it("are named with a remedy", async () => {
+  it("cause an error that advises running the command as the master's user", async () => {
     const denied = Object.assign(new Error("EACCES: permission denied"), { code: "EACCES" });
     const deps = {
       disk: {

@@ -39,7 +39,7 @@ function expectFinished(scene: RolloutScene, rollout: SimulatedRollout, exit = 0
   expect(scene.state.intents.size).toBe(0);
 }
 
-describe("the sets", () => {
+describe("the sets of nodes that a rollout restarts together", () => {
   it("are whole zones, also if recoveries end one after the other", async () => {
     const scene = await sceneOf({ nodesCount: 6, shardsCount: 12, recoveryMs: 4_000 });
     const rollout = await scene.run(command, scene.restartIn(3_000));
@@ -72,7 +72,7 @@ describe("the sets", () => {
     expect(rollout.terminal.stderr.join()).toContain("until Go coordination nodes reach");
   });
 
-  it("keep a copy of each shard without zones, and obey --limit", async () => {
+  it("leave a copy of each shard running if there are no zones, and obey --limit", async () => {
     const scene = await sceneOf({ nodesCount: 6, zones: [], shardsCount: 3 });
     const rollout = await scene.run(`--limit 2 ${command}`, scene.restartIn(3_000));
     expectFinished(scene, rollout);
@@ -136,7 +136,7 @@ describe("an interrupted rollout", () => {
     expect((await scene.run(command, scene.restartIn(1_000))).commands).toEqual(["n1", "n2", "n3"]);
   });
 
-  it("does not take a node that registers again for a restarted one", async () => {
+  it("does not count a node as restarted if the same process registers again", async () => {
     const scene = await sceneOf();
     await scene.run(command);
     const { nodeId, nodeType, bindAddr, grpcPort, attributes, capabilities, processUuid } =
@@ -148,7 +148,7 @@ describe("an interrupted rollout", () => {
 });
 
 describe("two rollouts", () => {
-  it("the second one stops while the first one is alive", async () => {
+  it("the second rollout fails while the first is still running", async () => {
     const scene = await sceneOf();
     const first = scene.start(command, async (nodeId, signal) => {
       if (nodeId === "n1") await pause(scene.cluster.clock, 40_000);
@@ -171,7 +171,7 @@ describe("two rollouts", () => {
     expectFinished(scene, both.find(({ exit }) => exit === 0) ?? expect.unreachable());
   });
 
-  it("a set is checked again after its announcement", async () => {
+  it("a rollout withdraws its announcement if another node is announced meanwhile", async () => {
     const scene = await sceneOf();
     const rollout = scene.start(command, scene.restartIn(1_000));
     const terms = { replacementId: "", owner: "bob", reason: "", expiresAtMs: 0 };
@@ -218,7 +218,7 @@ describe("the rollout stops", () => {
     expectFinished(scene, await scene.run(command, scene.restartIn(1_000)));
   });
 
-  it("if a command hangs, and ends it", async () => {
+  it("if a command hangs, and aborts that command", async () => {
     const scene = await sceneOf();
     const signals: AbortSignal[] = [];
     const rollout = await scene.run(`--expires 15s ${command}`, (_, signal) => {
@@ -239,7 +239,7 @@ describe("the rollout stops", () => {
     );
   });
 
-  it("if a node does not return, until the operator accepts this", async () => {
+  it("if a node does not return, and continues only with --accept-health", async () => {
     const scene = await sceneOf();
     const restart: Restart = (nodeId, signal) =>
       nodeId === "n2"
@@ -267,7 +267,7 @@ describe("the rollout stops", () => {
     expect(rollout.error).toContain("1 more copy is unassigned");
   });
 
-  it("before nodes with shards without replicas, unless downtime is allowed", async () => {
+  it("before nodes that hold shards without replicas, unless --allow-downtime is set", async () => {
     const scene = await sceneOf({ replicasCount: 0, shardsCount: 2 });
     const first = await scene.run(command, scene.restartIn(3_000));
     expect(first).toMatchObject({ exit: 1, commands: { length: 1 } });
@@ -278,7 +278,7 @@ describe("the rollout stops", () => {
     expect(scene.redShardsCountMax).toBe(1);
   });
 
-  it("before Go nodes, which have no replicas and no process UUID", async () => {
+  it("before Go nodes, which have no replicas, unless --allow-downtime is set", async () => {
     const leader = await LeaderFixture.start({ go: 2 });
     await leader.createIndex("logs", { numberOfShards: 2, numberOfReplicas: 1 });
     await leader.clock.advance(2_000);
@@ -300,7 +300,7 @@ describe("the rollout stops", () => {
     expect(setsOf(allowed)).toEqual(["g1", "g2"]);
   });
 
-  it.each(["n4;reboot", "-oProxyCommand=x", "a b", "$(id)"])("at the node ID %s", async (id) => {
+  it.each(["n4;reboot", "-oProxyCommand=x", "a b", "$(id)"])("at the unsafe ID %s", async (id) => {
     const scene = await sceneOf({ nodesCount: 0, indicesCount: 0 });
     inBackground(scene.cluster.addNode(id).start());
     await scene.cluster.clock.advance(1_000);
@@ -312,7 +312,7 @@ describe("the rollout stops", () => {
   });
 });
 
-describe("without a command", () => {
+describe("node rollout without a restart command", () => {
   function nodesOf({ terminal }: SimulatedRollout): string[] {
     const { nodes } = JSON.parse(terminal.stdout.join("")) as { nodes: { node_id: string }[] };
     return nodes.map((node) => node.node_id);
@@ -361,7 +361,7 @@ it.each([
   expect(() => parseAdminArguments(["node", "rollout", ...line.split(" ")])).toThrow(text);
 });
 
-it("stores the record of many nodes in several settings, and rejects an incomplete one", () => {
+it("stores a large rollout record in several settings, and rejects an incomplete record", () => {
   const processes = new Map(Array.from({ length: 1_000 }, (_, n) => [`n${String(n)}`, "12345678"]));
   const counts = { redShardsCount: 0, missingCopiesCount: 2, newestIndexAtMs: 5 };
   const record = { owner: "eve", startedAtMs: 7, downNodes: ["n3"], processes, ...counts };

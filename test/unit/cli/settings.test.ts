@@ -71,7 +71,7 @@ describe("a setting of an index", () => {
     await run("index settings logs index.number_of_shards=1");
   });
 
-  it("that is a switch takes any case of letters, and nothing else", async () => {
+  it("that is a boolean accepts true or false in any case, and rejects other values", async () => {
     await run("index settings logs index.blocks.write=True");
     expect(logs().settings.custom).toEqual({ "index.blocks.write": "true" });
     expect(isWriteBlocked(logs())).toBe(true);
@@ -79,7 +79,7 @@ describe("a setting of an index", () => {
     expect(text).toContain("does not take [maybe]; use [true] or [false]");
   });
 
-  it("stored by an older release can be read and reset, without changing the field", async () => {
+  it("stored as a custom setting by an older release can be shown and reset", async () => {
     const custom = {
       "index.number_of_shards": "4",
       number_of_replicas: "3",
@@ -126,7 +126,7 @@ describe("a setting of the cluster", () => {
     expect(await refusal(`settings unset ${key}`)).toContain("nearest known name");
   });
 
-  it("that keeps everything off nodes is accepted with a warning that names them", async () => {
+  it("that allows no copies on some nodes is accepted with a warning naming them", async () => {
     const text = await run("settings set cluster.routing.allocation.awareness.attributes=rack");
     expect(text).toContain("warning: no copies are allowed on n1, n2: n1 has no label");
     const again = await run("settings set cluster.routing.allocation.enable=all");
@@ -137,7 +137,7 @@ describe("a setting of the cluster", () => {
 describe("a filter by address", () => {
   const key = "index.routing.allocation.exclude._host_ip";
 
-  it("waits for the end of the upgrade and says how to finish it", async () => {
+  it("is rejected until the upgrade is finished, with the command that finishes it", async () => {
     const text = await refusal(`index settings logs ${key}=10.0.0.1`);
     expect(text).toContain(`setting [${key}] needs feature version 6, and the cluster has 1`);
     expect(text).toContain("quidditch-admin upgrade finish");
@@ -154,7 +154,7 @@ describe("a filter by address", () => {
 });
 
 describe("a plan", () => {
-  it("names the settings and drains that it leaves behind, before and after it is applied", async () => {
+  it("lists its lasting settings and drains, both in the preview and when applied", async () => {
     const key = "cluster.routing.allocation.enable";
     const shown = await run(`plan --set ${key}=none --drain n2 --set-index logs:blocks.write=TRUE`);
     const changes = [
@@ -175,7 +175,7 @@ describe("a plan", () => {
   });
 });
 
-it("shortens a long value in the table of the history, but not in JSON", async () => {
+it("settings history shortens a long value in the table, but not in JSON", async () => {
   scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
   const value = "x".repeat(500);
   await run(`settings set cluster.metadata.note=${value}`);
@@ -189,7 +189,7 @@ it.each([
   ["cluster.routing.allocation.enable", undefined, "all"],
   ["cluster.routing.allocation.enable", "primaries", "primaries"],
   ["cluster.metadata.note", undefined, "unset"],
-])("shows which value of %s returns if it was %s", async (key, before, shown) => {
+])("shows the value of %s after --expires if it was %s", async (key, before, shown) => {
   scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
   if (before !== undefined) await run(`settings set ${key}=${before}`);
   expect(await run("settings get")).not.toContain("expiry");

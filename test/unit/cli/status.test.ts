@@ -70,7 +70,7 @@ describe("status", () => {
     );
   });
 
-  it("shows which finding causes the heading", async () => {
+  it("marks each finding with its severity, such as [act now]", async () => {
     admin.edit(103, { lastContactMs: 60_000 });
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
@@ -156,7 +156,7 @@ describe("status", () => {
     expect(text).toContain("\n  quidditch-admin member replace m3 HOST:9300");
   });
 
-  it("asks for an empty master where a restored cluster keeps a place for it", async () => {
+  it("advises an empty data directory for a master that is missing since a restore", async () => {
     admin.edit(103, { memberId: 2 ** 48 + 1, lastContactMs: undefined });
     const { text } = await status();
     expect(text).toContain("Master m3 has not joined since the cluster was restored from a backup");
@@ -164,14 +164,14 @@ describe("status", () => {
     expect(text).not.toContain("member replace");
   });
 
-  it("says whether a master that does not answer runs at all", async () => {
+  it("reports that no master runs at an address that refuses connections", async () => {
     const [port = 0] = await freePorts(1);
     admin.edit(103, { lastContactMs: 60_000, grpcAddress: `127.0.0.1:${String(port)}` });
     const { text } = await status();
     expect(text).toContain("m3 does not answer: its machine responds, but no master runs there");
   });
 
-  it("shows what a master reports that the command did not call", async () => {
+  it("shows a problem that a master other than the given endpoint reports", async () => {
     const other = new FakeMemberAdmin();
     other.known = () => ({ ...other.view, seenBy: "m3" });
     const care = healthySelfCheck({ differingMembersCount: 2 });
@@ -196,7 +196,7 @@ describe("status", () => {
     expect(text).toContain("act now");
   });
 
-  it("names the full disk of a master that cannot be called", async () => {
+  it("reports the full disk of a master that the CLI cannot reach", async () => {
     const [port = 0] = await freePorts(1);
     const disk = { diskLow: true, diskCritical: true };
     admin.edit(103, { grpcAddress: `127.0.0.1:${String(port)}`, ...disk });
@@ -229,7 +229,7 @@ describe("status", () => {
     expect(await status("", port)).toEqual({ exit: exitCode.temporary, text: "" });
   });
 
-  it("is one document with --json, and keeps the fields of earlier releases", async () => {
+  it("prints one document with --json, and keeps the fields of earlier releases", async () => {
     scene.nodes("n1");
     scene.lose("n1");
     const document: unknown = JSON.parse((await status("--json")).text);

@@ -39,7 +39,7 @@ function order(seen: ClusterFacts): string {
     .join(" ");
 }
 
-describe("the order", () => {
+describe("the order in which masters are stopped", () => {
   const upgrade = { feature_version: 4, newest_feature_version: 5, can_finish: false };
   it.each([
     ["followers first, the leader last", sight(), "m2 m3 m1"],
@@ -62,8 +62,8 @@ describe("the order", () => {
   });
 });
 
-describe("a master has to stay", () => {
-  it("never without a reason", () => {
+describe("stopping a master", () => {
+  it("is allowed for every master of a healthy cluster", () => {
     for (const { nodeId } of sight().masters) expect(obstaclesTo(nodeId, sight())).toEqual([]);
   });
 
@@ -74,18 +74,18 @@ describe("a master has to stay", () => {
     ["it has trouble itself", sight([{}, { troubles: ["no room"] }]), "m2: no room"],
     ["one could not be asked", sight([], { unchecked: "m3 says nothing" }), "m3 says nothing"],
     ["members change", sight([], { changes: ["m4 is about to vote"] }), "m4 is about to vote"],
-  ] as const)("while %s", (_, seen, text) => {
+  ] as const)("must wait while %s", (_, seen, text) => {
     const [first, ...others] = obstaclesTo("m2", seen);
     expect(first?.text).toContain(text);
     expect(first?.passes).toBe(true);
     expect(others).toEqual([]);
   });
 
-  it("not for being silent or behind itself", () => {
+  it("is allowed if only that master is silent or behind", () => {
     expect(obstaclesTo("m2", sight([{}, { isSilent: true, behindCount: 9 }]))).toEqual([]);
   });
 
-  it("not for a lost spare, which is not upgraded either", () => {
+  it("is not blocked by a lost spare, which is also omitted from the stop order", () => {
     const spare = { isSilent: true, isLostSpare: true, isVoter: false, behindCount: 9 };
     const lost = { ...healthy, nodeId: "m4", ...spare };
     const facts = sight([], { masters: [...sight().masters, lost] });
@@ -93,7 +93,7 @@ describe("a master has to stay", () => {
     expect(order(facts)).toBe("m2 m3 m1");
   });
 
-  it("permanently if the others are not a quorum", () => {
+  it("is blocked permanently if the remaining voters are not a quorum", () => {
     const two = sight([{}, {}, { isVoter: false }]);
     const [first] = obstaclesTo("m2", two);
     expect(first).toMatchObject({ passes: false });

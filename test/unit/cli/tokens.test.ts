@@ -1,4 +1,4 @@
-/** Access tokens as operators make, see and revoke them; the secret is shown once. */
+/** Tests creating, listing and revoking access tokens. The secret is shown only once. */
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -36,7 +36,7 @@ async function start(featureVersion = 6): Promise<Scene> {
   return { harness, run };
 }
 
-it("a token works from its making until it is revoked, and its secret is nowhere else", async () => {
+it("a token works until it is revoked, and its secret is never stored or logged", async () => {
   const { harness, run } = await start();
   const { controlPlane } = harness;
   const callerOf = (secret: string): unknown =>
@@ -84,13 +84,13 @@ it.each([
   expect((refused as FatalError).message).toMatch(text);
 });
 
-it("requires a role, and a unit for a duration", () => {
+it("token create requires --role, and a unit for --expires", () => {
   const parse = (line: string) => (): unknown => parseAdminArguments(line.split(" "));
   expect(parse("token create ci")).toThrow("--role is required");
   expect(parse("token create ci --role reader --expires 3")).toThrow("--expires");
 });
 
-it("a file with a secret is accepted only over TLS, and only if others cannot read it", async () => {
+it("a token file is accepted only with TLS, and only if other users cannot read it", async () => {
   const directory = mkdtempSync(join(tmpdir(), "quidditch-token-"));
   onTestFinished(() => {
     rmSync(directory, { recursive: true });

@@ -64,14 +64,14 @@ describe("api get", () => {
     await run([path, "--endpoint", await serve()]);
   }
 
-  it("finds the HTTP port of a master of which the variable names the gRPC port", async () => {
+  it("finds the master's HTTP port if the endpoint variable names its gRPC port", async () => {
     const httpAddress = await serve();
     Object.assign(harness.deps.self, { httpAddress });
     await run(["/ready"], `127.0.0.1:${String(harness.port)}`);
     expect(terminal.stdout).toEqual(['{"path":"/ready"}']);
   });
 
-  it("shows the value of the variable when no endpoint answers", async () => {
+  it("explains that the endpoint variable has gRPC ports if the HTTP port is closed", async () => {
     const [port = 0] = await freePorts(1);
     Object.assign(harness.deps.self, { httpAddress: `127.0.0.1:${String(port)}` });
     const asked = run(["/ready"], `127.0.0.1:${String(harness.port)}`);
@@ -82,14 +82,14 @@ describe("api get", () => {
     );
   });
 
-  it("prints the answer, and fails when it is an error", async () => {
+  it("prints the response body, and exits with status 1 on an HTTP error", async () => {
     await get("/ready");
     expect(terminal.stdout).toEqual(['{"path":"/ready"}']);
     await expect(get("/nothing")).rejects.toMatchObject({ exit: 1 });
     expect(terminal.stdout.at(-1)).toBe('{"path":"/nothing"}');
   });
 
-  it("uses TLS with endpoints that have certificates, and sends its token only to them", async () => {
+  it("connects with TLS if --ca is given, and sends the token from --token-file", async () => {
     const certificates = new Certificates();
     onTestFinished(() => {
       certificates.remove();
@@ -107,7 +107,7 @@ describe("api get", () => {
     expect(terminal.stdout).toEqual(["Bearer qm_secret"]);
   });
 
-  it("names what is wrong with a path", () => {
+  it("rejects a path that does not begin with a slash", () => {
     expect(() => parseAdminArguments(["api", "get", "ready"])).toThrow("must begin with a slash");
   });
 });
@@ -138,7 +138,7 @@ describe("debug bundle", () => {
     });
   });
 
-  it("holds the indices and data nodes of all pages", async () => {
+  it("contains all indices and data nodes if their lists have several pages", async () => {
     for (let no = 0; no < 1_001; no += 1) {
       const name = `n${String(no)}`;
       scene.commit(indexCreate(name), nodeRegister(name, { bindAddr: `${name}.invalid` }));
@@ -151,7 +151,7 @@ describe("debug bundle", () => {
   });
 });
 
-it("queries every master for its log level, and names those that did not answer", async () => {
+it("debug log-level calls each master, and names those that do not answer", async () => {
   const [nobody = 0] = await freePorts(1);
   const levels = { configured: "info", setFor: () => undefined } as const;
   const loud = new GrpcHarness({ logLevels: levels });
@@ -166,7 +166,7 @@ it("queries every master for its log level, and names those that did not answer"
   expect(terminal.stdout).toEqual([expect.stringContaining(": debug until")]);
 });
 
-it("takes the end of the input for a no", async () => {
+it("a confirmation prompt accepts yes, and treats y or the end of the input as no", async () => {
   const output = new PassThrough();
   for (const [input, answer] of [
     ["yes\n", true],

@@ -1,4 +1,4 @@
-/** The steps of an upgrade as operators see them: who may be stopped, and how it ends. */
+/** Tests `upgrade check` and `upgrade finish`. */
 import { describe, expect, it, onTestFinished } from "vitest";
 
 import { FatalError, MasterError } from "../../../src/base/errors.js";
@@ -10,7 +10,7 @@ import { freePorts } from "../../support/processes.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 
-/** Members that know 2, but for those that keep it from holding. */
+/** A cluster whose members support feature version 2, except those in `waitsFor`. */
 class FakeUpgradeAdmin implements UpgradeAdmin {
   view: UpgradeView = {
     featureVersion: 1,
@@ -61,7 +61,7 @@ async function start(): Promise<{
   return { admin, members, care, run };
 }
 
-it("an unfinished upgrade is rejected, with the names that it waits for", async () => {
+it("upgrade finish is rejected while a member is not connected, and names the member", async () => {
   const { run } = await start();
   const waits = "The upgrade is not finished (feature version 1; 2 is available). It waits for m3.";
   expect(await run("member list")).toContain(waits);
@@ -73,7 +73,7 @@ it("an unfinished upgrade is rejected, with the names that it waits for", async 
   expect(refused).toMatchObject({ exit: 1, message });
 });
 
-it("an upgrade is finished once, and a second time there is nothing to do", async () => {
+it("upgrade finish raises the feature version, and a second call changes nothing", async () => {
   const { admin, run } = await start();
   admin.view = { ...admin.view, waitsFor: [] };
   expect(await run("member list")).toContain("Run: quidditch-admin upgrade finish");
@@ -104,7 +104,7 @@ describe("upgrade check", () => {
     return `${String(thrown.exit)} ${thrown.message}`;
   }
 
-  it("names the next master, and the others in order", async () => {
+  it("names the master to stop next, and the order of the others", async () => {
     const { run } = await settled();
     const text = "m2 can be stopped now; order: m2, m3, m1 (leader)";
     expect(await run("upgrade check")).toBe(text);
@@ -133,7 +133,7 @@ describe("upgrade check", () => {
     expect(await refusal(run("upgrade check m9"))).toContain("1 there is no member m9");
   });
 
-  it("says no and names a master that the leader reaches but the CLI does not", async () => {
+  it("fails and names a master that the leader reaches but the CLI does not", async () => {
     const { run, members } = await settled();
     const [port = 0] = await freePorts(1);
     members.edit(103, { grpcAddress: `127.0.0.1:${String(port)}` });
@@ -146,7 +146,7 @@ describe("upgrade check", () => {
     expect(await run("upgrade check m3")).toContain("m3 can be stopped now");
   });
 
-  it("waits until it may, through an election", async () => {
+  it("with --wait retries through an election until the master can be stopped", async () => {
     const { run, members } = await settled();
     members.edit(103, { lastContactMs: 60_000 });
     members.failures.push(new MasterError("no_leader", "nobody leads"));
@@ -157,7 +157,7 @@ describe("upgrade check", () => {
     expect(members.listedCount).toBeGreaterThanOrEqual(40);
   });
 
-  it("names the real obstacle after --wait, because --timeout limits each attempt", async () => {
+  it("reports the obstacle, not a timeout, if --wait is longer than --timeout", async () => {
     const { run, members } = await settled();
     members.edit(103, { lastContactMs: 60_000 });
     const text = await refusal(run("upgrade check m2 --wait 12s --timeout 2s"));

@@ -10,7 +10,7 @@ import { VirtualClock } from "../../support/virtual-clock.js";
 const leader = { epoch: 3, nodeId: "m1", grpcAddress: "", electedAtMs: 0, isSelf: true };
 
 describe("a cluster without a name", () => {
-  it("is named as soon as it can be, by the leader that could not at first", async () => {
+  it("makes the leader retry cluster.init every second until its leadership ends", async () => {
     const clock = new VirtualClock();
     const proposed: number[] = [];
     let now: LeaderView = leader;

@@ -81,7 +81,7 @@ async function pass(one: Watched, ms: number): Promise<void> {
 }
 
 describe("a log that waits for its disk", () => {
-  it("is of no interest while it is quick", async () => {
+  it("causes no warning and no leadership transfer while syncs are fast", async () => {
     const one = watch();
     for (let round = 0; round < 50; round += 1) {
       one.queuedSinceMs = one.clock.monotonicMs();
@@ -91,7 +91,7 @@ describe("a log that waits for its disk", () => {
     expect(one.handOvers).toBe(0);
   });
 
-  it("is warned about once for each time it is slow", async () => {
+  it("causes one warning for each slow sync", async () => {
     const one = watch(60_000);
     for (let time = 1; time <= 2; time += 1) {
       one.queuedSinceMs = one.clock.monotonicMs();
@@ -108,7 +108,7 @@ describe("a log that waits for its disk", () => {
   });
 
   it.each([300, 1000, 3000])(
-    "costs the leadership once it takes longer than an election of %i ms",
+    "causes a leadership transfer if a sync exceeds the election timeout of %i ms",
     async (electionTimeoutMs) => {
       const one = watch(electionTimeoutMs);
       one.queuedSinceMs = 0;
@@ -119,7 +119,7 @@ describe("a log that waits for its disk", () => {
     },
   );
 
-  it("costs a follower nothing", async () => {
+  it("causes no leadership transfer or early exit on a follower", async () => {
     const one = watch();
     one.role = "follower";
     one.queuedSinceMs = 0;
@@ -138,7 +138,7 @@ describe("a log that waits for its disk", () => {
     expect(one.fatal[0]?.message).toMatch(/the disk of \/data has not responded for \d+ ms: check/);
   });
 
-  it("does not count the time in which the process itself stood still", async () => {
+  it("does not count the time in which the process was paused", async () => {
     const one = watch();
     await pass(one, 500);
     one.queuedSinceMs = one.clock.monotonicMs();
@@ -148,7 +148,7 @@ describe("a log that waits for its disk", () => {
     await pass(one, syncSlowMs - 2 * syncWatchIntervalMs);
     expect(one.fatal).toEqual([]);
     expect(one.handOvers).toBe(0);
-    // From here on the disk is given what it would have been given at first.
+    // The usual time limits apply from the end of the pause.
     await pass(one, syncStalledMs + syncWatchIntervalMs);
     expect(one.handOvers).toBeGreaterThan(0);
     expect(one.fatal).not.toEqual([]);

@@ -104,18 +104,18 @@ describe("ambiguous input is rejected with its position", () => {
   });
 });
 
-describe("merges", () => {
+describe("YAML merge keys", () => {
   const base = "x-base: &base\n  peers: [a:1, b:2, c:3]\n  log_level: warn\n";
   const hosts = (text: string): readonly string[] => load(text).config.peers.map((p) => p.host);
 
-  it("bring the keys of a named map, which the map's own keys win over", () => {
+  it("add the keys of an anchored map, but explicit keys take precedence", () => {
     const { config, warnings } = load(`${base}log_level: error\n<<: *base\nbind_addr: 10.0.0.1\n`);
     expect(config).toMatchObject({ logLevel: "error", bindAddr: "10.0.0.1" });
     expect(config.peers).toHaveLength(3);
     expect(warnings.map(({ text }) => text)).toEqual([expect.stringContaining("without TLS")]);
   });
 
-  it("of a list yield to earlier ones, and never replace part of a group", () => {
+  it("with a list prefer earlier maps, and do not merge nested maps", () => {
     const more = "x-more: &more\n  Peers: [d:4]\n  raft: {snapshot_size: 1GB}\n";
     expect(hosts(`${base}${more}<<: [*more, *base]`)).toEqual(["d"]);
     expect(hosts(`${base}${more}<<: [*base, *more]`)).toEqual(["a", "b", "c"]);
@@ -123,16 +123,16 @@ describe("merges", () => {
     expect(raft).toMatchObject({ snapshotEntriesCount: 500, snapshotSizeBytes: 64 * 1024 ** 2 });
   });
 
-  it("follow maps that merge others, and end where a map merges itself", () => {
+  it("are followed through several maps, and do not loop on a map that merges itself", () => {
     expect(hosts(`${base}x-more: &more {<<: *base}\n<<: *more`)).toEqual(["a", "b", "c"]);
     expect(hosts("x-self: &self\n  peers: [a:1]\n  <<: *self\n<<: *self")).toEqual(["a"]);
   });
 
-  it("of anything else are refused by name", () => {
+  it("with a value that is not a map are rejected with the line", () => {
     expect(refusal("x: &x 1\n<<: *x")).toMatch(/^m\.yml:2: << merges a map or a list of maps/);
   });
 
-  it("are not the only use of names: items of a list have them, too", () => {
+  it("are not needed for aliases in a list, but a list cannot contain itself", () => {
     expect(hosts("x-first: &first a:1\npeers: [*first, b:2, c:3]")).toEqual(["a", "b", "c"]);
     expect(refusal("peers: &peers [a:1, *peers]")).toMatch(/^m\.yml:1: peers: a list is not host/);
   });
@@ -159,7 +159,7 @@ describe("paths", () => {
     expect(refusal(`data_dir: ${written}`, variables)).toMatch(message);
   });
 
-  it("from a file of variables with line ends of Windows have no carriage return", () => {
+  it("from environment variables lose a trailing carriage return", () => {
     expect(load("", { DATA_DIR: "/data\r", NODE_ID: "m1\r" }).config).toMatchObject({
       dataDir: "/data",
       nodeId: "m1",
@@ -196,11 +196,11 @@ describe("sizes and times as people write them", () => {
     expect(load(text).config.raft.heartbeatIntervalMs).toBe(ms);
   });
 
-  it.each(["64 MBit", "64,5MB", "MB", "1TB", "-1MB"])("%s is no size", (written) => {
+  it.each(["64 MBit", "64,5MB", "MB", "1TB", "-1MB"])("rejects the size %s", (written) => {
     expect(refusal(`raft: {snapshot_size: "${written}"}`)).toContain("is not a size from");
   });
 
-  it.each(["100", "1 week", "ms", "1s later"])("%s is no duration", (written) => {
+  it.each(["100", "1 week", "ms", "1s later"])("rejects the duration %s", (written) => {
     expect(refusal(`raft: {heartbeat_interval: "${written}"}`)).toContain("is not a duration from");
   });
 });

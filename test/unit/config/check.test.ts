@@ -63,7 +63,7 @@ describe("config check", () => {
     });
   });
 
-  it("gives values that mean the same when they are a file", () => {
+  it("prints values that give the same configuration when read as a file", () => {
     const { settings } = check(yaml, {}, ["--bind-addr", "::"]);
     const again = settings.map(({ key, value }) => `${key}: ${value}`).join("\n");
     const values = check(again).settings.map(({ key, value }) => ({ key, value }));
@@ -95,7 +95,7 @@ describe("config check", () => {
 });
 
 describe("the audit log", () => {
-  it("has a file when it is required", () => {
+  it("needs audit.file if audit.required is true", () => {
     expect(check("audit: {required: true}").mistakes).toEqual([
       "m.yml:1: audit.required: audit.file is missing",
     ]);
@@ -127,7 +127,7 @@ describe("TLS", () => {
     });
   });
 
-  it("needs its files, and says when they are not used", () => {
+  it("reports a missing file or an invalid mode, and warns about unused certificates", () => {
     expect(check("tls:\n  mode: optional\n  ca_file: a\n  cert_file: b").mistakes).toEqual([
       'm.yml:2: tls.key_file is missing, but is needed because tls.raft.mode is "optional"',
     ]);
@@ -139,7 +139,7 @@ describe("TLS", () => {
     ]);
   });
 
-  it("changes at the next start, also when a key is removed", () => {
+  it("needs a restart if a mode is changed or removed", () => {
     let yaml = `tls: {mode: required, ${files}, grpc: {mode: optional}}`;
     const started = load([], yaml);
     if (started.kind !== "serve") throw new Error(`got ${started.kind}`);
@@ -150,7 +150,7 @@ describe("TLS", () => {
 });
 
 describe("a key that does not exist", () => {
-  it("is warned about with the one that may be meant", () => {
+  it("causes a warning that suggests the nearest known key", () => {
     expect(check("peer: [a:1]").warnings).toEqual([
       {
         event: "config-key-unknown",
@@ -160,7 +160,7 @@ describe("a key that does not exist", () => {
     ]);
   });
 
-  it("is also reported as such for a variable and for a flag", () => {
+  it("gets a suggestion also as an environment variable or a flag", () => {
     const [warning] = check("", { QUIDDITCH_PEER: "a:1" }).warnings;
     expect(warning).toMatchObject({ origin: "QUIDDITCH_PEER" });
     expect(warning?.text).toContain("did you mean QUIDDITCH_PEERS?");

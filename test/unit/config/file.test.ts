@@ -84,7 +84,7 @@ describe("finding the file", () => {
     ]);
   });
 
-  it("refuses a machine's folder that it may not enter, and passes over a person's", () => {
+  it("fails if /etc/quidditch is inaccessible, but skips an inaccessible ~/.quidditch", () => {
     const loadBut = (closed: string, files: Files): Invocation =>
       loadConfig({
         argv: [],
@@ -115,7 +115,7 @@ describe("syntax", () => {
     expect(refusal(() => yaml(text))[0]).toMatch(message);
   });
 
-  it.each(["", "# only a comment", "raft:", "---\n", "{}"])("%j says nothing", (text) => {
+  it.each(["", "# only a comment", "raft:", "---\n", "{}"])("%j gives the defaults", (text) => {
     expect(yaml(text).config).toEqual(serve({}).config);
   });
 
@@ -128,7 +128,7 @@ describe("syntax", () => {
     expect(yaml("node_id: &n m1\ncluster_name: *n").config.clusterName).toBe("m1");
   });
 
-  it("takes keys in any case, as existing files have them", () => {
+  it("accepts keys in any letter case, and nested cluster keys", () => {
     expect(yaml("Raft_Port: 5\nRAFT:\n  Snapshot_Threshold: 500").config).toMatchObject({
       raftPort: 5,
       raft: { snapshotEntriesCount: 500 },
@@ -139,7 +139,7 @@ describe("syntax", () => {
     });
   });
 
-  it("takes an empty cluster uuid for none", () => {
+  it("treats an empty cluster UUID as unset, and rejects one that is too long", () => {
     for (const uuid of ["${CLUSTER_UUID:-}", '""'])
       expect(yaml(`cluster:\n  uuid: ${uuid}`).config.clusterUuid).toBeUndefined();
     expect(refusal(() => yaml(`cluster_uuid: ${"u".repeat(65)}`))[0]).toContain("1 to 64 letters");
@@ -154,7 +154,7 @@ describe("syntax", () => {
 });
 
 describe("keys", () => {
-  it("warns about unknown ones with their line, and starts", () => {
+  it("that are unknown cause a warning with their line, but no failure", () => {
     const { config, warnings } = yaml("node_id: a\nnode_idd: b\nraft:\n  speed: {x: 1}");
     expect(config.nodeId).toBe("a");
     expect(warnings).toEqual([
@@ -171,7 +171,7 @@ describe("keys", () => {
     ]);
   });
 
-  it("of the cluster are reported as cluster settings", () => {
+  it("that are cluster settings cause a warning that points to quidditch-admin", () => {
     const { warnings } = yaml("cluster:\n  routing:\n    allocation: {enable: none}");
     expect(warnings.map(({ text }) => text)).toEqual([
       "cluster.routing is not a known key and is ignored; " +
@@ -189,20 +189,20 @@ describe("keys", () => {
     ]);
   });
 
-  it("are those of the shipped file, which changes none", () => {
+  it("in the shipped master.yml cause no warning and change no default", () => {
     const text = readFileSync(new URL("../../../config/master.yml", import.meta.url), "utf8");
     const { config, warnings } = yaml(text);
     expect(warnings).toEqual([]);
     expect(config).toEqual(serve({}).config);
   });
 
-  it("never takes a follower timeout for our heartbeat interval", () => {
+  it("such as raft.heartbeat_timeout are ignored with a warning", () => {
     const { config, warnings } = yaml("raft:\n  heartbeat_timeout: 1s");
     expect(config.raft.heartbeatIntervalMs).toBe(100);
     expect(warnings).toMatchObject([{ event: "config-key-without-effect", origin: "m.yml:2" }]);
   });
 
-  it("accepts the files and variables of existing deployments", () => {
+  it("and variables of existing deployments are accepted", () => {
     const text = `
 node_id: "\${NODE_ID:-master-0}"
 bind_addr: 0.0.0.0
@@ -230,7 +230,7 @@ raft:
   });
 });
 
-describe("expansion", () => {
+describe("expansion of environment variables", () => {
   const env = { A: "m1", PORT: "77", EMPTY: "", LIST: "a:1, b:2" };
   it.each([
     ["node_id: ${A}", { nodeId: "m1" }],
@@ -266,7 +266,7 @@ describe("expansion", () => {
   });
 });
 
-describe("reports", () => {
+describe("the error report", () => {
   it("names every problem at once, each with its place", () => {
     const text = "node_id: '*'\nraft_port: x\nraft:\n  election_timeout: 5\npeers: [a:1, 'b:']";
     const lines = refusal(() =>

@@ -108,7 +108,7 @@ describe("defaults", () => {
     });
   });
 
-  it("are frozen to the last field", () => {
+  it("are frozen, including nested objects", () => {
     const config = serve({ yaml: "peers: [a:1]" });
     expect(Object.isFrozen(config)).toBe(true);
     expect(Object.isFrozen(config.raft)).toBe(true);
@@ -194,7 +194,7 @@ describe.each(table)("the key %s", (...row) => {
   it("is refused as a map", () => {
     expect(refusal({ yaml: `${key}: {a: 1}` })[0]).toMatch(/^m\.yml:1: .* (a map|this) is not /);
   });
-  it("is its default when nothing follows it", () => {
+  it("has its default if the value is empty", () => {
     expect(read(serve({ yaml: `${key}:` }))).toEqual(read(serve({})));
   });
   it("is read from its variable", () => {
@@ -225,7 +225,7 @@ describe.each(raftTable)("the key raft.%s", (...row) => {
 });
 
 describe("http_writes", () => {
-  it("is a switch wherever it stands", () => {
+  it("is a boolean in the file, in a variable and as a flag", () => {
     expect(serve({ yaml: "http_writes: yes" }).httpWrites).toBe(true);
     expect(serve({ env: { QUIDDITCH_HTTP_WRITES: "true" } }).httpWrites).toBe(true);
     expect(serve({ argv: ["--http-writes"] }).httpWrites).toBe(true);
@@ -235,7 +235,7 @@ describe("http_writes", () => {
 });
 
 describe("http.coordination_url", () => {
-  it("is the address of a server", () => {
+  it("is read from the file, a variable or a flag, and must be a full URL", () => {
     const url = "https://search.example.org:9200";
     expect(serve({ yaml: `http:\n  coordination_url: ${url}/` }).coordinationUrl).toBe(url);
     expect(serve({ env: { QUIDDITCH_HTTP_COORDINATION_URL: url } }).coordinationUrl).toBe(url);
@@ -274,7 +274,7 @@ describe("flags", () => {
     expect(failed.message).toMatch(/^.*; see 'quidditch-master --help'$/);
   });
 
-  it("--join stands alone or has a value, and needs somebody to join", () => {
+  it("--join takes an optional value and needs peers, and --join=spare needs TLS", () => {
     const peers = ["--peers", "10.0.0.1:1"];
     expect(serve({ argv: ["--join", ...peers] }).join).toBe(true);
     expect(serve({ argv: [...peers, "--join"] }).join).toBe(true);
@@ -324,7 +324,7 @@ describe("precedence", () => {
     expect(serve({ env: { ...links, QUIDDITCH_GRPC_PORT: "5" } }).grpcPort).toBe(5);
     expect(refusal({ env: { QUIDDITCH_GRPC_PORT: "tcp://10.0.0.1:9301" } })).toHaveLength(1);
   });
-  it("takes an empty variable for unset", () => {
+  it("treats an empty variable as unset", () => {
     expect(serve({ yaml, env: { NODE_ID: "", QUIDDITCH_NODE_ID: "" } }).nodeId).toBe("file");
   });
   it("ignores a wrong variable that is overridden, but not a wrong file", () => {
@@ -357,7 +357,7 @@ describe("precedence", () => {
 });
 
 describe("addresses", () => {
-  it("advertises what it binds to, unless that is a wildcard", () => {
+  it("advertise_addr defaults to bind_addr, unless that is a wildcard", () => {
     expect(serve({ yaml: "bind_addr: 10.0.0.7" }).advertiseAddr).toBe("10.0.0.7");
     expect(serve({ yaml: "bind_addr: 0.0.0.0" }).advertiseAddr).toBeUndefined();
     expect(serve({ yaml: 'bind_addr: "[::]"' })).toMatchObject({
@@ -402,7 +402,7 @@ describe("addresses", () => {
     ]);
   });
 
-  it("recognizes a peer that is written differently", () => {
+  it("rejects a duplicate peer even if it is spelled differently", () => {
     for (const [one, again] of [
       ["host-a:1", "HOST-A.:1"],
       ["10.0.0.1:1", "[::ffff:10.0.0.1]:1"],
@@ -434,7 +434,7 @@ describe("addresses", () => {
     expect(told.filter(({ text }) => text.startsWith("peers"))).toEqual([]);
   });
 
-  it("warns of ports that others reach and that have no TLS", () => {
+  it("warns if bind_addr is not a loopback address and TLS is off", () => {
     for (const address of ["0.0.0.0", "10.0.0.1", "fd00::7"]) {
       const told = warnings({ argv: ["--bind-addr", address] });
       expect(told, address).toMatchObject([{ event: "config-doubtful", origin: "--bind-addr" }]);
@@ -475,7 +475,7 @@ describe("roles in plain text", () => {
     expect(serve({ yaml, env, argv }).plainTextRoles).toEqual(["metrics"]);
   });
 
-  it("are refused without TLS, and never have an administrator", () => {
+  it("are rejected without TLS, and cannot include admin", () => {
     const text = "security: {plain_text_roles: [reader]}";
     expect(refusal({ yaml: text })).toEqual([
       expect.stringContaining("needs TLS, which masters use to authenticate each other"),
@@ -495,7 +495,7 @@ describe("settings that must fit together", () => {
     ]);
     expect(serve({ argv: ["--raft-port", "9301", "--grpc-port", "9302"] }).grpcPort).toBe(9302);
   });
-  it("refuses a mark of the disk that the log's next segments would pass", () => {
+  it("refuses a disk_low_bytes that is less than two log segments", () => {
     const yaml = "raft:\n  wal_segment_size: 256MiB\n";
     expect(serve({ yaml }).diskLowBytes).toBe(512 * 1024 ** 2);
     expect(refusal({ yaml: `${yaml}disk_low_bytes: 511MiB` })).toEqual([
@@ -505,7 +505,7 @@ describe("settings that must fit together", () => {
     expect(refusal({ yaml: "disk_low_bytes: 1" })).toHaveLength(1);
   });
 
-  it("refuses an election timeout that one lost heartbeat would end", () => {
+  it("refuses an election timeout shorter than three heartbeat intervals", () => {
     const yaml = "raft:\n  heartbeat_interval: 100ms\n  election_timeout: ";
     expect(refusal({ yaml: `${yaml}299ms` })[0]).toMatch(
       /^m\.yml:3: raft\.election_timeout: 299ms/,
@@ -515,7 +515,7 @@ describe("settings that must fit together", () => {
     const wrong = "raft:\n  heartbeat_interval: 1s\n  election_timeout: 5";
     expect(refusal({ yaml: wrong })).toHaveLength(1);
   });
-  it("refuses one setting under two keys with two values", () => {
+  it("refuses different values for http_port and its alias metrics_port", () => {
     const yaml = "http_port: 1\nmetrics_port: ";
     expect(refusal({ yaml: `${yaml}2` })[0]).toMatch(/^m\.yml:2: http_port and metrics_port are/);
     expect(serve({ yaml: `${yaml}1` }).httpPort).toBe(1);
@@ -552,7 +552,7 @@ it.each([
   [{ argv: ["--grpc-server", "grpc-js"] }, "--grpc-server"],
   [{ env: { QUIDDITCH_GRPC_SERVER: "grpc-js" } }, "QUIDDITCH_GRPC_SERVER"],
 ])(
-  "accepts the former choice of a gRPC server, and says that it has no effect",
+  "accepts the obsolete option for the gRPC server, and warns that it has no effect",
   (given, origin) => {
     expect(warnings(given)).toMatchObject([{ event: "config-key-without-effect", origin }]);
   },

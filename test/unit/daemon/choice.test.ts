@@ -124,21 +124,21 @@ const rows: readonly Row[] = [
   ["auto in a pod without CRDs", { ...pod, logProblem: install }, "refused", install + elseRaft],
 ];
 
-describe("the control plane of a daemon", () => {
+describe("the choice of the control plane mode", () => {
   it.each(rows)("%s", (_name, facts, mode, why) => {
     const choice = chooseMode({ ...bare, ...facts });
     expect(choice).toEqual({ mode, why });
     expect(choice.why).not.toContain("\n");
   });
 
-  it("takes a token that others may read, and warns of it", () => {
+  it("warns, but continues, if other users can read the Kubernetes token", () => {
     const exposure = "other users can read this token";
     const choice = chooseMode({ ...bare, ...kubernetes, ...server, exposure });
     const warning = `kubernetes_token_file: ${exposure}`;
     expect(choice).toMatchObject({ mode: "kubernetes", warning });
   });
 
-  it("is never Raft for a new member where Kubernetes was meant", () => {
+  it("never falls back to Raft for a new member in a pod if Kubernetes is unusable", () => {
     for (const asked of ["auto", "kubernetes"] as const) {
       for (const logProblem of [undefined, install]) {
         for (const missingFile of [undefined, "/s/token"]) {

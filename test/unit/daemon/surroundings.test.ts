@@ -44,7 +44,7 @@ async function answering(status: number, asked: string[] = []): Promise<string> 
   return `http://127.0.0.1:${String((server.address() as AddressInfo).port)}`;
 }
 
-describe("the surroundings of a daemon", () => {
+describe("mode detection", () => {
   it.each([
     "formation",
     "wal/0000000000000001-0000000000000001.wal",
@@ -52,7 +52,7 @@ describe("the surroundings of a daemon", () => {
     "set-aside",
     "suspect",
     "raft/raft-log.db",
-  ])("are a Raft cluster's with %s in the data directory", async (name) => {
+  ])("chooses Raft if the data directory contains %s", async (name) => {
     const dataDir = scratchDirectory();
     const auto = configured(
       `control_plane_mode: auto\ndata_dir: ${dataDir}\nkubernetes_namespace: search`,
@@ -71,7 +71,7 @@ describe("the surroundings of a daemon", () => {
     [403, "refused", "kubectl apply -n search"],
     [401, "refused", "kubectl create token -n search"],
     [503, "kubernetes", "kubernetes_server is set"],
-  ])("are queried for the log: %i", async (status, mode, why) => {
+  ])("accepts or refuses Kubernetes if its API answers %i", async (status, mode, why) => {
     const asked: string[] = [];
     const address = await answering(status, asked);
     const choice = await detectMode(
@@ -85,7 +85,7 @@ describe("the surroundings of a daemon", () => {
     expect(asked[0]).toBe("GET /apis/quidditch.io/v1/namespaces/search/quidditchlogs?limit=1");
   });
 
-  it("are left alone where Raft was chosen", async () => {
+  it("does not call the Kubernetes API if the mode is Raft", async () => {
     const asked: string[] = [];
     const address = await answering(200, asked);
     const choice = await detectMode(configured(`kubernetes_server: ${address}`), noPod);
@@ -94,7 +94,7 @@ describe("the surroundings of a daemon", () => {
   });
 });
 
-describe("where the Kubernetes API is", () => {
+describe("the location of the Kubernetes API", () => {
   const unset = {
     server: undefined,
     caFile: undefined,
@@ -104,7 +104,7 @@ describe("where the Kubernetes API is", () => {
   const place = (kubernetes: KubernetesSettings, pod: Pod): KubernetesLocation =>
     placeOf({ clusterName: "quidditch-cluster", kubernetes }, pod);
 
-  it("is known to a pod, whose token is for its own server", () => {
+  it("comes from the pod, whose token is not sent to another configured server", () => {
     const folder = scratchDirectory();
     writeFileSync(join(folder, "namespace"), "search\n");
     const pod = { service: { host: "10.0.0.1", port: "6443" }, folder };
@@ -149,7 +149,7 @@ describe("a member that needs its peers to be configured", () => {
     }
   };
 
-  it("is refused without them, and the error names both remedies", () => {
+  it("is refused if peers is not set, and the error names both remedies", () => {
     const why = refusal(`data_dir: ${scratchDirectory()}`);
     expect(why).toContain("m.yml: peers is not set");
     expect(why).toContain("peers: [master-1:9300, ");
@@ -163,7 +163,7 @@ describe("a member that needs its peers to be configured", () => {
     },
   );
 
-  it("continues without them once it has data", () => {
+  it("starts without peers if its data directory already belongs to a cluster", () => {
     const dataDir = scratchDirectory();
     writeFileSync(join(dataDir, "formation"), "");
     expect(refusal(`data_dir: ${dataDir}`)).toBe("");

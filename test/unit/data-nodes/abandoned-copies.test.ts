@@ -56,7 +56,7 @@ describe.each<[string, Command]>([
   ["that was removed", replicas(0)],
   ["of a purged index", { kind: "index.delete", name: "logs" }],
 ])("a copy %s", (_, ending) => {
-  it("is deleted if it never started", async () => {
+  it("is deleted if it never started and its files appear later", async () => {
     expect(await isKept(await afterEnd(ending, { starts: false }))).toBe(false);
   });
 
@@ -70,7 +70,7 @@ describe.each<[string, Command]>([
   });
 });
 
-it("requests a report after an order that was sent before the node registered again", async () => {
+it("removes a deleted index's copy that is created after its node re-registered", async () => {
   const harness = await LeaderFixture.start({ capable: 1 });
   const node = harness.node("n1");
   await harness.clock.advance(5_000);
@@ -85,7 +85,7 @@ it("requests a report after an order that was sent before the node registered ag
   expect(node.shards).toEqual([]);
 });
 
-it("remembers only the newest copies, and only those that this leader has ordered", () => {
+it("the leader remembers only the newest abandoned copies, and only those it ordered", () => {
   const abandoned = new AbandonedCopies();
   const count = limits.abandonedCopiesCount;
   for (let n = 0; n <= 2 * count; n += 1) {

@@ -118,7 +118,7 @@ describe("the allocator", () => {
     expect(harness.states("docs")).toBe("STARTED 3");
   });
 
-  it("says that copies were assigned only when they were, and how many", async () => {
+  it("logs copies-assigned, with the count, only after the assignment succeeds", async () => {
     const { harness } = await leading(2);
     const { plane } = harness;
     const propose = plane.propose.bind(plane);
@@ -254,7 +254,7 @@ describe("the allocator", () => {
 });
 
 describe("the allocator with the real planner", () => {
-  it("moves nothing when a node restarts within the delay, and hands its roles back in place", async () => {
+  it("relocates no copy if a node restarts within the delay, and rebalances primaries", async () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("docs", { numberOfShards: 8, numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
@@ -282,7 +282,7 @@ describe("the allocator with the real planner", () => {
     expect(actions).not.toContain("relocate");
   });
 
-  it("empties a node onto disks that are nearly full by what they hold now", async () => {
+  it("chooses a drain target by the latest disk usage, even after a small change", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     await harness.createIndex("docs", {});
     await harness.clock.advance(1_000);

@@ -14,7 +14,7 @@ function lastSeenMs(harness: LeaderFixture): number {
   return harness.controller.lastSeenMs("n1") ?? 0;
 }
 
-it("probe no node, but only for a limited time", async () => {
+it("at a bad moment the leader postpones node probes, but only for a limited time", async () => {
   const harness = await leading();
   harness.isBadMoment = true;
   let longestMs = 0;
@@ -31,7 +31,7 @@ it("probe no node, but only for a limited time", async () => {
   );
 });
 
-it("neither hide a lost node nor make a healthy one appear lost", async () => {
+it("postponed probes still detect a lost node, and mark no healthy node as lost", async () => {
   const harness = await leading();
   harness.isBadMoment = true;
   harness.node("n2").condition = "dead";

@@ -60,7 +60,7 @@ describe("with Go coordination nodes", () => {
     expect(calls).toHaveLength(1);
   });
 
-  it("a drain waits and says why, also under a new leader without reports of calls", async () => {
+  it("a drain to a new node waits and says why, even after a leader change", async () => {
     const harness = await withCoordinationNodes(1);
     await create(harness, 1, 0);
     await join(harness, "e2");
@@ -84,7 +84,7 @@ describe("with Go coordination nodes", () => {
     expect(harness.primariesPerNode("logs")).toEqual([0, 1]);
   });
 
-  it("the setting ends a wait", async () => {
+  it("coordination_delays=off lets primaries move to a new node at once", async () => {
     const harness = await withCoordinationNodes(1);
     await create(harness, 2, 0);
     await join(harness, "e2");

@@ -16,7 +16,7 @@ function moves(harness: LeaderFixture): number {
 }
 
 describe("a new index in an upgraded cluster", () => {
-  it("has all copies after one entry that creates and one that starts them", async () => {
+  it("starts all copies with only one index.create and one shard.started entry", async () => {
     const harness = await LeaderFixture.start({ capable: 3, isUpgraded: true });
     await harness.createIndex("logs", tenByTwo);
     expect(harness.states("logs")).toBe("STARTED 20");
@@ -67,7 +67,7 @@ describe("replicas of a new index", () => {
     return new Set(assigned.map((one) => (one.action === "assign" ? one.source : one.action)));
   }
 
-  it("are created with their primaries, however many of these a node may create", async () => {
+  it("start empty with their primaries, even if initial recoveries are limited to 1", async () => {
     const harness = await LeaderFixture.start({ capable: 3, isUpgraded: true });
     const name = "cluster.routing.allocation.node_initial_primaries_recoveries";
     await harness.propose({ kind: "cluster.settings", changes: { [name]: "1" } });
@@ -77,7 +77,7 @@ describe("replicas of a new index", () => {
     expect(sources(harness)).toEqual(new Set(["empty"]));
   });
 
-  it("are created with their primaries if the index is too large for its first entry", async () => {
+  it("start empty with their primaries, even if one entry cannot place them all", async () => {
     const harness = await LeaderFixture.start({ capable: 3, isUpgraded: true });
     await harness.createIndex("logs", { numberOfShards: 150, numberOfReplicas: 1 });
     await harness.clock.advance(1_000);

@@ -77,7 +77,7 @@ const loaded = { phase: { ok: true, value: "started" } } as const;
 const exists = failure("failed to create shard: shard logs:0 already exists");
 const inTheWay = failure("failed to create Diagon shard: shard at path /d already exists");
 
-describe("the meaning of an answer", () => {
+describe("the outcome of a data node's answer to a shard request", () => {
   it.each([
     ["created by a Go node: usable", run(create, done), "done"],
     ["created empty by a capable node", run(create, done, { peerRecovery: true }), "done"],
@@ -101,7 +101,7 @@ describe("the meaning of an answer", () => {
     expect((await outcome).kind).toBe(kind);
   });
 
-  it("rejects permanently if only a restart helps, and temporarily for transient failures", async () => {
+  it("is a lasting refusal for leftover files, but a temporary one for the shard limit", async () => {
     expect(await run(create, inTheWay)).toMatchObject({ lasting: true });
     expect(await run(create, failure("max shards limit reached"))).toMatchObject({
       lasting: false,

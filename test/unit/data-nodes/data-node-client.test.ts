@@ -99,7 +99,7 @@ describe("the data-node client", () => {
     server.forceShutdown();
   });
 
-  it("signs orders and names the source", async () => {
+  it("sends the cluster UUID, epoch and recovery source with a create request", async () => {
     const client = createDataNodeClient(address);
     expect(await client.send(order, authority, limits)).toEqual({ ok: true, value: undefined });
     expect(heard[0]).toMatchObject({
@@ -122,7 +122,7 @@ describe("the data-node client", () => {
     client.close();
   });
 
-  it("takes an order for refused that is answered with acknowledged=false", async () => {
+  it("treats a response with acknowledged=false as a failure", async () => {
     acknowledged = false;
     const client = createDataNodeClient(address);
     for (const kind of ["create", "delete"] as const) {
@@ -132,7 +132,7 @@ describe("the data-node client", () => {
     client.close();
   });
 
-  it("reads reports of both kinds of node", async () => {
+  it("reads shard reports with and without allocation IDs", async () => {
     const client = createDataNodeClient(address);
     const answer = await client.getNodeStats({ includeShards: true }, limits);
     if (!answer.ok) throw new Error(answer.failure.message);
@@ -226,7 +226,7 @@ describe("the data-node client", () => {
     late.close();
   });
 
-  it("takes reports and sends orders that are larger than any window", async () => {
+  it("handles reports and requests that exceed the HTTP/2 flow control window", async () => {
     const shardsCount = 30_000;
     const shards = Array.from({ length: shardsCount }, (_, shard) => ({
       index_name: "an-index-with-a-name-of-some-length",
@@ -260,19 +260,19 @@ describe("the data-node client", () => {
     await vi.waitFor(() => {
       expect(disconnectsCount).toBe(1);
     });
-    // Connections that are refused never began.
+    // A refused connection does not count as a disconnect.
     expect(await open.getNodeStats({ includeShards: false }, limits)).toMatchObject({ ok: false });
     expect(disconnectsCount).toBe(1);
     open.close();
   });
 
-  it("finds the address of a name that takes the connection", async () => {
+  it("connects to the address of a host name that accepts the connection", async () => {
     const client = createDataNodeClient(address.replace("127.0.0.1", "localhost"));
     expect(await client.getNodeStats({ includeShards: false }, limits)).toMatchObject({ ok: true });
     client.close();
   });
 
-  it("treats an unresolved name as silence, not as a refusal", async () => {
+  it("reports an unresolvable host name as a timeout, not as unreachable", async () => {
     // Two dots make the name invalid, so no name server is queried.
     const client = createDataNodeClient("no..host:9400");
     const answer = await client.getNodeStats({ includeShards: false }, limits);
@@ -282,7 +282,7 @@ describe("the data-node client", () => {
 });
 
 describe("a data node with TLS", () => {
-  it("is called if its certificate names it, with the current content of the files", async () => {
+  it("is called only if its certificate names it, also after a certificate reload", async () => {
     const certificates = new Certificates();
     const { ca, key = "", cert = "" } = certificates.shown("node");
     const pair = { private_key: Buffer.from(key), cert_chain: Buffer.from(cert) };

@@ -105,7 +105,7 @@ function bytesAt(disk: MemoryDisk, path: string): Uint8Array {
 }
 
 describe("a backup file", () => {
-  it("is found to be damaged wherever a byte is another one or the rest is missing", async () => {
+  it("fails verification if any byte is changed or the file is truncated", async () => {
     const whole = Buffer.concat(backupOf(stateOf("c1"), 1_000).map((piece) => piece.data));
     const random = createRandom(17);
     const offsets = Array.from({ length: 60 }, () => random.below(whole.length));
@@ -136,7 +136,7 @@ describe("a backup file", () => {
     }
   });
 
-  it("gets its name when it is whole, and leaves nothing otherwise", async () => {
+  it("appears only when complete, and never overwrites an existing file", async () => {
     const pieces = backupOf(stateOf("c1"), 1_000);
     const path = `${folder}/mine`;
     const full = emptyFolder();
@@ -160,7 +160,7 @@ describe("a backup file", () => {
     expect(bytesAt(disk, path)).toEqual(before);
   });
 
-  it("takes the place of the oldest of its cluster, and of nothing else", async () => {
+  it("replaces the oldest backups of its cluster, but not foreign or damaged files", async () => {
     const disk = emptyFolder();
     const [own, other] = [stateOf("c1"), stateOf("c2")];
     const at = (version: number, cluster = own): ReadBackupResponse__Output[] =>
@@ -192,7 +192,7 @@ describe("a backup file", () => {
     expect((await removeOldBackups(disk, folder, kept)).removed).toEqual([]);
   });
 
-  it("is kept after a restore has lowered the version, and so are those of higher versions", async () => {
+  it("with a lower version after a restore is kept, and so are higher versions", async () => {
     const disk = emptyFolder();
     const state = stateOf("c1", 0);
     const keptAfter = async (version: number): Promise<number[]> => {
@@ -209,7 +209,7 @@ describe("a backup file", () => {
     expect(await keptAfter(140)).toEqual([120, 130, 140]);
   });
 
-  it("is kept, and so is a newer one that another master has just written", async () => {
+  it("is kept together with a newer backup that another master has just written", async () => {
     const disk = emptyFolder();
     const state = stateOf("c1", 0);
     for (const version of [100, 102, 101]) {
@@ -237,7 +237,7 @@ describe("a backup file", () => {
     ]);
   });
 
-  it("is not started in a folder that does not exist", () => {
+  it("cannot be created in a folder that does not exist", () => {
     const self = { hostName: "host", processId: 7, isRunning: () => false };
     expect(() => BackupFile.begin(new MemoryDisk(), "/nowhere", self)).toThrow(
       /cannot write \/nowhere/,
@@ -277,7 +277,7 @@ describe("backup restore", () => {
     [{ directory: "/copy" }, true, " /copy"],
     [{ directory: "/copy", isCopy: true }, true, " /copy --new-uuid"],
     [{}, false, " --endpoint m1:9301 --endpoint m2:9301"],
-  ])("suggests the same command for the owner: %j, local: %s", async (options, isLocal, rest) => {
+  ])("suggests runuser to a wrong user: %j, local: %s", async (options, isLocal, rest) => {
     const done = restore(emptyFolder(), options, { owner: "q", connection: { isLocal } });
     await expect(done).rejects.toThrow(
       new RegExp(`runuser -u q -- quidditch-admin backup restore ${path}${rest}$`),

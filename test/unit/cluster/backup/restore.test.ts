@@ -131,7 +131,7 @@ function names(members: SimCluster, at: number): string[] {
 
 describe("a restore that was killed", { timeout }, () => {
   it.each(["", "/*", "/*/snapshots", "/*/snapshots/*"])(
-    "can be repeated, and no master starts before that, if it had not created set-aside%s",
+    "blocks the master's start until it is repeated, if set-aside%s is still missing",
     async (pattern) => {
       const members = await formed(1);
       await backUp(members, 0);
@@ -171,7 +171,7 @@ describe("two restores at the same time", { timeout }, () => {
 });
 
 describe("a cluster whose masters all lost their data", { timeout }, () => {
-  it("is restored from a backup on one master, and the others only need a start", async () => {
+  it("is restored on one master, and the others join with empty data directories", async () => {
     const members = await formed();
     const before = members.plane(2).local().state;
     await backUp(members, 2);
@@ -200,7 +200,7 @@ describe("a cluster whose masters all lost their data", { timeout }, () => {
     expect(names(members, 2)).toEqual(["first", "second", "third"]);
   });
 
-  it("waits while an old master with newer data answers", async () => {
+  it("is not restored while an old master with newer data answers", async () => {
     const members = await formed();
     await backUp(members, 0);
     await write(members, 0, "later");
@@ -222,7 +222,7 @@ describe("a cluster whose masters all lost their data", { timeout }, () => {
     expect(names(members, 0)).toEqual(["first", "later", "second"]);
   });
 
-  it("has a copy for tests that is another cluster, without data nodes", async () => {
+  it("can be restored as a test copy with a new cluster UUID and no data nodes", async () => {
     const members = await formed();
     await backUp(members, 0);
     for (const at of members.members) await members.stop(at);
@@ -284,7 +284,7 @@ describe("a restored cluster", { timeout }, () => {
     ]);
   });
 
-  it("is superseded by a second restore of the same backup, with other versions", async () => {
+  it("is superseded by a second restore of the same backup, with higher versions", async () => {
     const members = await formed(1);
     await backUp(members, 0);
     await members.stop(0);
@@ -384,7 +384,7 @@ describe("a backup of a cluster on the Kubernetes API", { timeout }, () => {
 });
 
 describe("a backup is not restored", { timeout }, () => {
-  it("if it could destroy data, on a master that cannot restore it, or if it is damaged", async () => {
+  it("into a used directory, while a master may run, as a wrong user, or if missing", async () => {
     const members = await formed();
     const path = await backUp(members, 0);
     const { clusterUuid } = members.member(0);

@@ -17,7 +17,7 @@ async function restored<T>({ clock }: DevNodeCluster, restoring: Promise<T>): Pr
 }
 
 describe("a cluster that is restored twice from the same data", { timeout: 30_000 }, () => {
-  it("is obeyed by data nodes, and has what was written in between", async () => {
+  it("is accepted by the data nodes, and keeps documents written between restores", async () => {
     const cluster = await DevNodeCluster.withNodes(1, 3);
     await cluster.createIndex("logs", 2, 1);
     expect(await cluster.untilComplete("logs")).toBe(true);
@@ -36,7 +36,7 @@ describe("a cluster that is restored twice from the same data", { timeout: 30_00
 });
 
 describe("a restore that finds the data nodes of another cluster", { timeout: 30_000 }, () => {
-  it("names them while it waits, and distinguishes them from a node that is down", async () => {
+  it("names those nodes while waiting, and distinguishes them from a stopped node", async () => {
     const cluster = await DevNodeCluster.withNodes(1, 3);
     await cluster.createIndex("logs", 3, 1);
     expect(await cluster.untilComplete("logs")).toBe(true);

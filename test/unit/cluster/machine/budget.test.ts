@@ -1,4 +1,4 @@
-/** The time of one call: its three ends, waiting within it, and that nothing is left behind. */
+/** Tests the time budget of a call: its expiry, waits within it, and the removal of listeners. */
 import { describe, expect, it } from "vitest";
 
 import { Budget, isExpired } from "../../../../src/cluster/machine/budget.js";
@@ -8,8 +8,8 @@ function never(): () => void {
   return () => undefined;
 }
 
-describe("a budget", () => {
-  it("ends by its timer, and every wait with it", async () => {
+describe("the time budget of a call", () => {
+  it("expires at the deadline, and ends all waits", async () => {
     const clock = new VirtualClock();
     const budget = new Budget({ deadlineMs: 100 }, clock);
     const waits = Promise.all([budget.wait(never), budget.wait(never)]);
@@ -21,7 +21,7 @@ describe("a budget", () => {
     expect(isExpired(await budget.wait(never))).toBe(true);
   });
 
-  it("ends by the caller's signal, before or during a wait", async () => {
+  it("expires when the caller's signal aborts, before or during a wait", async () => {
     const clock = new VirtualClock();
     const gone = new Budget({ deadlineMs: undefined, signal: AbortSignal.abort() }, clock);
     expect(gone.isOver).toBe(true);
@@ -32,7 +32,7 @@ describe("a budget", () => {
     expect(isExpired(await wait)).toBe(true);
   });
 
-  it("can be ended from outside", async () => {
+  it("ends a wait when expire() is called", async () => {
     const budget = new Budget({ deadlineMs: undefined }, new VirtualClock());
     const wait = budget.wait(never);
     budget.expire();
@@ -70,7 +70,7 @@ describe("a budget", () => {
     expect(stopped).toBe(1);
   });
 
-  it("pauses in full, or says that it ended first", async () => {
+  it("returns true after a full pause, and false if the deadline comes first", async () => {
     const clock = new VirtualClock();
     const budget = new Budget({ deadlineMs: 100 }, clock);
     const short = budget.pause(60);
@@ -81,7 +81,7 @@ describe("a budget", () => {
     expect(await long).toBe(false);
   });
 
-  it("does not fire after it is closed", () => {
+  it("does not expire after close()", () => {
     const clock = new VirtualClock();
     const controller = new AbortController();
     const budget = new Budget({ deadlineMs: 100, signal: controller.signal }, clock);

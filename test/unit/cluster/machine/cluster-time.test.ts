@@ -9,7 +9,7 @@ const dayMs = 24 * 3_600_000;
 const minuteMs = 60_000;
 
 describe("the time of the cluster", () => {
-  it("is the clock's as long as no stamp is ahead of it", () => {
+  it("equals the wall clock while no log timestamp is ahead of that clock", () => {
     const clock = new VirtualClock();
     const machine = { state: { timeMs: clock.wallMs() - minuteMs } };
     const time = new ClusterTime(clock, machine);
@@ -37,7 +37,7 @@ describe("an intent that expires", () => {
   let cluster: SimCluster;
   afterEach(() => cluster.close());
 
-  it("has its whole span after the leader's clock was a day ahead once", async () => {
+  it("lasts its full duration although the leader's clock was once a day ahead", async () => {
     cluster = await SimCluster.formed({ size: 1 });
     const plane = cluster.plane(0);
     const options = { origin: "test", budgetMs: 8000 };

@@ -43,7 +43,7 @@ describe("envelope", () => {
     );
   });
 
-  it("retains no memory other than its own", () => {
+  it("is encoded into a buffer of exactly its own size", () => {
     fc.assert(
       fc.property(envelopes, (envelope) => {
         const bytes = encodeEnvelope(envelope);
@@ -53,7 +53,7 @@ describe("envelope", () => {
     );
   });
 
-  it("cut anywhere before its payload, it is refused", () => {
+  it("is rejected if truncated anywhere before the payload", () => {
     fc.assert(
       fc.property(envelopes, (envelope) => {
         const bytes = encodeEnvelope(envelope);
@@ -66,7 +66,7 @@ describe("envelope", () => {
     );
   });
 
-  it("with any header byte changed is rejected or decoded as those bytes say", () => {
+  it("with a changed header byte is rejected or encodes to the same bytes again", () => {
     fc.assert(
       fc.property(envelopes, fc.nat(headBytes - 1), fc.nat(255), (envelope, at, value) => {
         const bytes = encodeEnvelope(envelope);
@@ -88,7 +88,7 @@ describe("envelope", () => {
     ["an origin beyond the end", 2, 255, "origin is cut off"],
     ["a number that is none", 4, 0xff, "an invalid number"],
     ["a negative number", 12, 0xc0, "an invalid number"],
-  ])("%s is refused in words", (_, at, value, words) => {
+  ])("with %s is rejected with a reason", (_, at, value, words) => {
     const bytes = encodeEnvelope({
       kind: "command",
       epoch: 1,

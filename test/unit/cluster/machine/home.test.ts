@@ -36,14 +36,14 @@ describe("write permission", () => {
     ["kubernetes", "kubernetes", "raft", false, false],
     ["raft", "kubernetes", "kubernetes", true, true],
     ["raft", "kubernetes", "raft", true, false],
-  ] as const)("lives in %s, last led in %s, requested by %s", (...[home, leads, asks, ...may]) => {
+  ] as const)("state in %s, last leader in %s, writer in %s", (...[home, leads, asks, ...may]) => {
     const state = lived(home, leads);
     const kinds = ["epoch", "command"] as const;
     expect(kinds.map((kind) => mayWrite(state, asks, kind))).toEqual(may);
     expect(movedTo(state, asks)).toBe(home === asks ? undefined : home);
   });
 
-  it("begins with a leader, wherever that is", () => {
+  it("in an empty log is granted only for a leader's first entry, on either backend", () => {
     for (const home of homes) {
       const none = { cluster: initialState(), leader: noEpochLeader };
       expect(mayWrite(none, home, "epoch")).toBe(true);
@@ -66,7 +66,7 @@ describe("a log that was taken over", () => {
       ...more,
     });
 
-  it("is marked as such only in the first entry of a Raft leader", () => {
+  it("is recognized only by the first entry of a Raft leader", () => {
     const leader = { ...noEpochLeader, epoch: 4, nodeId: "m1" };
     expect(takeoverLeader(entry({ payload: encodeLeader(leader) }))).toEqual(leader);
     const other = { ...leader, ...backendField("kubernetes") };

@@ -89,8 +89,8 @@ function machineWith(...commands: readonly Command[]): Machine {
   return machine;
 }
 
-describe("the machine", () => {
-  it("a command moves version, hash and position; the rolling hash is that of the whole", () => {
+describe("the state machine", () => {
+  it("a command advances version and position, and the hash equals a full state hash", () => {
     const machine = machineWith(nodeRegister("n1"), indexCreate("a"), indexCreate("b"));
     expect(machine.state).toMatchObject({ logIndex: 3, term: 4 });
     expect(machine.state.cluster.version).toBe(3);
@@ -98,7 +98,7 @@ describe("the machine", () => {
     expect(machine.state.hash).not.toBe(machineWith(indexCreate("a")).state.hash);
   });
 
-  it("a rejected command moves the position only", () => {
+  it("a rejected command advances only the log position", () => {
     const machine = machineWith(indexCreate("a"));
     const before = machine.state;
     const applied = machine.applyEntry(entry(2, command(indexCreate("a"))));
@@ -112,7 +112,7 @@ describe("the machine", () => {
     ["accepted", indexCreate("b")],
     ["rejected", indexCreate("a")],
     ["about a node", nodeRegister("n1")],
-  ])("a command that was prepared and is %s has the same outcome", (_, prepared) => {
+  ])("preparing a command that is %s does not change its outcome", (_, prepared) => {
     const [machine, other] = [machineWith(indexCreate("a")), machineWith(indexCreate("a"))];
     const next = entry(2, command(prepared));
     const before = machine.state;
@@ -169,21 +169,21 @@ describe("the machine", () => {
     expect(machine.state.cluster).toEqual(cluster);
   });
 
-  it("a leader's first entry names it and changes no version", () => {
+  it("a leader's first entry records the leader, but does not change the version", () => {
     const machine = machineWith(indexCreate("a"));
     const data = envelope(encodeLeader(leader), { kind: "epoch", timeMs: 200 });
     expect(machine.applyEntry(entry(2, data))).toMatchObject({ isEpochStart: true, tag });
     expect(machine.state).toMatchObject({ leader, timeMs: 200, cluster: { version: 1 } });
   });
 
-  it("entries of the core change nothing but the position", () => {
+  it("an empty Raft entry changes only the log position", () => {
     const machine = machineWith(indexCreate("a"));
     const before = machine.state;
     machine.applyEntry(entry(2, new Uint8Array()));
     expect(machine.state).toEqual({ ...before, logIndex: 2 });
   });
 
-  it("a membership entry moves the members, and the hash that members compare", () => {
+  it("a membership entry changes the member list and the hash that members compare", () => {
     const machine = machineWith(indexCreate("a"));
     const before = machine.state;
     const add = { memberId: 4, nodeId: "m4", address: "h4:1", promotes: true, replaces: 0 };
@@ -247,7 +247,7 @@ describe("the machine", () => {
     ["a leader without an epoch", envelope("{}", { kind: "epoch" })],
     ["a leader that is no object", envelope("7", { kind: "epoch" })],
     ["a leader cut off", envelope("{", { kind: "epoch" })],
-  ])("stops with 79 before it applies %s", (_, data) => {
+  ])("stops with status 79, without changing the state, on %s", (_, data) => {
     const machine = machineWith(indexCreate("a"));
     const before = machine.state;
     let thrown: unknown;
@@ -293,7 +293,7 @@ describe("the metadata stored with the items", () => {
     }
   });
 
-  it("without a directory, as 0.1.0 wrote it, has the founding members", () => {
+  it("from 0.1.0, which has no member list, is decoded with the founding members", () => {
     const { directory, ...old } = JSON.parse(encodeMeta(meta)) as Record<string, unknown>;
     expect(directory).toBeDefined();
     expect(decodeMeta(JSON.stringify(old), founders)).toEqual(meta);
@@ -301,7 +301,7 @@ describe("the metadata stored with the items", () => {
     expect(decodeMeta(JSON.stringify(old), others)).toBeUndefined();
   });
 
-  it("fits its items, or is refused in words", async () => {
+  it("builds the state if the items match its hash, and reports a mismatch otherwise", async () => {
     const { state } = machineWith(indexCreate("a"), nodeRegister("n"));
     const own = metaOf(state, "c");
     const items = [...itemsOf(state.cluster)];
@@ -318,7 +318,7 @@ describe("the metadata stored with the items", () => {
     expect(fewer).toContain("the items hash to");
   });
 
-  it("items as lines", () => {
+  it("an item survives encoding as a line, and malformed lines are rejected", () => {
     expect(decodeItemLine(encodeItemLine(["k\n", "v\u2028"]).trimEnd())).toEqual([
       "k\n",
       "v\u2028",
@@ -357,7 +357,7 @@ describe("a snapshot", () => {
     );
   });
 
-  it("damaged anywhere, or cut, it is refused as corrupt", async () => {
+  it("is rejected if damaged or truncated at any offset", async () => {
     const { disk, machine, store } = await written();
     const path = `/s/${snapshotId(machine.state)}.snap`;
     const whole = disk.bytesOf(path).slice();
@@ -371,7 +371,7 @@ describe("a snapshot", () => {
     expect((await readSnapshot(store, machine.state, reader)).state.hash).toBe(machine.state.hash);
   });
 
-  it("of which nothing but the description is unreadable holds no file open", async () => {
+  it("with unreadable metadata is rejected, and leaves no file open", async () => {
     const disk = new MemoryDisk();
     const store = new SnapshotStore({ disk, directory: "/s", clusterUuid: "c" });
     const id = { logIndex: 5, term: 1 };

@@ -85,7 +85,7 @@ function wholeHash({ cluster }: MachineState): string {
 }
 
 describe("the rolling hash", () => {
-  it("is that of the whole state at every position, whenever it is read", () => {
+  it("equals the full state hash at every position, even if read later", () => {
     const random = createRandom(11);
     const scene = new StoredMachine();
     const unread: MachineState[] = [];
@@ -105,7 +105,7 @@ describe("the rolling hash", () => {
     scene.checkStored();
   });
 
-  it.each([1, 2, 3, 4])("stores exactly one position when its slices end, with seed %i", (seed) => {
+  it.each([1, 2, 3, 4])("in slices stores the items of exactly one position: seed %i", (seed) => {
     const random = createRandom(seed);
     const slices: (() => void)[] = [];
     const scene = new StoredMachine({ soon: (slice) => slices.push(slice), sliceLength: 500 });
@@ -158,7 +158,7 @@ describe("the rolling hash", () => {
     scene.checkStored();
   });
 
-  it("costs nothing for each entry until it is read, but never has too much to catch up on", () => {
+  it("is computed only when read, or when too many changes have accumulated", () => {
     const scene = new StoredMachine();
     for (let n = 0; n < 20; n += 1) scene.apply(indexCreate(`a${String(n)}`));
     expect(scene.foldsCount).toBe(0);
@@ -166,7 +166,7 @@ describe("the rolling hash", () => {
     expect(scene.foldsCount).toBeGreaterThan(0);
   });
 
-  it("of a state that a snapshot replaced is unchanged and no longer stored", () => {
+  it("of a state that a snapshot replaced stays correct, but its items are not stored", () => {
     const scene = new StoredMachine();
     const replaced = scene.apply(indexCreate("old"));
     const other = new StoredMachine();

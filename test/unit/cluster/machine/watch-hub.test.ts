@@ -43,7 +43,7 @@ describe("subscribing", () => {
     ["from 0", 0, ["=5", "5>6"]],
     ["ahead of this member by one", 6, []],
     ["far ahead", 100, []],
-  ])("%s", (_, from, expected) => {
+  ])("delivers the right versions: %s", (_, from, expected) => {
     const { hub, publish } = hubAt(5);
     const sink = new RecordingSink();
     hub.subscribe(from, sink);
@@ -51,7 +51,7 @@ describe("subscribing", () => {
     expect(sink.got).toEqual(expected);
   });
 
-  it("ahead of this member: starts right after the subscriber's version", () => {
+  it("from a version ahead of this member delivers only the versions after that", () => {
     const { hub, publish } = hubAt(2);
     const sink = new RecordingSink();
     hub.subscribe(4, sink);
@@ -59,7 +59,7 @@ describe("subscribing", () => {
     expect(sink.got).toEqual(["4>5", "5>6"]);
   });
 
-  it("0 on a member that has nothing: an empty snapshot, then everything", () => {
+  it("from version 0 on an empty member delivers an empty snapshot, then each change", () => {
     const { hub, publish } = hubAt(0);
     const sink = new RecordingSink();
     hub.subscribe(0, sink);
@@ -69,7 +69,7 @@ describe("subscribing", () => {
 });
 
 describe("history", () => {
-  it("older than it: a snapshot instead", () => {
+  it("is replaced by a snapshot for a subscriber whose version is too old", () => {
     const { hub } = hubAt(historyVersionsMax + 10);
     const [old, oldest] = [new RecordingSink(), new RecordingSink()];
     hub.subscribe(9, old);
@@ -79,7 +79,7 @@ describe("history", () => {
     expect(oldest.got[0]).toBe("10>11");
   });
 
-  it("is bounded by weight too", () => {
+  it("drops old versions if they contain too many changes", () => {
     let state = at(0);
     const hub = new WatchHub(state);
     const heavy = Array.from({ length: 40_000 }, () => ({ kind: "cluster" }) as const);
@@ -111,8 +111,8 @@ function churnMappings(hub: WatchHub, count: number): void {
   }
 }
 
-describe("the weight of the history", () => {
-  it("counts mappings, which may be all of it", () => {
+describe("the size limit of the history", () => {
+  it("counts the size of index mappings", () => {
     const hub = new WatchHub(at(0));
     churnMappings(hub, 400);
     const sink = new RecordingSink();
@@ -126,7 +126,7 @@ describe("the weight of the history", () => {
     (n) => ({ kind: "index.settings", name: "a", patch: { custom: { "index.a": long(n) } } }),
     (n) => indexAliases(aliasAdd("a", "x", { indexRouting: String(n) })),
   ])(
-    "counts what change %# replaces",
+    "counts the size of the values that change %# replaces",
     (commandOf) => {
       const context = { nowMs: 1, epoch: 0, uuid: "u".repeat(22) };
       const aliases = Object.fromEntries(
@@ -152,7 +152,7 @@ describe("the weight of the history", () => {
     30_000,
   );
 
-  it("is given back as it is trimmed", async () => {
+  it("lets the changes of dropped versions be garbage collected", async () => {
     const hub = new WatchHub(at(0));
     const heavy = (): StateDelta["changes"] =>
       Array.from({ length: 40_000 }, () => ({ kind: "cluster" }) as const);
@@ -169,7 +169,7 @@ describe("the weight of the history", () => {
   });
 });
 
-describe("versions that have passed", () => {
+describe("past versions", () => {
   it("are delivered without their states, which are not retained", async () => {
     const { hub, publish } = hubAt(1);
     const passed = new WeakRef(assertDefined(stateOf(hub), "a state"));
@@ -183,7 +183,7 @@ describe("versions that have passed", () => {
 });
 
 describe("a replaced state", () => {
-  it("starts those behind it over, and leaves those at or ahead of it alone", () => {
+  it("is sent as a snapshot only to watchers that are behind its version", () => {
     const { hub } = hubAt(5);
     const sinks = [undefined, 8, 20].map((from) => {
       const sink = new RecordingSink();
@@ -195,7 +195,7 @@ describe("a replaced state", () => {
     expect(sinks.map((sink) => sink.got)).toEqual([["=8", "8>9"], ["8>9"], []]);
   });
 
-  it("forgets the history before it", () => {
+  it("clears the history, so a watcher that resumes gets a snapshot", () => {
     const { hub } = hubAt(5);
     hub.replace(at(8));
     const sink = new RecordingSink();
@@ -216,7 +216,7 @@ function stateOf(hub: WatchHub): ClusterState | undefined {
 }
 
 describe("closing", () => {
-  it("one watch from inside another's callback: it gets nothing more, not even this one", () => {
+  it("a watch from another watch's callback also cancels the current delivery", () => {
     const { hub, publish } = hubAt(1);
     const victim = new RecordingSink();
     const killer = new RecordingSink();
@@ -230,7 +230,7 @@ describe("closing", () => {
     expect(hub.watcherCount).toBe(1);
   });
 
-  it("the own watch from inside its callback", () => {
+  it("a watch from its own callback stops further deliveries", () => {
     const { hub, publish } = hubAt(1);
     const sink = new RecordingSink();
     const subscription = hub.subscribe(undefined, sink);
@@ -243,7 +243,7 @@ describe("closing", () => {
     expect(sink.got).toEqual(["once"]);
   });
 
-  it("one watch from inside another's snapshot", () => {
+  it("a watch from another watch's snapshot callback cancels its snapshot", () => {
     const { hub } = hubAt(1);
     const victim = new RecordingSink();
     const killer = new RecordingSink();

@@ -48,7 +48,7 @@ describe("the member at an address", () => {
     expect(await one.ask("master-2:9300")).toEqual(["10.0.0.2:9300", "10.0.0.3:9300"]);
   });
 
-  it("needs no name server for a number", async () => {
+  it("is probed without a name lookup if the address is an IP address", async () => {
     const one = scene("silent");
     expect(await one.ask("10.0.0.2:9300")).toEqual(["10.0.0.2:9300"]);
     expect(await one.ask("[::1]:9300")).toEqual([]);
@@ -56,7 +56,7 @@ describe("the member at an address", () => {
   });
 
   it.each(["fails", "silent", []] as const)(
-    "is found where the name led last when the name server says: %j",
+    "is probed at the last resolved address if the name lookup gives: %j",
     async (reply) => {
       const one = scene(["10.0.0.2"]);
       await one.ask("master-2:9300");
@@ -67,7 +67,7 @@ describe("the member at an address", () => {
     },
   );
 
-  it("is unknown without a name server, which gets one query at a time", async () => {
+  it("is unknown while the name server hangs, and no second lookup starts", async () => {
     const one = scene("silent");
     for (let n = 0; n < 3; n += 1) {
       const asked = one.ask("master-2:9300");

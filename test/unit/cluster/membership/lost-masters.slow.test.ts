@@ -110,7 +110,7 @@ describe("a lost member", () => {
     expect(roles(leader)).toBe("123|4");
   });
 
-  it("is not lost earlier because all machines were paused", async () => {
+  it("is not replaced early because of time during which all machines were paused", async () => {
     const members = await formed();
     await propose({ kind: "cluster.settings", changes: { [replaceLostAfter]: "30s" } });
     await addSpare(3);
@@ -138,7 +138,7 @@ describe("a lost member", () => {
     expect(Math.abs(members.clock.monotonicMs() - stoppedMs - lastContactMs)).toBeLessThan(1000);
   });
 
-  it("that is the leader is replaced by its successor", async () => {
+  it("that was the leader is replaced with a spare by the next leader", async () => {
     const members = await formed();
     await addSpare(3);
     const lost = await members.leader();
@@ -157,7 +157,7 @@ describe("a master with an erased disk", () => {
     await running().restart(at);
   }
 
-  it("takes the place of its previous identity after that is lost", async () => {
+  it("replaces its previous identity once that identity counts as lost", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [lost = 0] = members.others(leader);
@@ -231,7 +231,7 @@ describe("a master with an erased disk", () => {
     expect(members.admin(leader).known()?.removed).toHaveLength(1);
   });
 
-  it("does not count for a member with damaged data, which keeps that", async () => {
+  it("does not count toward the majority that lets a damaged member discard its data", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [erased = 0, damaged = 0] = members.others(leader);
@@ -287,7 +287,7 @@ describe("a master with an erased disk", () => {
     );
   });
 
-  it("rejoins with two others after all founders were lost one by one", async () => {
+  it("rejoins the existing cluster after all three founders were lost one by one", async () => {
     const members = await formed();
     for (const at of [3, 4]) await addSpare(at);
     for (const at of members.members) {
@@ -312,7 +312,7 @@ describe("a spare", () => {
     await members.stop(3);
   });
 
-  it("adds itself if it is configured so", async () => {
+  it("adds itself to the cluster if joinsAsSpare is set", async () => {
     const members = await formed();
     await members.startJoining(3, { joinsAsSpare: true, zone: "z" });
     await members.settle(members.joined(3));

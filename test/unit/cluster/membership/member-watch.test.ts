@@ -32,7 +32,7 @@ function steadyAt(
   return -1;
 }
 
-describe("a learner", () => {
+describe("the check at which a learner may be promoted", () => {
   it.each<[string, (check: number) => State, number]>([
     ["that keeps up", () => ({}), steadyChecksMin],
     ["that is just close enough", () => ({ lagEntriesCount: promoteLagEntriesMax }), 6],
@@ -40,7 +40,7 @@ describe("a learner", () => {
     ["that does not respond", () => silent, -1],
     ["that falls behind once", (check) => (check === 3 ? behind : {}), 9],
     ["that is silent once", (check) => (check === 4 ? silent : {}), 10],
-  ])("%s", (_, stateAt, expected) => {
+  ])("for a learner %s", (_, stateAt, expected) => {
     expect(steadyAt(stateAt)).toBe(expected);
   });
 
@@ -49,14 +49,14 @@ describe("a learner", () => {
     ["had no entries for a while", (check) => (check < 3 ? 0 : 40 + check), 8],
     ["accepts no more entries", (check) => Math.min(43, 40 + check), -1],
     ["has all entries", (check) => 40 + check, steadyChecksMin],
-  ])("of a short log that %s", (_, matchAt, expected) => {
+  ])("with a short log, for a learner that %s", (_, matchAt, expected) => {
     const lastAt = (check: number): number => 40 + check;
     const stateAt = (check: number): State => ({ lagEntriesCount: lastAt(check) - matchAt(check) });
     expect(steadyAt(stateAt, lastAt)).toBe(expected);
   });
 });
 
-describe("counts", () => {
+describe("the leader's counts", () => {
   const leader = { term: 1, lastLogIndex: 10, voters, lostAfterChecks };
   const seen = (watch: MemberWatch): unknown => watch.members.get(4);
 
@@ -86,7 +86,7 @@ describe("counts", () => {
     ["a day", 86_400, [9, 8, 7]],
     ["just long enough to be lost", 10, [9, 8, 7]],
     ["shorter", 9, [8, 7, 6]],
-  ])("of an absence fall from the limit after its end: %s", (_, absentChecks, expected) => {
+  ])("of absences are capped when the member returns after: %s", (_, absentChecks, expected) => {
     const watch = new MemberWatch();
     watch.check([observe(4)], leader);
     for (let check = 0; check < absentChecks; check += 1) watch.check([observe(4, silent)], leader);
@@ -109,7 +109,7 @@ describe("counts", () => {
     expect(watch.checksSinceChange).toBe(0);
   });
 
-  it("belong to one term", () => {
+  it("are reset by forget()", () => {
     const watch = new MemberWatch();
     for (let check = 0; check < 9; check += 1) watch.check([observe(4)], leader);
     watch.forget();

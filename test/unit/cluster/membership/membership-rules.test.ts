@@ -161,7 +161,7 @@ describe("a newcomer", () => {
     expect(refusal(planAdd(view, answer, { ...addFourth, peerAddress }))).toContain(text);
   });
 
-  it("may have name and address of the one that it replaces, and be the tenth for a while", () => {
+  it("may reuse the name and address of the member it replaces, even as tenth member", () => {
     const nine = { ...three, directory: founders(9) };
     const answer = newcomer(10, { nodeId: "m3" });
     const plan = planReplace(nine, answer, { ...replaceThird, peerAddress: "h3:1" });
@@ -170,7 +170,7 @@ describe("a newcomer", () => {
     expect(labelOf(nine.directory, 3)).toBe("m3");
   });
 
-  it("with the name of one member and the address of another gets advice that works", () => {
+  it("with one member's name and another's address is refused with a remove command", () => {
     const request = { kind: "replace", memberId: 3, peerAddress: "h2:1" } as const;
     const plan = planReplace(three, newcomer(4, { nodeId: "m3" }), request);
     expect(refusal(plan)).toContain("`quidditch-admin member remove m2`");
@@ -217,7 +217,7 @@ describe("a member that returns under a new id", () => {
   const back = newcomer(7, { nodeId: "m3" });
   const waiting = after(three, planRejoin(three, back, request, false));
 
-  it("waits in the place of its old id, and a repeated request changes nothing", () => {
+  it("becomes a learner that replaces its old ID, and a repeated request does nothing", () => {
     expect(waiting.directory.members.at(-1)).toEqual({
       memberId: 7,
       nodeId: "m3",
@@ -228,7 +228,7 @@ describe("a member that returns under a new id", () => {
     expect(planRejoin(waiting, back, request, false)).toEqual({ kind: "done", memberId: 7 });
   });
 
-  it("under yet another id takes the place of the one before", () => {
+  it("replaces its waiting learner if it returns again under a third ID", () => {
     const again = { ...request, newMemberId: 8 };
     const { directory } = after(waiting, planRejoin(waiting, newcomer(8), again, false));
     expect(directory.membership).toMatchObject({ voters: [1, 2, 3], learners: [8] });
@@ -243,7 +243,7 @@ describe("a member that returns under a new id", () => {
       restored.directory.members.find(({ nodeId }) => nodeId === name)?.memberId ?? 0;
     const misled = { ...request, memberId: placeOf("m2"), reason: restoreReason };
 
-    it("takes the place with its own name", () => {
+    it("replaces the placeholder that has the member's name", () => {
       const { directory } = after(restored, planRejoin(restored, back, misled, false));
       expect(directory.members.map(({ nodeId }) => nodeId).sort()).toEqual(["m1", "m2", "m3"]);
       expect(directory.removed).toContain(placeOf("m3"));
@@ -255,7 +255,7 @@ describe("a member that returns under a new id", () => {
     });
   });
 
-  it("is refused as a copy if the old one still runs at its address", () => {
+  it("is refused as a copy if the old member still runs at the recorded address", () => {
     const text = refusal(planRejoin(three, back, { ...request, peerAddress: "h9:1" }, true));
     expect(text).toContain("this directory is a copy of m3, which runs at h3:1");
     expect(text).not.toContain("replace");
@@ -297,7 +297,7 @@ describe("promoting and removing", () => {
     [9, near, "node_not_found: there is no member 9"],
     [4, { ...near, isReachable: false }, "it is not reachable"],
     [4, { ...near, lagEntriesCount: 1001 }, "it is 1001 entries behind, at most 1000 are allowed"],
-  ])("of member %d is refused", (memberId, progress, text) => {
+  ])("refuses to promote member %d", (memberId, progress, text) => {
     expect(refusal(planPromote(learnerOnly, memberId, progress, 1000))).toContain(text);
   });
 
@@ -333,7 +333,7 @@ function fail(): never {
   throw new Error("there is such a member");
 }
 
-describe("the quorum that a change leaves", () => {
+describe("the check that a membership change leaves a reachable quorum", () => {
   const successor = replacing.directory.members.at(-1) ?? fail();
   it.each<[string, PlanView, Plan, number[], string | undefined]>([
     ["all are there", three, planRemove(three, 3), [1, 2, 3], undefined],
@@ -431,7 +431,7 @@ describe("an operation whose answer was lost", () => {
     ["transfer", { kind: "transfer", memberId: 2 } as const, there, false, 4],
     ["transfer to anybody", { kind: "transfer", memberId: 0 } as const, there, true, 4],
     ["transfer to anybody", { kind: "transfer", memberId: 0 } as const, learner, false, 0],
-  ])("%s: was it done", (...row) => {
+  ])("%s: the member list shows whether it took effect", (...row) => {
     const [, request, view, reached, subject] = row;
     const asked = { firstLeader: 1, before: new Set([1, 2, 3, 7]) };
     expect(isGoalReached(request, view, asked)).toBe(reached);
@@ -472,7 +472,7 @@ describe("a removed member", () => {
     expect(canStop({ directory, selfId: 1 }, new Set(refusers))).toBe(false);
   });
 
-  it("does not leave when a learner rejects it, because learners do not vote", () => {
+  it("does not stop if only a learner rejects it, because learners do not vote", () => {
     expect(canStop(fourth, new Set([4]))).toBe(false);
     expect(canStop(fourth, new Set([4, 2]))).toBe(true);
   });

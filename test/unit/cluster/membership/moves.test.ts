@@ -50,7 +50,7 @@ describe("members that all moved", () => {
     ["to each other's", ["10.0.0.2:9300", "10.0.0.3:9300", "10.0.0.1:9300"]],
     ["two to each other's", ["10.0.0.2:9300", "10.0.0.1:9300", "10.0.0.3:9300"]],
     ["one to another's, which went elsewhere", ["10.0.0.2:9300", elsewhere[1], elsewhere[2]]],
-  ])("%s lead again, have lost nothing, and the log says where they are", async (_, to) => {
+  ])("%s elect a leader, keep their data, and record the new addresses", async (_, to) => {
     const members = await formed();
     await write(members, "before");
     const ids = members.members.map((at) => members.idOf(at));
@@ -74,7 +74,7 @@ describe("members that all moved", () => {
 });
 
 describe("a member that moved", () => {
-  it("alone forms a separate cluster whose log has its address", async () => {
+  it("and is the only member keeps its data and records the new address", async () => {
     const members = await formed(1);
     await write(members, "before");
     await members.stop(0);
@@ -83,7 +83,7 @@ describe("a member that moved", () => {
     expect(members.plane(0).local().state.indices.has("before")).toBe(true);
   });
 
-  it("and is the leader's only follower makes a quorum with it again", async () => {
+  it("and is the only running follower forms a quorum with the leader again", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [moved = 0, dead = 0] = members.others(leader);
@@ -99,7 +99,7 @@ describe("a member that moved", () => {
     expect(recorded(members, dead)[moved]).toBe(elsewhere[moved]);
   });
 
-  it("is found with another moved member, although the third stayed and was not reconfigured", async () => {
+  it("finds another moved member, and a third member learns both new addresses", async () => {
     const members = await formed();
     const addresses = [members.addressOf(0), elsewhere[1] ?? "", elsewhere[2] ?? ""];
     for (const at of [1, 2]) await members.stop(at);
@@ -135,8 +135,8 @@ describe("a member that moved", () => {
   });
 });
 
-describe("a name of a member", () => {
-  it("that leads elsewhere now is not needed to find it, and is replaced in the log", async () => {
+describe("the host name of a member", () => {
+  it("is replaced in the log by the IP address if it resolves to another host", async () => {
     cluster = await SimCluster.formed({ size: 3, named: true });
     const members = cluster;
     const leader = await members.leader();
@@ -150,7 +150,7 @@ describe("a name of a member", () => {
     await members.agreement();
   });
 
-  it("that leads to the member stays in the log, though the member says a number", async () => {
+  it("stays in the log while correct, although the member announces an IP address", async () => {
     cluster = await SimCluster.formed({ size: 3, named: true });
     const members = cluster;
     const leader = await members.leader();

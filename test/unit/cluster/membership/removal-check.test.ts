@@ -92,7 +92,7 @@ describe("a removed member", () => {
     expect(observed.isStopped).toBe(true);
   });
 
-  it("probes a member that has moved at the address of its rejection", async () => {
+  it("probes a moved member at the address from which the rejection came", async () => {
     const [check, observed] = removedMember((id, address) =>
       address === "h4:2" ? answerOf(id, [4]) : undefined,
     );

@@ -128,7 +128,7 @@ describe("scenarios", () => {
     expect(model.text).toBe("134 | 2x 5");
   });
 
-  it("5: five voters shrink to three, and grow again only together", () => {
+  it("5: five voters shrink to three, and grow again only when both members return", () => {
     expectSteps(prepared([1, 2, 3, 4, 5]), [
       [stop(5), "12345x"],
       [stop(), "12345x"],
@@ -160,7 +160,7 @@ describe("scenarios", () => {
     expect(model.changes).toEqual([]);
   });
 
-  it("8: a majority replaces members that are cut off, with their leader", () => {
+  it("8: the majority suspends the votes of two lost members, including the leader", () => {
     const model = prepared([1, 2, 3, 4, 5]);
     expect(model.leader).toBe(1);
     expectSteps(model, [
@@ -202,7 +202,7 @@ describe("scenarios", () => {
   });
 });
 
-describe("a change waits", () => {
+describe("an automatic replacement waits", () => {
   const waits: readonly (readonly [string, (model: ReplacementModel) => void, string])[] = [
     [
       "until all members support spares",
@@ -252,7 +252,7 @@ describe("a change waits", () => {
     });
   });
 
-  it("for a joining member, but not forever if that never keeps up", () => {
+  it("for a joining member, but only for a limited time if that member stays behind", () => {
     const model = new ReplacementModel({ voters: [1, 2, 3], spares: [4], lostAfterChecks: 10 });
     model.pass(settling);
     model.slow.add(5);
@@ -276,7 +276,7 @@ describe("a change waits", () => {
     expect(model.changes).toEqual([]);
   });
 
-  it("is announced with the time that is left", () => {
+  it("and reports the remaining time", () => {
     const model = new ReplacementModel({ voters: [1, 2, 3], spares: [4], lostAfterChecks: 10 });
     model.pass(settling);
     model.stop(3);
@@ -290,7 +290,7 @@ describe("a change waits", () => {
 });
 
 describe("automatic changes", () => {
-  it("that are disabled still give votes back", () => {
+  it("that are disabled still restore suspended votes, but suspend no more", () => {
     const model = prepared([1, 2, 3, 4, 5]);
     stop(4, 5)(model);
     model.lostAfterChecks = 0;
@@ -300,7 +300,7 @@ describe("automatic changes", () => {
     ]);
   });
 
-  it("take votes at least as far apart as a member must be absent", () => {
+  it("leave at least the lost-member timeout between two replacements", () => {
     const model = prepared([1, 2, 3, 4, 5], [6, 7]);
     stop(4, 5)(model);
     model.pass(10);

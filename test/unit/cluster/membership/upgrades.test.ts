@@ -99,7 +99,7 @@ describe("the feature version", () => {
     expect(members.plane(leader).local().state.featureVersion).toBe(1);
   });
 
-  it("that only another member supports is not appended by a leader of an older release", async () => {
+  it("is not raised beyond what the leader's own release supports", async () => {
     const members = await named();
     const leader = await members.leader();
     const newer = members.others(leader)[0] ?? 0;
@@ -132,7 +132,7 @@ describe("the feature version", () => {
     );
   });
 
-  it("that was appended counts for newcomers, also when a lower one follows", async () => {
+  it("required of newcomers is the highest appended, even if a lower one follows", async () => {
     const members = await named();
     const leader = await members.leader();
     await sees(members, leader, []);
@@ -172,7 +172,7 @@ describe("the feature version", () => {
     });
   });
 
-  it("stops a member that returns with a release that does not support it, and says why", async () => {
+  it("stops a member that returns with too old a release, and says why", async () => {
     const members = await named();
     await sees(members, 0, []);
     await finish(members, 0);
@@ -190,7 +190,7 @@ describe("the feature version", () => {
 });
 
 describe("a new cluster", () => {
-  it("has no upgrade to finish before it has a name, which comes with its version", async () => {
+  it("reports no pending upgrade before cluster.init is applied", async () => {
     const members = await formed();
     await members.until("the others are known", () =>
       members.members.every((at) => members.member(at).foundingFeatureVersion > 1),
@@ -224,7 +224,7 @@ describe("a new cluster", () => {
     expect(versions(members)).toEqual([expected, expected, expected]);
   });
 
-  it("takes changes that need its feature version before it has applied its name", async () => {
+  it("accepts commands that need its feature version if they race with cluster.init", async () => {
     const members = await formed();
     const leader = await members.leader();
     const changes = members.members.map((at) =>

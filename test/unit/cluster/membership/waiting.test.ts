@@ -32,8 +32,8 @@ async function refusalOf(members: SimCluster, at: number): Promise<string> {
   return said;
 }
 
-describe("a member that cannot list the members", () => {
-  it("because it waits to be added names the command that adds it", async () => {
+describe("the error of a member that cannot list the members", () => {
+  it("names the member add command if the member waits to be added", async () => {
     cluster = await SimCluster.formed({ size: 3 });
     await cluster.startJoining(3);
     expect(await refusalOf(cluster, 3)).toContain(
@@ -41,7 +41,7 @@ describe("a member that cannot list the members", () => {
     );
   });
 
-  it("because founders are missing names them", async () => {
+  it("names the missing founders if the cluster has not formed", async () => {
     cluster = SimCluster.prepared({ size: 3 });
     await cluster.restart(0);
     await cluster.restart(2);
@@ -50,7 +50,7 @@ describe("a member that cannot list the members", () => {
     expect(said).toBe("this member is in no cluster yet: no response from 10.0.0.2:9300");
   });
 
-  it("because its data is untrusted says so, and names the members it waits for", async () => {
+  it("reports untrusted data, and that no other member responds", async () => {
     cluster = await SimCluster.formed({ size: 3 });
     for (const at of cluster.members) await cluster.stop(at);
     const suspicion = { reason: "state-diverged", detail: "for a test" } as const;
@@ -62,7 +62,7 @@ describe("a member that cannot list the members", () => {
     expect(said).toContain("no member of its cluster responds");
   });
 
-  it("because it was removed says that", async () => {
+  it("reports that the member was removed", async () => {
     cluster = await SimCluster.formed({ size: 3 });
     const members = cluster;
     const leader = await members.leader();

@@ -72,8 +72,8 @@ describe("a member that is started again and again", () => {
   });
 });
 
-describe("a member left behind", () => {
-  it("installs the leader's snapshot; watchers start over once and then follow", async () => {
+describe("a member that is behind the leader's compacted log", () => {
+  it("installs the leader's snapshot, and watchers get one snapshot, then changes", async () => {
     const members = await formed();
     const cut = await pickFollower(members);
     await write(members, cut, names("both", 3));
@@ -108,7 +108,7 @@ describe("a member left behind", () => {
     await members.agreement();
   });
 
-  it("a pull that breaks is repeated from the start, and nothing half is used", async () => {
+  it("retries an interrupted snapshot download until it succeeds", async () => {
     const members = await formed();
     const cut = await pickFollower(members);
     await leaveBehind(members, cut);
@@ -124,7 +124,7 @@ describe("a member left behind", () => {
     expect(failed.length).toBeGreaterThanOrEqual(3);
   });
 
-  it("an acknowledgement that is lost does not leave the leader offering for ever", async () => {
+  it("catches up although its acknowledgements of the snapshot are lost", async () => {
     const members = await formed();
     const cut = await pickFollower(members);
     const leader = await leaveBehind(members, cut);
@@ -148,7 +148,7 @@ describe("a member left behind", () => {
     await members.agreement();
   });
 
-  it("installs a snapshot whose download outlasted its leader", async () => {
+  it("installs a snapshot although the leader changes during the download", async () => {
     const members = await formed();
     const cut = await pickFollower(members);
     const leader = await leaveBehind(members, cut);
@@ -168,7 +168,7 @@ describe("a member left behind", () => {
     expect(members.network.snapshotFetchCount).toBe(1);
   });
 
-  it("its proposals are answered as applied or unknown", async () => {
+  it("completes its pending proposals as applied or with leader_lost", async () => {
     const members = await formed();
     const leader = await members.leader();
     const cut = assertDefined(members.others(leader)[0], "there is a follower");
@@ -188,7 +188,7 @@ describe("a member left behind", () => {
     }
   });
 
-  it("a proposal whose entry the snapshot hides ends with leader_lost", async () => {
+  it("fails a proposal with leader_lost if its entry arrives inside the snapshot", async () => {
     const members = await formed();
     const leader = await members.leader();
     const cut = assertDefined(members.others(leader)[0], "there is a follower");
@@ -208,7 +208,7 @@ describe("a member left behind", () => {
   });
 });
 
-describe("a member started again", () => {
+describe("a restarted member", () => {
   async function stopped(): Promise<{ members: SimCluster; at: number; leader: number }> {
     const members = await formed();
     const at = await pickFollower(members);
@@ -222,14 +222,14 @@ describe("a member started again", () => {
     return { members, at, leader };
   }
 
-  it("from its store, log and snapshots", async () => {
+  it("resumes from its store without rebuilding the state", async () => {
     const { members, at } = await stopped();
     await members.restart(at);
     await members.agreement();
     expect(members.events.some(({ event }) => event === "state-rebuild")).toBe(false);
   });
 
-  it("from snapshot and log, its store wiped", async () => {
+  it("recovers from snapshot and log if its store was deleted", async () => {
     const { members, at } = await stopped();
     rmSync(members.paths(at).state, { recursive: true });
     await members.restart(at);
@@ -238,7 +238,7 @@ describe("a member started again", () => {
     await members.agreement();
   });
 
-  it("from snapshot and log, its store damaged", async () => {
+  it("rebuilds the state from snapshot and log if its store is damaged", async () => {
     const { members, at } = await stopped();
     rmSync(`${members.paths(at).state}/current`);
     await members.restart(at);
@@ -257,7 +257,7 @@ describe("a member started again", () => {
     expect(await members.settle(failed)).toContain("no snapshot reaches that far");
   });
 
-  it("from the log alone, while nothing of it was given up", async () => {
+  it("recovers from the log alone if the log was never compacted", async () => {
     const members = await formed({ snapshot: { entriesCount: 1000, logBytes: 2 ** 30 } });
     const at = await pickFollower(members);
     await write(members, at, names("kept", 30));
@@ -269,7 +269,7 @@ describe("a member started again", () => {
     expect(members.plane(at).local().state.indices.size).toBe(30);
   });
 
-  it("after a snapshot arrived whole and the process ended before the log knew", async () => {
+  it("recovers if it had downloaded a snapshot but not yet recorded it in the log", async () => {
     const members = await formed();
     const cut = await pickFollower(members);
     await write(members, cut, names("both", 3));
@@ -282,7 +282,7 @@ describe("a member started again", () => {
     await members.agreement();
   });
 
-  it("all at once, without losing acknowledged writes", async () => {
+  it("keeps all acknowledged writes if all members restart at once", async () => {
     const members = await formed();
     const leader = await members.leader();
     await write(members, leader, names("kept", 45));

@@ -1,4 +1,4 @@
-/** Snapshots and the log's end: which may go when, on disks that are full, slow, or rot. */
+/** Tests snapshots and log compaction on full, slow and damaged disks. */
 import { describe, expect, it } from "vitest";
 
 import type { LogFields } from "../../../../src/base/log.js";
@@ -104,7 +104,7 @@ async function settled(): Promise<void> {
 }
 
 describe("snapshots", () => {
-  it("shorten the log as soon as they are durable, whatever the store does", async () => {
+  it("compact the log as soon as they are durable, even if the state store hangs", async () => {
     const scene = new PersistingMember();
     await scene.applyTen();
     await scene.applyTen();
@@ -114,7 +114,7 @@ describe("snapshots", () => {
   it.each([
     { bytes: 100, compactedTo: 5 },
     { bytes: 2 ** 20, compactedTo: 13 },
-  ])("keep only some megabytes of entries with $bytes bytes", async ({ bytes, compactedTo }) => {
+  ])("cap the trailing entries by size: $bytes bytes each", async ({ bytes, compactedTo }) => {
     const scene = new PersistingMember(15);
     await scene.applyTen(bytes);
     await scene.applyTen(bytes);
@@ -137,7 +137,7 @@ describe("snapshots", () => {
     expect(scene).toMatchObject({ compacted: [20], errors: [] });
   });
 
-  it("that rotted are not sent to a peer but replaced, even when nothing was applied", async () => {
+  it("that are damaged are rewritten, not sent to a peer, even without new entries", async () => {
     const scene = new PersistingMember();
     await scene.applyTen();
     await scene.applyTen();

@@ -61,7 +61,7 @@ function restore(saved: SavedStates, recovered: RecoveredLog): RestoredMachine {
   return restoreMachine({ saved, recovered, empty: emptyMachineState(foundersOf(1, 2, 3)) });
 }
 
-describe("restoring", () => {
+describe("restoring a member's state at startup", () => {
   it.each([
     ["nothing", states(), logOf(0, 0), { applied: 0, base: 0, entries: 0, commit: 0 }],
     ["log only", states(), logOf(0, 9), { applied: 0, base: 0, entries: 9, commit: 9 }],
@@ -121,7 +121,7 @@ describe("restoring", () => {
     );
   });
 
-  it("the membership is that of what was chosen, and of the base", () => {
+  it("takes the membership from the newest state, and keeps that of the snapshot too", () => {
     const { raft } = restore(
       states(savedAt(7, 2, [1, 2]), savedAt(5, 2, [1, 2, 3, 4])),
       logOf(3, 9),
@@ -131,7 +131,7 @@ describe("restoring", () => {
     expect(restore(states(), logOf(0, 1)).raft.membership).toEqual(founding);
   });
 
-  it("a snapshot of a term that the log has not recorded moves the term, without a vote", () => {
+  it("adopts the snapshot's term, without a vote, if the log has a lower term", () => {
     const { raft } = restore(states(undefined, savedAt(9, 8)), logOf(9, 9));
     expect(raft.hardState).toEqual({ term: 8, vote: 0, commit: 9 });
     const known = restore(states(undefined, savedAt(9, 3)), logOf(9, 9)).raft;
@@ -142,7 +142,7 @@ describe("restoring", () => {
     ["no snapshot", states()],
     ["one that does not reach it", states(undefined, savedAt(4, 2))],
     ["only a store", states(savedAt(7, 2))],
-  ])("a log that starts after position 5, and %s: status 79, with the reason", (_, saved) => {
+  ])("exits with status 79 given a log that starts after position 5, and %s", (_, saved) => {
     let thrown: unknown;
     try {
       restore(saved, logOf(5, 9));

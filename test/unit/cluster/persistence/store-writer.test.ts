@@ -80,7 +80,7 @@ function last(writes: readonly Write[]): Write {
 }
 
 describe("the store writer", () => {
-  it("gathers for a while and writes the newest value of each key under the newest mark", async () => {
+  it("writes the newest value of each key and the newest position after a delay", async () => {
     const { clock, writes, apply } = harness();
     apply({ a: "1", b: "1" });
     apply({ a: "2" }, ["b"]);
@@ -112,7 +112,7 @@ describe("the store writer", () => {
     expect(writes).toHaveLength(3);
   });
 
-  it("an entry that changed nothing still moves the mark", async () => {
+  it("writes a batch even for an entry that changed no items", async () => {
     const { clock, writer, writes } = harness();
     writer.onApplied();
     clock.advanceSync(storeFlushDelayMs);
@@ -129,7 +129,7 @@ describe("the store writer", () => {
     await flushed;
   });
 
-  it("writes nothing between a suspension and the end of the replacement", async () => {
+  it("writes nothing from suspend() until replaceAll() has finished", async () => {
     const { clock, writer, writes, apply } = harness();
     apply({ old: "1" });
     writer.suspend();
@@ -156,7 +156,7 @@ describe("the store writer", () => {
     expect(writes).toMatchObject([{ puts: { young: "1" }, deletes: [] }]);
   });
 
-  it("the end of a replacement does not lift a suspension that started during it", async () => {
+  it("stays suspended after replaceAll() if suspend() was called meanwhile", async () => {
     const { clock, writer, writes, apply } = harness();
     const ends: (() => void)[] = [];
     const replace = (): Promise<void> =>
@@ -185,7 +185,7 @@ describe("the store writer", () => {
     expect(writes).toMatchObject([{ puts: { young: "1" }, deletes: [] }]);
   });
 
-  it("a replacement waits for the write in progress", async () => {
+  it("delays replaceAll() until the write in progress has finished", async () => {
     const { clock, writer, writes, apply } = harness();
     apply({ a: "1" });
     clock.advanceSync(storeFlushDelayMs);

@@ -34,7 +34,7 @@ function manyItems(): ReadonlyMap<string, string> {
 }
 
 describe("a large state store", () => {
-  it("is read, checked and hashed in a thread while it is open here", async () => {
+  it("is read and hashed in a worker thread while the main thread has it open", async () => {
     const directory = join(scratchDirectory(), "state");
     const items = manyItems();
     const applied = { logIndex: 5, term: 2, hash: hashItems(items, hashText), meta: "" };

@@ -28,7 +28,7 @@ function open(disk: MemoryDisk, nonce = 1): BootLedger {
   return BootLedger.open(directory, nonce, { disk, clock, onError });
 }
 
-describe("own starts", () => {
+describe("a member's own starts", () => {
   it("are numbered from one, persisted before they are published, and list earlier ones", () => {
     let disk = empty();
     const nonces: number[] = [];
@@ -42,7 +42,7 @@ describe("own starts", () => {
     }
   });
 
-  it("never count to the same twice after a power cut at any call", () => {
+  it("never reuse a published number after a power cut at any disk call", () => {
     const whole = empty();
     open(whole);
     const before = whole.mutations;
@@ -59,7 +59,7 @@ describe("own starts", () => {
     }
   });
 
-  it("are rejected if their count is damaged at any position", () => {
+  it("fail if the file with the start count is damaged at any byte", () => {
     const disk = empty();
     open(disk);
     const { byteLength } = disk.bytesOf(boots);
@@ -92,7 +92,7 @@ describe("a peer's start", () => {
     ["the next one, after a hello its last process had under way", [[5, 1], [6, 2, 1], [5, 1], [7, 3, 2, 1]], true], // prettier-ignore
     ["one that does not count", [[5, 1], [0, 2]], true], // prettier-ignore
     ["one that counts after some that did not", [[0, 1], [1, 2]], true], // prettier-ignore
-  ] as const)("is judged: %s", async (_, starts, admitted) => {
+  ] as const)("is admitted unless it comes from an older copy: %s", async (_, starts, admitted) => {
     const disk = empty();
     const ledger = open(disk);
     const judged = starts.map(([count, ...nonces]) => ledger.admits(8, { count, nonces }));
@@ -112,7 +112,7 @@ describe("a peer's start", () => {
     expect(errors).toEqual([]);
   });
 
-  it("is distinguished from that of other members", () => {
+  it("is compared only with earlier starts of the same peer", () => {
     const ledger = open(empty());
     expect(ledger.admits(8, { count: 5, nonces: [1] })).toBe(true);
     expect(ledger.admits(9, { count: 1, nonces: [2] })).toBe(true);
@@ -131,7 +131,7 @@ describe("a peer's start", () => {
     expect(next.admits(bootPeersMax + 1, { count: 1, nonces: [2] })).toBe(false);
   });
 
-  it("that cannot be written ends the process with the temporary code", async () => {
+  it("that cannot be recorded on disk ends the process with status 75", async () => {
     const disk = empty();
     const ledger = open(disk);
     disk.failure = { mutation: disk.mutations + 2, code: "EIO" };

@@ -40,7 +40,7 @@ function expectCopy(thrown: unknown): void {
 it.each([
   { name: "made while the member was stopped", isOld: false },
   { name: "that is older than the last start of the member", isOld: true },
-])("does not take part: a copy $name", async ({ isOld }) => {
+])("a master exits if its directory is a running member's copy $name", async ({ isOld }) => {
   cluster = await SimCluster.formed({ size: 3 });
   const members = cluster;
   await write(members, 0, "first");
@@ -60,7 +60,7 @@ it.each([
   expect(members.takeFatal()).toEqual([]);
 });
 
-it("does not take the place of the member after its data was found to be an old copy", async () => {
+it("a copied directory marked as outdated does not replace the running original", async () => {
   cluster = await SimCluster.formed({ size: 3 });
   const members = cluster;
   await members.stop(1);
@@ -75,7 +75,7 @@ it("does not take the place of the member after its data was found to be an old 
   );
 });
 
-it("can be used if the member is stopped: it has moved", async () => {
+it("a copied directory is accepted as a move if the original member is stopped", async () => {
   cluster = await SimCluster.formed({ size: 3 });
   const members = cluster;
   await members.stop(1);

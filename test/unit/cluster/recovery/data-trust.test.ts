@@ -126,8 +126,8 @@ function thrownBy(work: () => unknown): unknown {
 
 const marked = { reason: "boot-regress", detail: "m2 says so" } as const;
 
-describe("taking a data directory", () => {
-  it("formats an empty one and counts its starts", () => {
+describe("opening a data directory", () => {
+  it("formats an empty directory and counts the starts", () => {
     const disk = new MemoryDisk();
     prepareDataDirectory(disk, dataDir);
     expect(take(disk)).toMatchObject({
@@ -137,7 +137,7 @@ describe("taking a data directory", () => {
     expect(take(disk.restart()).boot.count).toBe(2);
   });
 
-  it("that is marked does not count, and says why", () => {
+  it("that is marked suspect returns the reason and writes nothing", () => {
     const disk = formed();
     writeSuspicion(disk, dataDir, marked);
     const before = disk.mutations;
@@ -145,7 +145,7 @@ describe("taking a data directory", () => {
     expect(disk.mutations).toBe(before);
   });
 
-  it("that is marked is rejected if there is no peer to heal from", () => {
+  it("that is marked suspect fails if there is no peer to heal from", () => {
     const disk = formed(members.slice(0, 1));
     writeSuspicion(disk, dataDir, marked);
     const before = disk.mutations;
@@ -155,7 +155,7 @@ describe("taking a data directory", () => {
     expect(disk.mutations).toBe(before);
   });
 
-  it("with a damaged count that no peer knows restarts the count", () => {
+  it("with a damaged start count resets the count if the member has no peers", () => {
     const disk = formed(members.slice(0, 1));
     const alone = { ...options, peers: [] };
     take(disk, alone);
@@ -165,7 +165,7 @@ describe("taking a data directory", () => {
     expect(take(disk, alone).boot.count).toBe(2);
   });
 
-  it("with a count of a newer program is refused, and trusted again by that program", () => {
+  it("with a start count in a newer format fails, but does not mark it suspect", () => {
     const disk = formed();
     take(disk);
     const boots = disk.bytesOf(paths.boots);
@@ -179,7 +179,7 @@ describe("taking a data directory", () => {
     expect(take(disk).boot.count).toBe(2);
   });
 
-  it("with a damaged count is never trusted again under that id, cut off anywhere", () => {
+  it("with a damaged start count marks it suspect, even after a crash at any point", () => {
     const harmed = (): MemoryDisk => {
       const disk = formed();
       take(disk);
@@ -202,7 +202,7 @@ describe("taking a data directory", () => {
     }
   });
 
-  it("with a damaged count is trusted if it only waits for its revival or restore", () => {
+  it("with a damaged start count succeeds if a revival or restore is pending", () => {
     const disk = new MemoryDisk();
     disk.makeDirectory(dataDir);
     writeIdentity(disk, dataDir, { memberId: 9, nodeId: "m1", createdMs: 0, revives: "old" });
@@ -211,7 +211,7 @@ describe("taking a data directory", () => {
     expect(take(disk)).toMatchObject({ suspicion: undefined, boot: { count: 1 } });
   });
 
-  it("of another failure than a suspect tail marks nothing", () => {
+  it("does not mark it suspect for failures other than a suspect log tail", () => {
     const disk = formed();
     const taken = take(disk);
     const other = new FatalError(exitCode.dataRefused, "a flipped byte", { decision: "refuse" });
@@ -222,7 +222,7 @@ describe("taking a data directory", () => {
 });
 
 describe("healing a data directory", () => {
-  it("cut off at any call leaves the old member untrusted or the new one, never both", async () => {
+  it("leaves either the untrusted old identity or the new one after any crash", async () => {
     const harmed = (): MemoryDisk => {
       const disk = formed();
       take(disk);
@@ -266,7 +266,7 @@ describe("healing a data directory", () => {
     expect(Math.min(found.old, found.reborn)).toBeGreaterThan(0);
   });
 
-  it("of one that was reborn and not let in yet keeps the place of the first old self", async () => {
+  it("twice before rejoining still replaces the original member ID", async () => {
     const disk = formed();
     writeSuspicion(disk, dataDir, marked);
     await heal(disk, take(disk));

@@ -7,7 +7,7 @@ it.each([
   [11, true],
   [8, false],
 ])(
-  "offers the place by the feature version of the founders: %i",
+  "a new cluster accepts masters with empty disks only if its founders support that: version %i",
   async (featureVersion, isOffered) => {
     const members = SimCluster.prepared({ size: 3 });
     onTestFinished(() => members.close());

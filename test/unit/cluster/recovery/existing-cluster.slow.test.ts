@@ -56,13 +56,13 @@ async function reinstallFounders(members: SimCluster): Promise<(number | undefin
 }
 
 describe("founders with empty disks", () => {
-  it("do not found a cluster while two other voters of the first one run", async () => {
+  it("do not create a cluster while two other voters of the old cluster run", async () => {
     const members = await fiveVoters();
     for (const at of members.members) await members.stop(at);
     expect(await reinstallFounders(members)).toEqual([79, 79, 79]);
   });
 
-  it("do not found a cluster after all of them were removed from the first one", async () => {
+  it("do not create a cluster after all of them were removed from the old cluster", async () => {
     const members = await fiveVoters();
     for (const at of members.members) {
       const memberId = members.idOf(at);
@@ -108,7 +108,7 @@ function passed({ clock }: SimCluster, ms: number): Promise<void> {
 }
 
 describe("founders with empty disks that do not list the remaining member", () => {
-  it.each(Object.entries(slowStarts))("found no cluster while it %s", async (_, start) => {
+  it.each(Object.entries(slowStarts))("form no cluster while that member %s", async (_, start) => {
     cluster = await SimCluster.formed({ size: 3 });
     const members = cluster;
     for (const at of members.members) await members.stop(at);
@@ -124,7 +124,7 @@ describe("founders with empty disks that do not list the remaining member", () =
 });
 
 describe("a master with an empty disk and without peers", () => {
-  it("founds no cluster if it belonged to one", async () => {
+  it("exits with status 79 instead of creating a cluster if it was a member before", async () => {
     cluster = await SimCluster.formed({ size: 3 });
     const members = cluster;
     await nameWithoutSpares(members);

@@ -80,7 +80,7 @@ describe("one probe round of a member that is configured to join", () => {
     ["newer masters of the peers' cluster", "theirs", 9, "adopt"],
     ["older masters of the peers' cluster", "theirs", 2, "wait"],
     ["masters of another cluster", "another", 9, "wait"],
-  ])("decides after %s have added it", (_, clusterUuid, logTerm, kind) => {
+  ])("joins or waits after %s have added the member", (_, clusterUuid, logTerm, kind) => {
     const lineage = { incarnationId: 0, firstTerm: 0, logTerm: 5 };
     const peer = answer(7, { formation, members: [other], lineage });
     const adding = answer(20, {
@@ -116,12 +116,12 @@ describe("one probe round of a member that is configured to join", () => {
       probes(answer(7, { formation, members: [{ ...other, address: "a:1" }] })),
       "add it with `quidditch-admin member replace m7 a:1`",
     ],
-  ])("%s: it waits", (_, probed, why) => {
+  ])("waits and gives the reason if %s", (_, probed, why) => {
     const step = decideFormation(probed, joiner);
     expect(step).toMatchObject({ kind: "wait", why: expect.stringContaining(why) as unknown });
   });
 
-  it("a learner of the cluster belongs to it, whatever those say that lag", () => {
+  it("joins if one peer lists the member as a learner, even if other peers lag", () => {
     const knows = answer(7, { formation, members: [current("voter", 7), current("learner")] });
     for (const seeker of [joiner, self]) {
       const step = decideFormation(probes(answer(8, theirs), knows, undefined), seeker);
@@ -129,7 +129,7 @@ describe("one probe round of a member that is configured to join", () => {
     }
   });
 
-  it("a voter without a record has lost its promises, but a founder has not", () => {
+  it("exits with status 79 if already listed as a voter, unless it is a founder", () => {
     const voter = answer(7, { formation, members: [current("voter")] });
     expect(decideFormation(probes(voter), joiner)).toMatchObject({ kind: "refuse", exit: 79 });
     const founders = formationOf(1, 7);
@@ -147,14 +147,14 @@ describe("one probe round of a member that is configured to join", () => {
       "but this member belongs to ours",
     ],
     ["not told to join", theirs, self, 79, "start it with --join"],
-  ])("%s is refused", (...row) => {
+  ])("refuses to join: %s", (...row) => {
     const [, more, seeker, exit, text] = row;
     const step = decideFormation(probes(answer(7, more)), seeker);
     expect(step).toMatchObject({ kind: "refuse", exit });
     expect(step.kind === "refuse" ? step.text : "").toContain(text);
   });
 
-  it("peers of two clusters are a configuration that cannot be", () => {
+  it("exits with status 78 if the peers belong to two clusters", () => {
     const other = { ...theirs, formation: { ...formation, clusterUuid: "others" } };
     const step = decideFormation(probes(answer(7, theirs), answer(8, other)), joiner);
     expect(step).toMatchObject({ kind: "refuse", exit: 78 });
@@ -164,7 +164,7 @@ describe("one probe round of a member that is configured to join", () => {
 describe("one round of probes", () => {
   const former = { memberId: 9, reason: "revival" };
   const all = probes(answer(1), answer(2), answer(3));
-  it("all agree, none was ever in a cluster: the lowest id founds, in order of ids", () => {
+  it("the lowest ID creates the cluster if all peers agree and none has a cluster", () => {
     const [newest, newer] = [answer(1, { featureVersion: 9 }), answer(3, { featureVersion: 8 })];
     const step = decideFormation(probes(newest, newer, answer(2, { featureVersion: 7 })), self);
     expect(step).toEqual({
@@ -178,7 +178,7 @@ describe("one round of probes", () => {
     });
   });
 
-  it("the others wait for the founder", () => {
+  it("a member that does not have the lowest ID waits for the founder", () => {
     const step = decideFormation(all, { ...self, nonce: 102, memberId: 2 });
     expect(step).toEqual({ kind: "wait", why: "m1 will create the cluster" });
   });
@@ -206,7 +206,7 @@ describe("one round of probes", () => {
     expect(decideFormation(probed, self)).toEqual({ kind: "wait", why });
   });
 
-  it("founds nothing while a cluster exists, though no configured peer belongs to it", () => {
+  it("creates no cluster if one exists, even if no configured peer belongs to it", () => {
     const formation = formationOf(7, 8, 9);
     const member = { ...current("voter", 7), nodeId: "m7", address: "d:1" };
     const theirs = { address: "d:1", answer: answer(7, { formation, members: [member] }) };
@@ -226,12 +226,12 @@ describe("one round of probes", () => {
   it.each([
     ["in another order", ["c:1", "a:1", "b:1"]],
     ["in capitals, or with a final dot", ["A:1", "b.:1", "C.:1"]],
-  ])("the lists may be written differently: %s", (_, theirs) => {
+  ])("accepts equal peer lists that are written %s", (_, theirs) => {
     const different = answer(2, { peers: theirs });
     expect(decideFormation(probes(answer(1), different, answer(3)), self).kind).toBe("found");
   });
 
-  it("a member that waits to be added founds no cluster, but still counts as a founder", () => {
+  it("a joining member does not create the cluster, but is listed among the founders", () => {
     const seeker = { ...self, nonce: 102, memberId: 2 };
     const step = decideFormation(
       probes(answer(1, { joining: true }), answer(2), answer(3)),
@@ -241,7 +241,7 @@ describe("one round of probes", () => {
     expect(step.kind === "found" && step.members.map((one) => one.memberId)).toEqual([1, 2, 3]);
   });
 
-  it("calls those who founded a cluster alone that holds nothing, once all others agree", () => {
+  it("invites a peer that has an empty cluster of one, once all other peers agree", () => {
     const alone = answer(3, { formation: formationOf(3), peers: [], leavesIfInvited: true });
     expect(decideFormation(probes(answer(1), answer(2), alone), self)).toMatchObject({
       kind: "wait",
@@ -260,7 +260,7 @@ describe("one round of probes", () => {
     });
   });
 
-  it("waits to be added by a member that founded a cluster alone and keeps it", () => {
+  it("waits to be added if a peer keeps its cluster of one", () => {
     const formation = formationOf(3);
     const members = [{ ...current("voter", 3), nodeId: "m3", address: "c:1" }];
     const step = decideFormation(
@@ -275,7 +275,7 @@ describe("one round of probes", () => {
     expect(starting.kind === "wait" && starting.joins).toBeFalsy();
   });
 
-  it("founds nothing until all are configured for the same cluster", () => {
+  it("creates no cluster until all peers have the same cluster_uuid", () => {
     const ours = { wantedClusterUuid: "ours" };
     const seeker = { ...self, clusterUuid: "ours" };
     const agreed = probes(answer(1, ours), answer(2, ours), answer(3, ours));
@@ -344,7 +344,7 @@ describe("one round of probes", () => {
     }
   });
 
-  it("takes the place that one member offers, even if another one does not know of it", () => {
+  it("accepts one peer's offer to replace its old identity, even if another peer lags", () => {
     const others = [2, 3].map((id) => ({ ...current("voter", id), nodeId: `m${String(id)}` }));
     const members = [...others, current("voter", 9)];
     const formation = formationOf(2, 3, 9);
@@ -412,14 +412,14 @@ describe("a configured cluster uuid", () => {
     cluster = undefined;
   });
 
-  it("is that of the cluster that a single member founds", async () => {
+  it("becomes the UUID of the cluster that a single member creates", async () => {
     cluster = SimCluster.prepared({ size: 1 });
     await cluster.restart(0, { clusterUuid: "ours" });
     await cluster.settle(cluster.joined(0));
     expect(cluster.member(0).clusterUuid).toBe("ours");
   });
 
-  it("is that of the cluster that several found, and nothing is recorded before", async () => {
+  it("becomes the UUID of a new cluster only when all three founders agree on it", async () => {
     cluster = SimCluster.prepared({ size: 3 });
     for (const [at, clusterUuid] of ["ours", "ours", "theirs"].entries())
       await cluster.restart(at, { clusterUuid });
@@ -433,7 +433,7 @@ describe("a configured cluster uuid", () => {
   });
 });
 
-describe("forming", () => {
+describe("forming a cluster", () => {
   function form(
     rounds: readonly (readonly ProbedAddress[])[],
     signal = new AbortController().signal,
@@ -468,7 +468,7 @@ describe("forming", () => {
     }
   }
 
-  it("probes until all answer, then founds", async () => {
+  it("probes until all peers answer, then creates the cluster", async () => {
     const { clock, outcome } = form([
       probes(answer(1), undefined, undefined),
       probes(answer(1), answer(2), undefined),
@@ -479,7 +479,7 @@ describe("forming", () => {
     expect((await outcome).members).toHaveLength(3);
   });
 
-  it("asks the leader for a place as a spare, even if it has met a starting member first", async () => {
+  it("requests to join as a spare, even if a starting member answered first", async () => {
     const clock = new VirtualClock();
     const stopper = new AbortController();
     const formation = formationOf(2);
@@ -519,7 +519,7 @@ describe("forming", () => {
     expect(await ended).toBe("stopping");
   });
 
-  it("founds only after an existing cluster had time to probe a founder", async () => {
+  it("waits for the founding delay, so that an existing cluster can probe a founder", async () => {
     const { clock, outcome } = form([probes(answer(1), answer(2), answer(3))]);
     const startedMs = clock.monotonicMs();
     const waiting = outcome.then(() => clock.monotonicMs() - startedMs);
@@ -534,14 +534,14 @@ describe("forming", () => {
     expect(waitedMs).toBeLessThan(foundingDelayMs + 2 * formationProbeIntervalMs);
   });
 
-  it("a refusal ends the process with 79", async () => {
+  it("exits with status 79 if the peers' cluster does not know this member", async () => {
     const theirs = { formation: formationOf(2, 3, 9), members: [current("voter", 2)] };
     const { outcome } = form([probes(answer(1), answer(2, theirs), undefined)]);
     const thrown: unknown = await outcome.catch((error: unknown) => error);
     expect(thrown instanceof FatalError && thrown.exit).toBe(79);
   });
 
-  it("a stop ends the wait", async () => {
+  it("stops waiting for peers when the signal aborts", async () => {
     const stopper = new AbortController();
     const { clock, outcome } = form([probes(answer(1), undefined, undefined)], stopper.signal);
     const ended = outcome.catch((error: unknown) => MasterError.from(error).code);

@@ -49,7 +49,7 @@ async function areOne(members: SimCluster, gaveWay: readonly number[]): Promise<
   expect(events.map(({ at }) => Number(at)).sort()).toEqual(gaveWay);
 }
 
-describe("a cluster of one that holds nothing", () => {
+describe("an empty cluster of one", () => {
   it("yields to founders that list its member, which joins them under a new id", async () => {
     const members = prepared();
     const former = await foundsAlone(members, 0);
@@ -69,7 +69,7 @@ describe("a cluster of one that holds nothing", () => {
     await areOne(members, [0]);
   });
 
-  it("yields when all three did the same and one of them is corrected", async () => {
+  it("yields if three members each formed one, and one is restarted with peers", async () => {
     const members = prepared();
     for (const at of members.members) await foundsAlone(members, at);
     await members.stop(2);
@@ -77,7 +77,7 @@ describe("a cluster of one that holds nothing", () => {
     await areOne(members, [0, 1, 2]);
   });
 
-  it("stays while one of the founders that list its member is absent", async () => {
+  it("does not yield while one of the founders that list its member is absent", async () => {
     const members = prepared();
     await foundsAlone(members, 0);
     await members.restart(1);
@@ -86,7 +86,7 @@ describe("a cluster of one that holds nothing", () => {
     expect(members.member(1).waitsBecause).toContain("no response from 10.0.0.3:9300");
   });
 
-  it("is not founded a second time when the peers are gone from the configuration", async () => {
+  it("is not created again after yielding if peers is removed from the configuration", async () => {
     const members = prepared();
     await foundsAlone(members, 0);
     await members.stop(0);
@@ -115,8 +115,8 @@ describe("a cluster of one that holds nothing", () => {
   });
 });
 
-describe("a cluster of one that holds something", () => {
-  it.each(["is called", "is started with peers"])("stays when its member %s", async (how) => {
+describe("a cluster of one with data", () => {
+  it.each(["is called", "is started with peers"])("is kept if its member %s", async (how) => {
     const members = prepared();
     const id = await foundsAlone(members, 0);
     await write(members, "kept");
@@ -142,7 +142,7 @@ describe("a cluster of one that holds something", () => {
     expect(members.plane(2).local().state.indices.has("kept")).toBe(true);
   });
 
-  it("does so even if all its content was deleted", async () => {
+  it("is kept even if all its content was deleted", async () => {
     const members = prepared();
     const id = await foundsAlone(members, 0);
     await write(members, "gone");

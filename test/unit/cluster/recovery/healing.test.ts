@@ -107,7 +107,7 @@ describe("a member that is not trusted", () => {
     await healing;
   });
 
-  it("relies on the leader that has a majority, if two report that they lead", () => {
+  it("chooses the leader with a majority if two members report being the leader", () => {
     const five = [1, 2, 3, 4, 5].map((memberId) => ({
       memberId,
       nodeId: `m${String(memberId)}`,

@@ -33,13 +33,13 @@ function watchOfFirst(): IncarnationWatch {
   });
 }
 
-it("ignores its own probe from before it had the new log", () => {
+it("a member ignores its own probe from before it received the revived log", () => {
   const watch = watchOfFirst();
   expect(watch.meet(master(1, before))).toBeUndefined();
   expect(watch.oldMasters()).toEqual([]);
 });
 
-it("reports another member only until it has the new log", () => {
+it("a member is reported as an old master only until it has the revived log", () => {
   const watch = watchOfFirst();
   watch.meet(master(2, before));
   expect(watch.oldMasters()).toMatchObject([{ nodeId: "m2" }]);

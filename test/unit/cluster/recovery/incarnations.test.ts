@@ -61,7 +61,7 @@ describe("two revivals from different disks", { timeout: 60_000 }, () => {
     for (const at of [0, 2]) await members.restart(at);
   }
 
-  it("continue with the second one, which the members of the first one join", async () => {
+  it("converge on the second revival, which the members of the first then join", async () => {
     await reviveTwice(0);
     await untilAllVote(members);
     for (const at of members.members) {
@@ -70,7 +70,7 @@ describe("two revivals from different disks", { timeout: 60_000 }, () => {
     expect(readdirSync(members.paths(2).setAside)).toHaveLength(2);
   });
 
-  it("continue with one state if a wrong clock has reversed their order", async () => {
+  it("converge on the first revival if a wrong clock has reversed their order", async () => {
     await reviveTwice(-3_600_000);
     await untilAllVote(members);
     for (const at of members.members) {
@@ -105,7 +105,7 @@ describe("an old majority that runs during a revival", { timeout: 60_000 }, () =
     expect(oldMasters()).toEqual([]);
   });
 
-  it("stops as a whole if only one member has had contact, also after restarts", async () => {
+  it("stops entirely, also after restarts, once one member meets the new cluster", async () => {
     await split(5);
     const { lineage, memberId } = members.transport(0).handlers.describe();
     const { clusterUuid } = members.member(0);

@@ -16,8 +16,8 @@ function recorded(id: number, firstTerm: number, logTerm = firstTerm): Lineage {
   return lineageOf({ id, firstTerm, formerAddresses: [] }, logTerm);
 }
 
-describe("the first number of an incarnation", () => {
-  it.each([0, nowMs - 1e10, nowMs, nowMs + 1e10, 9e15])("is new with the clock at %i", (wallMs) => {
+describe("the first term of a revived cluster", () => {
+  it.each([0, nowMs - 1e10, nowMs, nowMs + 1e10, 9e15])("is the highest at time %i", (wallMs) => {
     for (const highestKnown of [0, 5, 1e9 + 7, nowMs * 1000]) {
       const first = firstNumberOf({ highestKnown, wallMs, random: draw() });
       expect(Number.isSafeInteger(first + 1e15)).toBe(true);
@@ -72,7 +72,7 @@ describe("the order of lineages", () => {
       lineageOf(undefined, first + 3),
     ],
     ["a new member with an empty log", lineageOf(undefined, 0), recorded(5, first)],
-  ])("does not separate %s", (_, one, other) => {
+  ])("treats neither side as older for %s", (_, one, other) => {
     expect([isOlderLineage(one, other), isOlderLineage(other, one)]).toEqual([false, false]);
   });
 });

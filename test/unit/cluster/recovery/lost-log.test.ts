@@ -1,4 +1,4 @@
-/** A member that lost its log must not use its id again, because it has lost its promises. */
+/** A member that lost its log must not reuse its ID: its votes and acknowledgements are lost. */
 import { rmSync } from "node:fs";
 import { afterEach, describe, expect, it } from "vitest";
 
@@ -19,7 +19,7 @@ describe("a member without its log", () => {
   it.each([
     ["emptied, with all that would tell", ["wal", "state", "snapshots"] as const],
     ["gone alone", ["wal"] as const],
-  ])("%s: it is refused with status 79, and nothing is recreated", async (_, parts) => {
+  ])("exits with status 79 and creates no new log if the log is %s", async (_, parts) => {
     const members = await SimCluster.formed({ size: 3 });
     cluster = members;
     const leader = await members.leader();

@@ -1,4 +1,4 @@
-/** Members whose data cannot be trusted: noticed, stopped, and back as another one. */
+/** A member with untrusted data is detected, stops, and rejoins under a new ID. */
 import { existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
@@ -55,7 +55,7 @@ async function comesBack(members: SimCluster, at: number, oldId: number): Promis
   return newId;
 }
 
-/** The same while others let time pass. */
+/** Like `comesBack`, but the caller advances the clock. */
 async function comesBackQuietly(members: SimCluster, at: number, oldId: number): Promise<void> {
   await members.joined(at);
   const newId = members.idOf(at);
@@ -87,8 +87,8 @@ function setAside(members: SimCluster, at: number): string[] {
   return existsSync(place) ? readdirSync(place) : [];
 }
 
-describe("a log whose tail is suspect", () => {
-  it("heals from the leader under a new id, and its member votes again", async () => {
+describe("a member with a suspect log tail", () => {
+  it("recovers from the leader under a new ID, and votes again", async () => {
     const members = await formed();
     const oldId = members.idOf(1);
     await members.stop(1);
@@ -129,7 +129,7 @@ describe("a log whose tail is suspect", () => {
     },
   );
 
-  it("heals where its peers have a name for it that it does not know", async () => {
+  it("heals although its peers know it by a host name that it does not know", async () => {
     const members = await formed({ named: true });
     const oldId = members.idOf(1);
     await members.stop(1);
@@ -139,7 +139,7 @@ describe("a log whose tail is suspect", () => {
     await comesBack(members, 1, oldId);
   });
 
-  it("waits while most members are suspect, says so, and touches nothing", async () => {
+  it("waits, logs why, and keeps its data while most members are suspect", async () => {
     const members = await formed();
     const ids = [members.idOf(1), members.idOf(2)];
     for (const at of [1, 2]) await members.stop(at);
@@ -154,7 +154,7 @@ describe("a log whose tail is suspect", () => {
     expect(await codeOf(members.settle(members.plane(1).propose(indexCreate("no"), caller)))).toBe(
       "no_leader",
     );
-    // The way out that it names: an undamaged copy of enough of them.
+    // The remedy: restore undamaged copies until a majority is intact.
     await members.stop(2);
     restore();
     await members.restart(2);
@@ -167,7 +167,7 @@ describe("a log whose tail is suspect", () => {
     { named: false, harm: damageTail },
     { named: true, harm: damageTail },
     { named: false, harm: damageLastBatch },
-  ])("of a single member is refused, and every byte stays", async ({ named, harm }) => {
+  ])("exits with status 79 and keeps its files if it is alone", async ({ named, harm }) => {
     const members = await formed({ size: 1, named });
     await members.stop(0);
     harm(members.paths(0));
@@ -181,7 +181,7 @@ describe("a log whose tail is suspect", () => {
     expect(readSuspicion(createDisk(), members.paths(0).directory)).toBeUndefined();
   });
 
-  it("of a founder without peers heals from those that were added later", async () => {
+  it("that was the only founder heals from members that were added later", async () => {
     const members = await formed({ size: 1 });
     const oldId = members.idOf(0);
     for (const at of [1, 2]) {
@@ -203,7 +203,7 @@ describe("a log whose tail is suspect", () => {
     await members.agreement([0, 1, 2]);
   });
 
-  it("of a member that was stopped while healing resumes at the next start", async () => {
+  it("resumes healing at the next start if it is stopped at any stage", async () => {
     const members = await formed();
     const oldId = members.idOf(2);
     await members.stop(2);
@@ -222,8 +222,8 @@ describe("a log whose tail is suspect", () => {
   });
 });
 
-describe("one member after the other", () => {
-  it("heals under writes, the leader too, and nothing acknowledged is lost", async () => {
+describe("members that are damaged one after another", () => {
+  it("heal during writes, including the leader, and lose no acknowledged write", async () => {
     const members = await formed({ seed: 7 });
     const written = new Set<string>();
     const keepWriting = async (at: number, name: string): Promise<void> => {
@@ -286,7 +286,7 @@ describe("a data directory that is an older copy of itself", () => {
     await votesAgain(members, 1);
   });
 
-  it("stays refused although it was ended before it could mark itself", async () => {
+  it("is rejected at each start even if its suspect marker is missing", async () => {
     const members = await formed();
     await members.stop(1);
     const putBack = copyDirectory(members.paths(1).directory);
@@ -310,7 +310,7 @@ describe("a data directory that is an older copy of itself", () => {
     await comesBack(members, 1, oldId);
   });
 
-  it("of which the count was damaged is not trusted either", async () => {
+  it("is also assumed if the start count is damaged, and the member heals", async () => {
     const members = await formed();
     const oldId = members.idOf(1);
     await members.stop(1);
@@ -320,7 +320,7 @@ describe("a data directory that is an older copy of itself", () => {
     expect(setAside(members, 1)[0]).toMatch(/boots-damaged$/);
   });
 
-  it("cannot mark itself: then it is not to be started again", async () => {
+  it("causes exit status 79 if the suspect marker cannot be written", async () => {
     const members = await formed();
     const { suspect } = members.paths(2);
     mkdirSync(`${suspect}.tmp`);
@@ -415,7 +415,7 @@ describe("a state that does not match the log", () => {
     expect(members.takeFatal()).toHaveLength(1);
   });
 
-  it("is never suspected during writes, pauses and snapshots", async () => {
+  it("is never falsely reported during writes, partitions and snapshots", async () => {
     const snapshot = { entriesCount: 20, logBytes: 2 ** 30, trailingEntries: 5 };
     const members = await formed({ snapshot });
     for (let round = 0; round < 30; round += 1) {

@@ -59,7 +59,7 @@ describe("the recorded position of a peer", () => {
     ["has only rejected entries", { ...acknowledged, reject: true }, at(4, 2), true],
     ["has only granted a pre-vote", { ...voted, kind: "preVoteResponse" }, at(3, 2), true],
     ["runs an older release", at(4, 9), undefined, true],
-  ])("decides after a restart of both if the peer %s", async (_, proof, start, isAdmitted) => {
+  ])("admits or rejects a restarted peer that %s", async (_, proof, start, isAdmitted) => {
     const disk = new MemoryDisk();
     const clock = new VirtualClock();
     const ledger = openLedger(disk, clock);
@@ -103,7 +103,7 @@ describe("a follower", { timeout: 60_000 }, () => {
     return { members, a, b, c };
   }
 
-  it("on a volume snapshot cannot elect a leader that lacks an acknowledged write", async () => {
+  it("restored from a volume snapshot cannot elect a leader that lacks a write", async () => {
     const { members, a, b, c } = await formed();
     await members.pass(3000);
     const reset = copyDirectory(members.paths(b).directory);

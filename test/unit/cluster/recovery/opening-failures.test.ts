@@ -134,11 +134,11 @@ describe("a member that cannot be opened", () => {
   });
 });
 
-describe("a disk that is full at any call of a life", () => {
+describe("a disk that is full at any write between start and stop", () => {
   it.each([
     ["first", (): MemoryDisk => new MemoryDisk()],
     ["later", formed],
-  ] as const)("ends a %s one with 75 and a message, and the next works", async (_, prepare) => {
+  ] as const)("ends a %s run with status 75, and the next run works", async (_, prepare) => {
     const before = await prepare();
     const whole = before.restart();
     await lifeOn(whole);
@@ -166,7 +166,7 @@ describe("a disk that is full at any call of a life", () => {
 });
 
 describe("a disk that fails while a snapshot arrives", () => {
-  it("ends the process, and is not tried again", async () => {
+  it("ends the process with status 75, and leaves no file open", async () => {
     const disk = new MemoryDisk();
     const store = { disk, directory: "/data/snapshots", clusterUuid: "cluster-1" };
     const snapshots = new SnapshotStore(store);

@@ -82,7 +82,7 @@ describe("a member in quarantine", () => {
     expect(one.fatal[0]?.message).toMatch(/\/data .*state-diverged: at 5.*new identity/);
   });
 
-  it("as a leader hands over to its successor, and stops once that one leads", () => {
+  it("as a leader transfers leadership, and stops once it is a follower", () => {
     const one = held(3);
     one.role = "leader";
     one.begin(diverged);
@@ -94,7 +94,7 @@ describe("a member in quarantine", () => {
     expect(one.done.slice(2)).toEqual(["stop", "fatal"]);
   });
 
-  it("as a leader does not wait longer than a hand-over may take", () => {
+  it("as a leader stops at the timeout if the leadership transfer does not finish", () => {
     const one = held(3);
     one.role = "leader";
     one.begin(diverged);
@@ -102,21 +102,21 @@ describe("a member in quarantine", () => {
     expect(one.done.slice(2)).toEqual(["stop", "fatal"]);
   });
 
-  it("as a leader without a voter to hand to stops at once", () => {
+  it("as a leader without a possible successor stops at once", () => {
     const one = held();
     one.role = "leader";
     one.begin(diverged);
     expect(one.done.slice(1)).toEqual(["stop", "fatal"]);
   });
 
-  it("sends nothing more if its log is suspect, leader or not", () => {
+  it("stops without a leadership transfer if its disk is an old copy", () => {
     const one = held(3);
     one.role = "leader";
     one.begin(regressed);
     expect(one.done.slice(1)).toEqual(["stop", "fatal"]);
   });
 
-  it("that does not take part yet is marked and ends", () => {
+  it("that has not joined yet marks its directory and exits", () => {
     const one = held();
     one.begin(regressed, false);
     expect(one.done.slice(1)).toEqual(["fatal"]);
@@ -131,7 +131,7 @@ describe("a member in quarantine", () => {
     expect(readSuspicion(one.disk, dataDir)).toEqual(diverged);
   });
 
-  it("that cannot mark its directory must not be started again", () => {
+  it("exits with status 79 if the suspect marker cannot be written", () => {
     const one = held();
     one.disk.failure = { mutation: one.disk.mutations + 2, code: "EIO" };
     one.begin(diverged);

@@ -19,7 +19,7 @@ async function add(at: number): Promise<void> {
   await members.settle(members.joined(at));
 }
 
-it("forgets the leader when it is added, even if no state arrives", async () => {
+it("a joining master clears reachedLeaderId once added, even if no state arrives", async () => {
   members = await SimCluster.formed({ size: 1 });
   await write(members, 0, "first");
   members.network.drops = () => true;
@@ -27,7 +27,7 @@ it("forgets the leader when it is added, even if no state arrives", async () => 
   expect(members.member(1).reachedLeaderId).toBeUndefined();
 });
 
-it("does not name the leader that added it after a revival has superseded it", async () => {
+it("a master superseded by a revival does not report the leader that once added it", async () => {
   members = await SimCluster.formed({ size: 1 });
   await write(members, 0, "first");
   await add(1);

@@ -137,7 +137,7 @@ describe("a revival of a path without data", () => {
 });
 
 describe("a cluster of which most logs have a suspect tail", { timeout }, () => {
-  it("restarts from the most complete one, and the others rejoin automatically", async () => {
+  it("is revived from the intact member, and the others rejoin automatically", async () => {
     const members = await formed();
     await members.agreement();
     const { version } = members.plane(0).local().state;
@@ -189,7 +189,7 @@ describe("a cluster of which most logs have a suspect tail", { timeout }, () => 
     }
   });
 
-  it("restarts from a suspect one, and a trusted one with less data follows", async () => {
+  it("is revived from a suspect member, and an intact one with less data rejoins", async () => {
     const members = await formed({ snapshot: { entriesCount: 5, logBytes: 2 ** 30 } });
     const trusted = members.idOf(0);
     await members.stop(0);
@@ -205,7 +205,7 @@ describe("a cluster of which most logs have a suspect tail", { timeout }, () => 
     for (const at of members.members) expect(namesAt(members, at)).toHaveLength(13);
   });
 
-  it("sets aside the entries that a member has beyond the chosen one", async () => {
+  it("sets aside the log of a member that has more entries than the revived one", async () => {
     const members = await formed();
     await members.agreement();
     await members.stop(2);
@@ -231,7 +231,7 @@ describe("a cluster of which most logs have a suspect tail", { timeout }, () => 
 });
 
 describe("a cluster whose data nodes may know later primaries", { timeout }, () => {
-  it("restarts with the result of comparing its data with theirs", async () => {
+  it("is revived with the state and epoch from the comparison with the data nodes", async () => {
     const members = await formed();
     await members.agreement();
     for (const at of members.members) await members.stop(at);
@@ -255,7 +255,7 @@ describe("a cluster whose data nodes may know later primaries", { timeout }, () 
 });
 
 describe("a cluster whose members know each other by name", { timeout }, () => {
-  it("still does after the cluster restarted", async () => {
+  it("keeps the host names as member addresses after a revival", async () => {
     const members = await formed({ named: true });
     for (const at of members.members) await members.stop(at);
     await revive(members, 0);
@@ -271,8 +271,8 @@ describe("a cluster whose members know each other by name", { timeout }, () => {
   });
 });
 
-describe("the command that checks first", { timeout }, () => {
-  it.each(["sound", "damaged"])("leaves every file of a %s state store", async (how) => {
+describe("cluster revive without --accept-data-loss", { timeout }, () => {
+  it.each(["sound", "damaged"])("changes no file of a %s state store", async (how) => {
     const members = await formed();
     await members.agreement();
     for (const at of members.members) await members.stop(at);
@@ -287,7 +287,7 @@ describe("the command that checks first", { timeout }, () => {
 });
 
 describe("a member that was removed", { timeout }, () => {
-  it("is reported as such before a cluster restarts from its data", async () => {
+  it("is reported as removed by the preview of cluster revive", async () => {
     const members = await formed();
     const remove = { kind: "remove", memberId: members.idOf(2) } as const;
     await members.settle(members.admin(0).administer(remove, { budgetMs: 20_000 }));
@@ -372,7 +372,7 @@ describe("a single member whose log is damaged in the middle", { timeout }, () =
     expect(namesAt(members, 0).length).toBeGreaterThan(10);
   });
 
-  it("is refused when nothing leads to a state, and keeps its data", async () => {
+  it("cannot be revived without a log, a snapshot or a trusted state store", async () => {
     const members = await formed({ size: 1 });
     await members.stop(0);
     endedInAnotherBoot(members.paths(0));
@@ -382,8 +382,8 @@ describe("a single member whose log is damaged in the middle", { timeout }, () =
   });
 });
 
-describe("a member that is ordered to restart the cluster", { timeout }, () => {
-  it("although there is a leader, rejoins in its place without data loss", async () => {
+describe("a member that is prepared for a revival", { timeout }, () => {
+  it("rejoins without data loss if the cluster still has a leader", async () => {
     const members = await formed();
     await members.stop(1);
     await revive(members, 1);
@@ -394,7 +394,7 @@ describe("a member that is ordered to restart the cluster", { timeout }, () => {
     for (const at of members.members) expect(namesAt(members, at)).toEqual(["first", "meanwhile"]);
   });
 
-  it.each(["that", "no"])("is not left out by new machines given %s cluster", async (named) => {
+  it.each(["that", "no"])("keeps empty peers from forming %s cluster", async (named) => {
     const members = await formed();
     await nameWithoutSpares(members);
     const clusterUuid = named === "that" ? members.member(0).clusterUuid : undefined;
@@ -409,7 +409,7 @@ describe("a member that is ordered to restart the cluster", { timeout }, () => {
     expect(await members.settle(Promise.all(ends))).toEqual([refused, refused]);
   });
 
-  it("waits while another one has the same order, which then rejoins", async () => {
+  it("waits while a second member is also prepared, until that member is stopped", async () => {
     const members = await formed();
     for (const at of members.members) await members.stop(at);
     for (const at of [0, 1]) await revive(members, at);
@@ -428,7 +428,7 @@ describe("a member that is ordered to restart the cluster", { timeout }, () => {
   });
 });
 
-describe("based on the answers of the others", () => {
+describe("the choice between reviving, waiting and rejoining", () => {
   const founders = [1, 2, 3].map((memberId) => ({
     memberId,
     nodeId: `m${String(memberId)}`,
@@ -493,7 +493,7 @@ describe("based on the answers of the others", () => {
   });
 });
 
-describe("a new beginning that is cut off", { timeout }, () => {
+describe("an interrupted revival", { timeout }, () => {
   const dataDir = "/data";
   const paths = dataPaths(dataDir);
   const options = {
@@ -596,7 +596,7 @@ describe("a new beginning that is cut off", { timeout }, () => {
     expect(verifyWal(disk, `${paths.setAside}/${place}/wal`)?.lastLogIndex).toBe(lastLogIndex);
   }
 
-  it("at any call resumes at the next start and keeps the old data", async () => {
+  it("resumes at the next start and keeps the old data, wherever the crash occurs", async () => {
     const whole = stopped();
     const before = whole.mutations;
     const reasons = await beginAgain(whole);

@@ -132,7 +132,7 @@ function watched(): Watched {
 
 const wrong = stateAt(5, "wrong");
 
-describe("a report", () => {
+describe("a member's state report", () => {
   it("is sent at the start and every second until the stop", () => {
     const one = watched();
     one.clock.advanceSync(3000);
@@ -182,8 +182,8 @@ describe("a report", () => {
   });
 });
 
-describe("a different state", () => {
-  it("of two peers that agree is this member's own fault, once", () => {
+describe("a different state hash", () => {
+  it("from two peers that agree makes this member suspect its own state, once", () => {
     const one = watched();
     one.apply(5);
     one.told(2, 5, wrong);
@@ -199,7 +199,7 @@ describe("a different state", () => {
     expect(detail).toContain(comparableHash(stateAt(5)));
   });
 
-  it("of two peers at different positions proves nothing", () => {
+  it("from two peers at different log positions raises no suspicion", () => {
     const one = watched();
     one.apply(6);
     one.told(2, 5, wrong);
@@ -207,7 +207,7 @@ describe("a different state", () => {
     expect(one.suspicions).toEqual([]);
   });
 
-  it("of the directory alone counts as one", () => {
+  it("raises a suspicion even if only the member list differs", () => {
     const one = watched();
     one.apply(5);
     const other = { ...stateAt(5), directory: emptyMachineState(founders.slice(1)).directory };
@@ -216,7 +216,7 @@ describe("a different state", () => {
     expect(one.suspicions).toHaveLength(1);
   });
 
-  it("of one peer against a majority is logged once, and handling is left to the peer", () => {
+  it("from one peer against the majority is logged once, and raises no suspicion here", () => {
     const one = watched();
     one.apply(6);
     one.told(2, 5);
@@ -255,7 +255,7 @@ describe("a different state", () => {
     expect(stays.watch.figures().differingMembersCount).toBe(1);
   });
 
-  it("of a former member is forgotten", () => {
+  it("from a former member is discarded", () => {
     const one = watched();
     one.apply(5);
     one.told(9, 5, wrong);
@@ -266,7 +266,7 @@ describe("a different state", () => {
 });
 
 describe("the lag of members", () => {
-  it("is reported by a leader, in entries and as the time since the leader was at that position", () => {
+  it("is reported in entries and in seconds, and only by a leader", () => {
     const one = watched();
     one.role = "leader";
     one.leader = 1;

@@ -56,11 +56,11 @@ describe("comparing the states of members", () => {
       "1a 2b",
       { kind: "undecided", members: [2] },
     ],
-  ] as const)("%s", (_, membership, known, verdict) => {
+  ] as const)("gives the expected verdict: %s", (_, membership, known, verdict) => {
     expect(compareStates({ self: 1, membership, hashes: hashes(known) })).toEqual(verdict);
   });
 
-  it("never calls two members with different hashes right at once, whatever is known", () => {
+  it("makes a member suspect itself only if a majority agrees on another hash", () => {
     const letters = ["a", "b", "c", "-"];
     for (let picture = 0; picture < 4 ** 5; picture += 1) {
       const known = new Map<number, string>();
@@ -92,7 +92,7 @@ describe("remembered hashes", () => {
     known.onApplied(logIndex, { changesCount, read: () => at(logIndex).hash });
   };
 
-  it("reach back a bounded number of positions, without those that were skipped", () => {
+  it("cover a bounded number of recent positions, but not skipped positions", () => {
     const known = new StateHashes(1);
     for (let logIndex = 1; logIndex <= 10; logIndex += 1) applyTo(known, logIndex);
     applyTo(known, comparedPositionsCount + 5);
@@ -120,7 +120,7 @@ describe("remembered hashes", () => {
     expect(known.compare(2, three)).toBeUndefined();
   });
 
-  it("are forgotten before a position, but for the last one", () => {
+  it("are dropped by forgetBefore(), except for the newest", () => {
     const known = new StateHashes(1);
     for (let logIndex = 1; logIndex <= 4; logIndex += 1) applyTo(known, logIndex);
     known.forgetBefore(3);
@@ -144,7 +144,7 @@ describe("remembered hashes", () => {
     expect(known.compare(2, three)?.hashes).toEqual(new Map([[1, "h2"], [3, "z"]])); // prettier-ignore
   });
 
-  it("say nothing of the empty state", () => {
+  it("are not compared at log position 0", () => {
     const known = new StateHashes(1);
     applyTo(known, 0);
     expect(known.compare(0, three)).toBeUndefined();

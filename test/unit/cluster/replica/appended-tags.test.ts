@@ -14,7 +14,7 @@ describe("the tags of appended proposals", () => {
     expect(tags.has({ member: 1, boot: 2, sequence: 4 })).toBe(false);
   });
 
-  it("beyond the limit still count as appended, and so do earlier ones", () => {
+  it("still count as appended after eviction, and so do lower sequence numbers", () => {
     const tags = new AppendedTags(2);
     for (const sequence of [5, 6, 7, 8]) tags.add({ member: 1, boot: 1, sequence });
     for (const sequence of [4, 5, 6, 7, 8]) {

@@ -18,7 +18,7 @@ function opened(): { notices: CommitNotices; clock: VirtualClock; late: Message[
   return { notices: new CommitNotices(clock, (news) => late.push(...news)), clock, late };
 }
 
-it("is sent late and once, only the newest for each member", () => {
+it("commit notices are delayed, and only the newest one is sent to each member", () => {
   const { notices, clock, late } = opened();
   expect(notices.filter([append(2, 7), append(3, 7)])).toEqual([]);
   expect(notices.filter([append(2, 8)])).toEqual([]);
@@ -28,7 +28,7 @@ it("is sent late and once, only the newest for each member", () => {
   expect(late).toHaveLength(2);
 });
 
-it("is omitted if entries follow, and is sent along with any other message", () => {
+it("a commit notice is dropped if entries follow, and is sent with any other message", () => {
   const { notices, clock, late } = opened();
   notices.filter([append(2, 8), append(3, 8)]);
   const entries = append(2, 8, [entry]);
@@ -38,7 +38,7 @@ it("is omitted if entries follow, and is sent along with any other message", () 
   expect(late).toEqual([]);
 });
 
-it("is sent at once to a member with waiting callers, until all their entries are covered", () => {
+it("a commit notice is sent at once if it covers an entry that the member waits for", () => {
   const { notices } = opened();
   notices.noteAwaited(2, 5);
   notices.noteAwaited(2, 7);
@@ -48,7 +48,7 @@ it("is sent at once to a member with waiting callers, until all their entries ar
   expect(notices.filter([append(2, 8)])).toEqual([]);
 });
 
-it("is sent at once for each awaited entry, in whatever order they were registered", () => {
+it("a commit notice is sent at once for each awaited entry, in any order of registration", () => {
   const { notices } = opened();
   notices.noteAwaited(2, 7);
   notices.noteAwaited(2, 5);
@@ -57,7 +57,7 @@ it("is sent at once for each awaited entry, in whatever order they were register
   expect(notices.filter([append(2, 8)])).toEqual([]);
 });
 
-it("is not sent by a member that has stopped", () => {
+it("a delayed commit notice is not sent after close()", () => {
   const { notices, clock, late } = opened();
   notices.filter([append(2, 7)]);
   notices.close();

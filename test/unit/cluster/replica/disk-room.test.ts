@@ -68,7 +68,7 @@ describe("the level of a disk", () => {
   });
 });
 
-describe("a follower", () => {
+describe("the decision to drop entries for lack of disk space", () => {
   it.each([
     ["has room itself", view("room", [2, 3]), false],
     ["is the only one that is low", view("low", []), true],
@@ -81,12 +81,12 @@ describe("a follower", () => {
       false,
     ],
     ["is a learner that is low", view("low", [], { voters: [2, 3, 4], votersOutgoing: [] }), true],
-  ])("that %s", (_, disks, drops) => {
+  ])("for a follower that %s", (_, disks, drops) => {
     expect(dropsEntries(disks)).toBe(drops);
   });
 });
 
-describe("a leader", () => {
+describe("a leader's action based on free disk space", () => {
   it.each([
     ["has room, as all have", view("room", []), [peer(2, 9), peer(3, 9)], { kind: "go" }],
     ["has room, one other has not", view("room", [3]), [peer(2, 9), peer(3, 1)], { kind: "go" }],
@@ -151,19 +151,19 @@ describe("a leader", () => {
       [peer(2, 9), peer(3, 9)],
       { kind: "handOver", to: 2 },
     ],
-  ] as const)("that %s", (_, disks, progress, decided) => {
+  ] as const)("if the leader %s", (_, disks, progress, decided) => {
     // prettier-ignore
     expect(selectLeaderAction(disks, progress, 9)).toEqual(decided);
   });
 
-  it("does not hand over to one that lags far, but refuses writes until it has caught up", () => {
+  it("rejects writes instead of transferring leadership to a follower that is far behind", () => {
     const last = successorLagEntriesMax + 10;
     const disks = view("low", []);
     expect(selectLeaderAction(disks, [peer(2, 9), peer(3, 3)], last).kind).toBe("refuse");
     expect(selectLeaderAction(disks, [peer(2, 10), peer(3, 3)], last).kind).toBe("handOver");
   });
 
-  it("counts both halves of a change", () => {
+  it("needs a quorum with free space in both halves of a joint configuration", () => {
     const joint = { voters: [1, 2, 4], votersOutgoing: [1, 2, 3] };
     expect(hasQuorumWithSpace(view("room", [4], joint))).toBe(true);
     expect(hasQuorumWithSpace(view("room", [2], joint))).toBe(true);
@@ -272,7 +272,7 @@ describe("the watch on the disk", () => {
     ]);
   });
 
-  it("takes entries as long as one of the others is low too, or silent", () => {
+  it("accepts entries on a low disk while another member is also low, or silent", () => {
     const one = watched();
     one.freeBytes = 60;
     const dropsAfter = (...reports: readonly (readonly [number, typeof low])[]): boolean => {
@@ -327,7 +327,7 @@ describe("the watch on the disk", () => {
     ]);
   });
 
-  it("keeps up from the moment on in which it leads", () => {
+  it("stops dropping entries as soon as the member becomes the leader", () => {
     const one = watched();
     for (const peer of [2, 3]) one.watch.onReport(peer, roomy);
     one.freeBytes = 60;
@@ -339,7 +339,7 @@ describe("the watch on the disk", () => {
     expect(one.handed).toEqual([]);
   });
 
-  it("rejects nothing once it is no longer the leader", () => {
+  it("stops rejecting writes at the first check after the member loses leadership", () => {
     const one = watched();
     one.role = "leader";
     one.freeBytes = 10;

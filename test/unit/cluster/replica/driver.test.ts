@@ -144,7 +144,7 @@ describe("many entries that are committed at once", () => {
     expect(Math.max(...appliedPerTurn)).toBeLessThanOrEqual(100);
   });
 
-  it("are applied one in each iteration if each takes long", () => {
+  it("are applied one per event loop iteration if each is slow", () => {
     const { membership } = foundingDirectory(founders);
     const entries = [1, 2, 3].map((n) => entryOf(n, nodeRegister(`n${String(n)}`)));
     const node = new RaftNode(defaultRaftConfig(1, createRandom(1)), {
@@ -264,7 +264,7 @@ describe("a member that was stopped", () => {
   it.each([
     ["gives no vote", wanted],
     ["acknowledges nothing", { ...offered, entries: [entry] }],
-  ])("%s, though its log becomes durable then", (_, message) => {
+  ])("%s, even if its log write completes after the stop", (_, message) => {
     const { driver, later, sent, fatal } = follower();
     driver.onMessages([message]);
     expect(later).toHaveLength(1);
@@ -285,7 +285,7 @@ describe("messages from a member", () => {
     readRound: 0,
   } as const;
 
-  it("are answered at once, or with the output of the next iteration", () => {
+  it("are answered at once, or in the next iteration if one is already scheduled", () => {
     const { driver, later, sent } = follower();
     driver.onMessages([heartbeat]);
     expect(sent).toMatchObject([{ kind: "heartbeatResponse" }]);
@@ -393,7 +393,7 @@ describe("the commit of a membership change", () => {
   });
 });
 
-describe("a core that fails", () => {
+describe("a Raft core that throws", () => {
   it("ends the loop once with a fatal error, and does not throw to callers", () => {
     const { driver, fatal, later } = loopOf(failingNode());
     driver.start();

@@ -52,7 +52,7 @@ describe("fast failover", () => {
     }
   });
 
-  it("tries a few times with short pauses, then leaves it to the ordinary timeout", () => {
+  it("campaigns a limited number of times, with short pauses in between", () => {
     const { clock, failover, campaigns } = harness(3);
     failover.onLeaderLost(0);
     clock.advanceSync(longMs);
@@ -74,7 +74,7 @@ describe("fast failover", () => {
     expect(campaigns.length).toBeGreaterThan(0);
   });
 
-  it.each(["before the first try", "between two"])("a leader found %s ends it", (when) => {
+  it.each(["before the first try", "between two"])("stops once a leader is found %s", (when) => {
     const { clock, failover, campaigns, state } = harness(5);
     failover.onLeaderLost(0);
     if (when === "between two") clock.advanceSync(failoverJitterMs);

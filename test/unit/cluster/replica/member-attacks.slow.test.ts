@@ -32,7 +32,7 @@ async function pickFollower(members: SimCluster): Promise<number> {
 }
 
 describe("forwarded proposals", () => {
-  it("lost and repeated at random: each is applied exactly once", async () => {
+  it("are applied exactly once although messages are lost and repeated at random", async () => {
     for (let seed = 1; seed <= 5; seed += 1) {
       const members = await formed({ seed });
       const follower = await pickFollower(members);
@@ -91,7 +91,7 @@ describe("forwarded proposals", () => {
   });
 });
 
-describe("a leader that stood still", () => {
+describe("a leader that was paused", () => {
   it("does not answer a linearizable read with state older than that of the others", async () => {
     for (let seed = 1; seed <= 5; seed += 1) {
       const members = await formed({ seed });
@@ -128,8 +128,8 @@ describe("a leader that stood still", () => {
   });
 });
 
-describe("storms", () => {
-  it("proposals beyond the bound are refused at once, the others are kept", async () => {
+describe("overload", () => {
+  it("proposals beyond the limit are rejected at once, and the others keep waiting", async () => {
     const members = await formed();
     const follower = await pickFollower(members);
     members.isolate(follower);
@@ -225,8 +225,8 @@ function strangeMessage(random: Random, to: number): Message {
   return assertDefined(kinds[below(kinds.length)], "a message");
 }
 
-describe("stopping", () => {
-  it("at any moment of anything: every call ends, nothing is thrown into the void", async () => {
+describe("stopping members", () => {
+  it("at a random moment ends every pending call, without unhandled errors", async () => {
     for (let seed = 1; seed <= 12; seed += 1) {
       const members = await SimCluster.start({ size: 3, seed, snapshot: often });
       cluster = members;
@@ -253,7 +253,7 @@ describe("stopping", () => {
     }
   });
 
-  it("while a cluster is still being formed", async () => {
+  it("before the cluster has formed fails pending calls with the code stopping", async () => {
     const members = await SimCluster.start({ size: 3 });
     cluster = members;
     await members.stop(0);
@@ -268,8 +268,8 @@ describe("stopping", () => {
   });
 });
 
-describe("at random", () => {
-  it("cuts, pauses and restarts under writes: nothing acknowledged is lost or applied twice", async () => {
+describe("random partitions, pauses and restarts during writes", () => {
+  it("lose no acknowledged write, and apply no write twice", async () => {
     for (let seed = 1; seed <= 8; seed += 1) {
       const members = await formed({ seed, snapshot: often });
       const random = createRandom(seed * 7919);

@@ -106,7 +106,7 @@ describe("a nearly full disk", () => {
   });
 
   it.each(["the leader", "the other follower"])(
-    "of one follower is used on when %s dies",
+    "on one follower does not block writes and reads after %s dies",
     async (who) => {
       const members = await formed();
       const leader = await members.leader();
@@ -125,7 +125,7 @@ describe("a nearly full disk", () => {
     },
   );
 
-  it("answers waiting callers when it starts to fall behind", async () => {
+  it("makes a follower fail its pending calls when it starts to fall behind", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [full] = followersOf(members, leader);
@@ -142,7 +142,7 @@ describe("a nearly full disk", () => {
     expect(members.plane(leader).local().state.indices.has("waits")).toBe(true);
   });
 
-  it("of a majority rejects writes with names and bytes, while reads and elections continue", async () => {
+  it("on a majority blocks writes, naming the members, but not reads or elections", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [a, b] = followersOf(members, leader);
@@ -185,14 +185,14 @@ describe("a nearly full disk", () => {
     expect((await write(members, a, "again")).result.ok).toBe(true);
   });
 
-  it("of a single member refuses writes and answers reads", async () => {
+  it("on the only member blocks writes, but not reads", async () => {
     const members = await formed(1);
     await write(members, 0, "before");
     members.freeBytes.set(0, lowBytes - 1);
     await members.pass(2000);
     expect((await refusalOf(members, 0, "never")).message).toContain(members.paths(0).directory);
     expect(await read(members, 0)).toBeDefined();
-    // Low ends only well above where it began.
+    // Writes resume only when the free space is well above the threshold.
     members.freeBytes.set(0, lowBytes + 1);
     await members.pass(2000);
     expect(await codeOf(write(members, 0, "never"))).toBe("overloaded");
@@ -201,7 +201,7 @@ describe("a nearly full disk", () => {
     expect((await write(members, 0, "after")).result.ok).toBe(true);
   });
 
-  it("that is critical takes nothing, though then nothing can be committed", async () => {
+  it("at the critical level on both followers blocks writes, but not reads", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [a, b] = followersOf(members, leader);
@@ -215,7 +215,7 @@ describe("a nearly full disk", () => {
 });
 
 describe("a follower with a nearly full disk", () => {
-  it.each(["leader", "other"])("takes entries at once when the %s is gone", async (gone) => {
+  it.each(["leader", "other"])("accepts entries at once when the %s is gone", async (gone) => {
     const members = await formed();
     const leader = await members.leader();
     const [full, other] = followersOf(members, leader);
@@ -228,7 +228,7 @@ describe("a follower with a nearly full disk", () => {
     expect(members.clock.monotonicMs() - sinceMs).toBeLessThan(500);
   });
 
-  it("that takes none costs writes when it is needed, by name", async () => {
+  it("blocks writes, and is named, if its disk is critical and a quorum needs it", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [full, other] = followersOf(members, leader);
@@ -243,7 +243,7 @@ describe("a follower with a nearly full disk", () => {
     expect(message).toContain(`the disks of members ${String(members.idOf(full))} are`);
   });
 
-  it("does not succeed a stopped leader while a member with free space can", async () => {
+  it("is not chosen as the next leader while another member has free space", async () => {
     const members = await formed();
     const leader = await members.leader();
     for (const full of members.others(leader)) {

@@ -192,7 +192,7 @@ class Story {
   }
 }
 
-describe("members at random", () => {
+describe("random membership changes, crashes and partitions", () => {
   it.each([1, 2, 3, 4, 5, 6])(
     "no acknowledged write is lost, and the remaining members agree on everything (%d)",
     async (seed) => {

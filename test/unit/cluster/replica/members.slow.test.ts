@@ -102,7 +102,7 @@ describe("a member that joins", () => {
     await members.agreement([0, 1, 2, 3]);
   });
 
-  it("as a learner stays one until an operator promotes it", async () => {
+  it("as a learner does not vote until an operator promotes it", async () => {
     const members = await formed();
     await members.startJoining(3);
     const peerAddress = members.addressOf(3);
@@ -166,7 +166,7 @@ describe("a member that joins", () => {
     );
   });
 
-  it("behind a compacted log gets a snapshot, and the members with it", async () => {
+  it("after log compaction receives a snapshot that includes the member list", async () => {
     const members = await formed({ snapshot: often });
     await write(members, 100);
     await grow(members, 3);
@@ -182,7 +182,7 @@ describe("a member that joins", () => {
     expect(shortly(await list(members, 4))).toEqual(["m1*", "m2*", "m3*", "m4*", "m5*"]);
   });
 
-  it("stopped and started again at every step, it still becomes a voter", async () => {
+  it("becomes a voter although it is restarted at every step", async () => {
     const members = await formed();
     const peerAddress = members.addressOf(3);
     const again = async (): Promise<void> => {
@@ -323,7 +323,7 @@ describe("a cluster", () => {
     await write(members, 2, 1);
   });
 
-  it("of one that was tried out on loopback grows once it is known where that one is", async () => {
+  it("of one with a loopback address can grow only after that address is updated", async () => {
     cluster = SimCluster.prepared({ size: 1 });
     const members = cluster;
     await members.restart(0, { peerAddress: "127.0.0.1:9300" });
@@ -361,7 +361,7 @@ describe("a cluster", () => {
     await members.agreement([leader, moved]);
   });
 
-  it("replaces a member under writes, and not one of them fails", async () => {
+  it("replaces a member during writes, and no write fails", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [old = 0, other = 0] = members.others(leader);
@@ -405,7 +405,7 @@ describe("a cluster", () => {
     await write(members, 3, old);
   });
 
-  it("replaces its leader under writes, which hands over first", async () => {
+  it("replaces its leader during writes, and no write fails", async () => {
     const members = await formed();
     const old = await members.leader();
     const rest = members.others(old);
@@ -489,7 +489,7 @@ describe("a cluster", () => {
 });
 
 describe("a member that was removed", () => {
-  it("cannot rejoin: it is rejected and never votes", async () => {
+  it("exits once a peer confirms the removal, and can rejoin under a new ID", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [gone = 0, other = 0] = members.others(leader);
@@ -516,7 +516,7 @@ describe("a member that was removed", () => {
     expect(again.message).toBe(`member ${String(memberId)} was already removed`);
   });
 
-  it("while it was down learns of it from the first member that it contacts", async () => {
+  it("while it was down exits after its restart, without causing an election", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [gone = 0, other = 0] = members.others(leader);
@@ -559,7 +559,7 @@ describe("a change of the members", () => {
     await endsRemoved(members, gone);
   });
 
-  it("that would leave no reachable quorum is refused with the arithmetic", async () => {
+  it("that would leave no reachable quorum is refused with the voter counts", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [dead = 0, other = 0] = members.others(leader);
@@ -590,7 +590,7 @@ describe("a change of the members", () => {
     expect(failure.message).toContain(`only m${String(leader + 1)} is reachable`);
   });
 
-  it("waits for the one before it: a second one at once is refused", async () => {
+  it("is refused while another change is running", async () => {
     const members = await formed();
     await members.startJoining(3);
     await members.startJoining(4);
@@ -643,7 +643,7 @@ describe("a change of the members", () => {
     }
   });
 
-  it("a replacement continues under the next leader, including its joint configuration", async () => {
+  it("that replaces a member is completed by the next leader", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [old = 0, other = 0] = members.others(leader);

@@ -130,7 +130,7 @@ describe("a proposal", () => {
     expect(host.proposals.waitingCount).toBe(0);
   });
 
-  it("applied before its forward was answered, it is done", async () => {
+  it("succeeds if it is applied before the leader answers the forwarded request", async () => {
     const { host, outcome } = await start(other(3));
     host.proposals.onApplied(host.last.offer.tag, 7, applied);
     host.last.lose();
@@ -138,7 +138,7 @@ describe("a proposal", () => {
     expect(host.forwards).toHaveLength(1);
   });
 
-  it("refused, nothing was appended: it is offered again after a pause", async () => {
+  it("is sent again after a pause if the receiver is not the leader", async () => {
     const { host, outcome } = await start(other(3));
     host.last.answer(notLeader);
     await host.pass(proposalRetryMs - 5);
@@ -152,7 +152,7 @@ describe("a proposal", () => {
     expect(await outcome).toMatchObject({ version: 9 });
   });
 
-  it("when overloaded, the caller gets the error at once", async () => {
+  it("fails at once if the leader is overloaded", async () => {
     const { host, outcome } = await start(other(3));
     host.last.answer(full);
     expect(await outcome).toBe("overloaded");
@@ -160,7 +160,7 @@ describe("a proposal", () => {
 });
 
 describe("a proposal whose leader is lost", () => {
-  it("accepted, is not offered to the next one before that one's first entry is applied", async () => {
+  it("after accepting it is resent only once the new leader's first entry is applied", async () => {
     const { host, outcome } = await start(other(3));
     host.last.answer(taken);
     await host.lead(undefined);
@@ -177,7 +177,7 @@ describe("a proposal whose leader is lost", () => {
     expect(await outcome).toMatchObject({ version: 5 });
   });
 
-  it("and found in the new leader's log, is not offered again", async () => {
+  it("is not resent if it is in the new leader's log", async () => {
     const { host, outcome } = await start(other(3));
     host.last.answer(taken);
     await host.lead(other(4));
@@ -187,7 +187,7 @@ describe("a proposal whose leader is lost", () => {
     expect(host.forwards).toHaveLength(1);
   });
 
-  it("unconfirmed, is offered to the same leader again under the same tag", async () => {
+  it("is resent to the same leader with the same tag if the answer was lost", async () => {
     const { host, outcome } = await start(other(3));
     host.last.lose();
     await host.pass(proposalRetryMs + 5);
@@ -200,7 +200,7 @@ describe("a proposal whose leader is lost", () => {
     expect(await outcome).toMatchObject({ version: 5 });
   });
 
-  it("unconfirmed, is not offered to a new leader before it is decided", async () => {
+  it("without an answer is resent only once the new leader's first entry is applied", async () => {
     const { host, outcome } = await start(other(3));
     host.last.lose();
     await host.lead(other(4));
@@ -216,7 +216,7 @@ describe("a proposal whose leader is lost", () => {
     expect(await outcome).toMatchObject({ version: 5 });
   });
 
-  it("unconfirmed and then refused or overloaded, is still undecided", async () => {
+  it("fails with leader_lost if an answer was lost and the retries are rejected", async () => {
     const { host, outcome } = await start(other(3), { deadlineMs: 1000 });
     host.last.lose();
     await host.pass(proposalRetryMs + 5);
@@ -227,7 +227,7 @@ describe("a proposal whose leader is lost", () => {
     expect(await outcome).toBe("leader_lost");
   });
 
-  it("hidden by a snapshot: unknown", async () => {
+  it("fails with leader_lost if a snapshot is installed after it was accepted", async () => {
     const { host, outcome } = await start(other(3));
     host.last.answer(taken);
     await turn();
@@ -235,7 +235,7 @@ describe("a proposal whose leader is lost", () => {
     expect(await outcome).toBe("leader_lost");
   });
 
-  it("a snapshot does not hide proposals that were never sent", async () => {
+  it("is not failed by an installed snapshot if it was never sent", async () => {
     const { host, outcome } = await start(undefined);
     host.proposals.onSnapshotInstalled();
     await host.lead(self(4));
@@ -244,12 +244,12 @@ describe("a proposal whose leader is lost", () => {
   });
 });
 
-describe("a proposal's budget", () => {
+describe("a proposal with a deadline", () => {
   it.each<[string, KnownLeader | undefined, ForwardResult | undefined, string]>([
     ["no leader", undefined, undefined, "no_leader"],
     ["refused each time", other(3), notLeader, "no_leader"],
     ["taken, not applied", other(3), taken, "leader_lost"],
-  ])("ends: %s", async (_, target, result, code) => {
+  ])("fails at the deadline: %s", async (_, target, result, code) => {
     const { host, outcome } = await start(undefined, { deadlineMs: 300 });
     host.always = result;
     await host.lead(target);
@@ -257,7 +257,7 @@ describe("a proposal's budget", () => {
     expect(await outcome).toBe(code);
   });
 
-  it("ends while a forward hangs, not when that does", async () => {
+  it("fails at the deadline although the forwarded request still hangs", async () => {
     const { host, outcome } = await start(other(3), { deadlineMs: 100 });
     expect(forwardTimeoutMs).toBeGreaterThan(100);
     await host.pass(110);
@@ -266,7 +266,7 @@ describe("a proposal's budget", () => {
     await turn();
   });
 
-  it("decided while a forward hangs, it does not wait for that", async () => {
+  it("is resent to a new leader without waiting for a forwarded request that hangs", async () => {
     const { host, outcome } = await start(other(3));
     await host.lead(other(4));
     host.proposals.onEpochApplied(4);
@@ -276,7 +276,7 @@ describe("a proposal's budget", () => {
     expect(await outcome).toMatchObject({ version: 5 });
   });
 
-  it("superseded and then over: nothing was proposed", async () => {
+  it("fails with no_leader if a new epoch shows that it was not committed", async () => {
     const { host, outcome } = await start(other(3), { deadlineMs: 100 });
     host.last.answer(taken);
     await host.lead(undefined);

@@ -42,7 +42,7 @@ function harness(): {
 }
 
 describe("read rounds", () => {
-  it("all that wait when a round starts share it; later ones do not", () => {
+  it("reads that wait when a round starts share that round, but later reads do not", () => {
     const { reads, asked, done, ask } = harness();
     ask("a");
     ask("b");
@@ -57,7 +57,7 @@ describe("read rounds", () => {
     expect(reads.waitingCount).toBe(0);
   });
 
-  it("continues only after this member has applied up to that position", () => {
+  it("a read completes only after this member has applied the confirmed position", () => {
     const { reads, state, done, ask } = harness();
     ask("a");
     reads.startRound();
@@ -69,7 +69,7 @@ describe("read rounds", () => {
     expect(done).toEqual(["a"]);
   });
 
-  it("waits without a leader, and is sent once there is one", () => {
+  it("a read waits while there is no leader, and is sent once there is one", () => {
     const { reads, asked, state, ask } = harness();
     state.hasLeader = false;
     ask("a");
@@ -107,7 +107,7 @@ describe("read rounds", () => {
     expect(done).toEqual(["a"]);
   });
 
-  it("completes over a link that is slower than the retry interval", () => {
+  it("a read completes over a link that is slower than the retry interval", () => {
     const { reads, clock, asked, done, ask } = harness();
     ask("a");
     reads.startRound();
@@ -127,7 +127,7 @@ describe("read rounds", () => {
     expect(done).toEqual(["a"]);
   });
 
-  it("a leader change resends all of them at once", () => {
+  it("a leader change resends all open rounds at once", () => {
     const { reads, asked, ask } = harness();
     ask("a");
     reads.startRound();
@@ -135,7 +135,7 @@ describe("read rounds", () => {
     expect(asked).toEqual([100, 100]);
   });
 
-  it("without a leader a question waits for the next one", () => {
+  it("an overdue round is resent only when there is a leader again", () => {
     const { reads, clock, asked, state, ask } = harness();
     ask("a");
     reads.startRound();
@@ -169,7 +169,7 @@ describe("read rounds", () => {
     expect(asked).toEqual([100, 101, 102, 103]);
   });
 
-  it("bounds the rounds in flight", () => {
+  it("the number of open rounds is limited", () => {
     const { reads, clock, asked, ask } = harness();
     for (let n = 0; n < readRoundsMax + 3; n += 1) {
       ask(String(n));

@@ -12,7 +12,7 @@ function timed(): { timer: WriteTimer; stages: string[]; wait: (ms: number) => v
   return { timer, stages, wait: (ms) => (nowMs += ms) };
 }
 
-it("times each stage of one write, and of the next write after a pause", () => {
+it("times log, commit and apply of one write, and samples the next only after a pause", () => {
   const { timer, stages, wait } = timed();
   timer.onLogged(7, 100);
   wait(4);
