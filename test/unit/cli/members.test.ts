@@ -348,7 +348,7 @@ describe("a membership change", () => {
     expect(terminal.stdout[0]).toBe("removed m3 (id 103) permanently; it exits with status 79");
   });
 
-  it("says that nothing was changed when the only member is gone", async () => {
+  it("says that nothing was changed if the only known endpoint is down", async () => {
     harness = await startHarness(admin);
     admin.edit(101, { grpcAddress: "" });
     admin.edit(102, { grpcAddress: "" });

@@ -80,7 +80,7 @@ describe("status", () => {
     expect(text).toMatch(/^Master m3 does not answer.* \[attention\]$/m);
   });
 
-  it("counts a stopped node while its copies wait for it", async () => {
+  it("includes a stopped node in the total while its copies wait for it", async () => {
     scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     scene.nodes("n1", "n2", "n3");
     scene.startedIndex("logs", ["n1", "n2"]);

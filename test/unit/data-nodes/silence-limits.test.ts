@@ -45,7 +45,7 @@ describe("the silence limits of a node", () => {
     expect(usualLimits(rhythm, nowMs)).toEqual({ suspectAfterMs, lostAfterMs });
   });
 
-  it("stay raised for 30 to 60 minutes after a pause of the node", () => {
+  it("grow after one long gap in heartbeats, and stay so for 30 to 60 minutes", () => {
     for (const pauseAtMs of [100_000, limits.gapsSpanMs - 1000, limits.gapsSpanMs + 1000]) {
       let rhythm = newGapHistory(0);
       const seen: number[] = [];

@@ -353,7 +353,7 @@ describe("shard.retry", () => {
     cluster.unchanged(retry);
   });
 
-  it("evaluates each shard separately", () => {
+  it("resets a shard even if other shards in the request do not exist", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs"));
     const allocationId = cluster.assign("logs", 0, "n1");

@@ -149,7 +149,7 @@ describe("the store of keys and values in memory", () => {
     expect(await contentOf(again)).toEqual([...before, ["z", "last"]]);
   });
 
-  it("may return an altered value or lose a batch after a bit flip", async () => {
+  it("shows altered values, lost batches and intact reads after bit flips", async () => {
     const whole = (await written()).restart();
     const random = createRandom(5);
     const outcomes = new Set<string>();

@@ -63,7 +63,7 @@ function removedMember(
 }
 
 describe("a removed member", () => {
-  it("stops without a probe if a voter in its member list rejects it", async () => {
+  it("stops without a second check if a voter that it knows rejects it", async () => {
     const [check, observed] = removedMember(() => undefined);
     await check.onRejected(2, "h2:1");
     expect(observed).toEqual({ isStopped: true, probesCount: 0, found: [] });

@@ -69,7 +69,7 @@ describe("an empty cluster of one", () => {
     await areOne(members, [0]);
   });
 
-  it("yields if three members each formed one, and one is restarted with peers", async () => {
+  it("merges with two others when any of them restarts with all three as peers", async () => {
     const members = prepared();
     for (const at of members.members) await foundsAlone(members, at);
     await members.stop(2);

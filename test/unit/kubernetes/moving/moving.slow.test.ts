@@ -32,7 +32,7 @@ async function kubernetesPlane(): Promise<BudgetedPlane> {
 }
 
 describe("a cluster in Raft masters", () => {
-  it("moves to the Kubernetes API with all its data, and keeps working there", async () => {
+  it("moves to the Kubernetes API with its whole state, and accepts writes there", async () => {
     const plane = await homes.raftPlane();
     for (let n = 0; n < 5; n += 1) await homes.change(plane, indexCreate(`before-${String(n)}`));
     await homes.change(plane, { kind: "cluster.backedUp", version: 1 });

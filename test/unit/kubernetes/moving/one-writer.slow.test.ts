@@ -44,7 +44,7 @@ async function startPods(): Promise<void> {
 }
 
 describe("a cancellation after Raft is closed", () => {
-  it("succeeds for both of two concurrent requests while the API is slow", async () => {
+  it("succeeds for two concurrent calls, and leaves only Raft writable", async () => {
     homes = await TwoBackends.start();
     await closeWithoutLeader(homes);
     homes.interfere = (method, path) =>

@@ -104,7 +104,7 @@ describe("pending shards", () => {
     expect(seen.size).toBe(30);
   });
 
-  it("report the earliest due time correctly after random operations", () => {
+  it("report when the next waiting shard is due, after random changes", () => {
     for (let seed = 1; seed <= 20; seed += 1) {
       const random = createRandom(seed);
       const pending = new PendingShards();

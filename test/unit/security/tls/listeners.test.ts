@@ -91,7 +91,7 @@ describe("a secured listener", () => {
     const http = { host: "127.0.0.1", port };
     const tls = { mode: "required", ...none } as const;
     expect((await probeHealth({ http, tls, timeoutMs: 3_000 })) ?? "ready").not.toContain(
-      "no answer",
+      "no response",
     );
   });
 
