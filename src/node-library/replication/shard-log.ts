@@ -175,6 +175,8 @@ export class ShardLog {
     try {
       return await this.#store.search(query, index);
     } catch (error) {
+      // A copy that has just moved is no reason to reject the query: its new node can run it.
+      this.#requireOpen();
       const isDamage = error instanceof DamagedStoreError;
       if (isDamage) this.#hooks.onError(error);
       throw new CallError(isDamage ? status.INTERNAL : status.INVALID_ARGUMENT, textOf(error));

@@ -1,0 +1,27 @@
+import { status } from "@grpc/grpc-js";
+import { expect, it } from "vitest";
+
+import type { ShardStore } from "../../../src/node-library/engine.js";
+import { emptyHistory } from "../../../src/node-library/replication/history.js";
+import { ShardLog } from "../../../src/node-library/replication/shard-log.js";
+
+const query = Uint8Array.of(1);
+const index = { name: "books", uuid: "u" };
+const search = (log: ShardLog): Promise<unknown> => log.search(query, index);
+const read = (log: ShardLog): Promise<unknown> => log.use((store) => store.read(["a"], 1));
+
+it.each([
+  ["a search on an open copy", "INVALID_ARGUMENT", search, false],
+  ["a search whose copy closes meanwhile", "INTERNAL", search, true],
+  ["a read whose copy closes meanwhile", "INTERNAL", read, true],
+] as const)("reports an error of the store in %s as %s", async (_, code, call, closes) => {
+  const fail = async (): Promise<never> => {
+    if (closes) await log.close();
+    throw new Error("the store has failed");
+  };
+  const store: Partial<ShardStore> = { search: fail, read: fail, close: () => Promise.resolve() };
+  const hooks = { beforeChange: () => Promise.resolve(), onError: () => undefined };
+  const log: ShardLog = new ShardLog(store as ShardStore, emptyHistory, hooks);
+  // The router repeats a request after INTERNAL, but not after INVALID_ARGUMENT.
+  await expect(call(log)).rejects.toMatchObject({ code: status[code] });
+});
