@@ -9,8 +9,8 @@
  *   important claim has one such file.
  * - `alone`: these files run one by one at the end, and `npm test` omits them. One counts work,
  *   which depends on the load of the machine. Another needs the default ports for the demo.
- * - `isolated`: the file gets a new process, because a write that an earlier test left pending
- *   slows down long responses.
+ * - `isolated`: the file gets a new process. A write that an earlier test left pending slows down
+ *   long responses, and a timer that it left fails a simulation.
  *
  * `--long` and `npm test -- FILE` omit nothing. One file runs for each core: first the files that
  * start clusters, then the others.
