@@ -112,9 +112,11 @@ export const masterScenarios: Scenarios = {
     await untilLogged("deployment/quidditch-master", "controlPlane.mode=raft");
     await run(upgradeCommand("controlPlane.mode=raft,controlPlane.raft.replicas=1"));
     await untilMasters("raft", 1);
-    // As if the cluster had always been in Raft mode.
+    await run("helm uninstall quidditch --namespace search --wait");
+    // As if the cluster had always been in Raft mode. A running master would restore the Lease.
+    await kubectl("wait --for=delete pod -l app.kubernetes.io/name=quidditch-master --timeout=60s");
     await kubectl("delete quidditchlogs,quidditchsnapshots,lease --all");
-    await reinstall("controlPlane.mode=auto");
+    await run(installCommand("controlPlane.mode=auto"));
     await untilLogged("deployment/quidditch-master", "already exists");
     await run(upgradeCommand("controlPlane.mode=raft,controlPlane.raft.replicas=1"));
     await untilMasters("raft", 1);

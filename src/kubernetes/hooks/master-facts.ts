@@ -1,4 +1,4 @@
-/** What a revision of the chart wants of the masters, and what its Job sees of them. */
+/** The plan of a revision of the chart for the masters, and the observations of its Job. */
 import type { Member__Output as Member } from "../../generated/quidditch/master/Member.js";
 
 export type { Member };

@@ -96,7 +96,7 @@ function leaderlessModeStep({ plan, workloads, pods }: Situation): MasterStep {
   const lacksCluster = others.every(({ state }) => state === "empty" || state === "moved");
   const isStarted = (workloads[plan.mode]?.count ?? 0) > 0;
   if (others.length > 0 && lacksCluster && !isStarted) return { kind: "start" };
-  // In the other direction, the masters cancel a move by themselves.
+  // In the other direction, the masters cancel a move automatically.
   const closed = pods.find(
     (pod) => pod.mode === "raft" && pod.state === "moved" && pod.believesToLead,
   );
