@@ -68,7 +68,7 @@ export interface Seen {
   readonly leader: Leader | undefined;
 }
 
-/** Returns NaN for a name that is not one of a Raft pod. */
+/** Returns NaN for a name that is not that of a pod of this StatefulSet. */
 export function numberOf(pod: string, { name }: Pick<MastersPlan, "name">): number {
   const [, prefix, number] = /^(.*)-(\d+)$/.exec(pod) ?? [];
   return prefix === name ? Number(number) : Number.NaN;

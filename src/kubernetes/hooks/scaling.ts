@@ -2,6 +2,7 @@
 import type { Clock } from "../../base/clock.js";
 import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
 import { pause } from "../../host/pause.js";
+import { numberOf } from "./master-facts.js";
 import { drainKind, intentOf, type Masters, type Progress } from "./masters.js";
 
 export interface Scale {
@@ -77,9 +78,8 @@ export async function forgetSurplus(scale: Scale, deps: ScalingDeps): Promise<vo
   });
 }
 
-function isSurplus(nodeId: string, { name, count }: Scale): boolean {
-  const [, prefix, number] = /^(.*)-(\d+)$/.exec(nodeId) ?? [];
-  return prefix === name && Number(number) >= count;
+function isSurplus(nodeId: string, scale: Scale): boolean {
+  return numberOf(nodeId, scale) >= scale.count;
 }
 
 async function cancelDrains(masters: Masters, isMeant: (nodeId: string) => boolean): Promise<void> {
