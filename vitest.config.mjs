@@ -10,7 +10,8 @@
  * - `alone`: these files run one by one at the end, and `npm test` omits them. One counts work,
  *   which depends on the load of the machine. Another needs the default ports for the demo.
  * - `isolated`: the file gets a new process. A write that an earlier test left pending slows down
- *   long responses, and a timer that it left fails a simulation.
+ *   long responses. All files in `test/unit/sim` get one, too: a simulation fails if a real timer
+ *   is set, and grpc-js sets some even after a client has closed.
  *
  * `--long` and `npm test -- FILE` omit nothing. One file runs for each core: first the files that
  * start clusters, then the others.
@@ -30,6 +31,7 @@ const part = process.env.TEST_PART;
 const withSuffix = (suffix) => `test/**/*.${suffix}.test.ts`;
 const clusterFolders = "test/{e2e,dashboard,kubernetes,packaging}";
 const clusters = `${clusterFolders}/**/*.test.ts`;
+const isolated = [withSuffix("isolated"), "test/unit/sim/*.test.ts"];
 const omittedSuffixes = { fast: ["slow", "long", "alone"], all: ["long"] }[part] ?? [];
 const omitted = omittedSuffixes.map(withSuffix);
 
@@ -66,7 +68,7 @@ export default defineConfig({
           ...native,
           name: "shared",
           include: ["test/**/*.test.ts"],
-          exclude: [clusters, withSuffix("alone"), withSuffix("isolated"), ...omitted],
+          exclude: [clusters, withSuffix("alone"), ...isolated, ...omitted],
           isolate: false,
           maxWorkers: availableParallelism(),
           sequence: { groupOrder: 0 },
@@ -79,7 +81,7 @@ export default defineConfig({
           // Hooks start and stop whole clusters.
           hookTimeout: 60_000,
           include: [part === "fast" ? `${clusterFolders}/**/*.fast.test.ts` : clusters],
-          exclude: [withSuffix("alone"), withSuffix("isolated"), ...omitted],
+          exclude: [withSuffix("alone"), ...isolated, ...omitted],
           isolate: false,
           maxWorkers: availableParallelism(),
           sequence: { groupOrder: 0 },
@@ -89,7 +91,8 @@ export default defineConfig({
         test: {
           ...native,
           name: "isolated",
-          include: [withSuffix("isolated")],
+          include: isolated,
+          exclude: omitted,
           maxWorkers: availableParallelism(),
           sequence: { groupOrder: 0 },
         },
