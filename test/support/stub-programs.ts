@@ -6,8 +6,12 @@ import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-/** Prints a name, as `kubectl get -o name` does for the next command. */
+/**
+ * Reads its input, so that the previous command of a pipeline does not die of SIGPIPE. Prints a
+ * name, as `kubectl get -o name` does for the next command.
+ */
 const standIn = `#!/bin/sh
+cat > /dev/null
 { printf '%s' "\${0##*/}"; printf '\\t%s' "$@"; echo; } >> "$CALLS"
 echo quidditchindex/books
 `;
