@@ -65,8 +65,11 @@ export function canUseOther(error: ServiceError): boolean {
   return isUnsent(error) || codes.includes(codeOf(error) ?? "");
 }
 
+/** A master refuses the stream of a call that arrives after it has begun to close the connection. */
+const unsentReasons = /^(No connection established|Name resolution|Stream refused)|REFUSED_STREAM$/;
+
 function isUnsent(error: ServiceError): boolean {
-  return !isFromMember(error) && /^(No connection established|Name resolution)/.test(error.details);
+  return !isFromMember(error) && unsentReasons.test(error.details);
 }
 
 /** True if a master sent the error, and false if it comes from grpc-js or the network. */
