@@ -80,6 +80,11 @@ const stopBudgetMs = 1900;
 /** Maximum time for running calls after the servers have stopped accepting new ones. */
 const drainMs = 500;
 /**
+ * The same for gRPC, whose connections close as soon as they are idle. The longer time lets a client
+ * on a busy machine receive its response. With `handOverWaitMs`, it is below `stopBudgetMs`.
+ */
+const grpcDrainMs = 900;
+/**
  * Time during a shutdown after which calls that still wait for the cluster fail. It is below
  * `drainMs`, so the error can still be sent.
  */
@@ -448,7 +453,7 @@ async function stopDaemon(daemon: Daemon): Promise<void> {
   setTimeout(() => {
     member.endCalls();
   }, endCallsMs);
-  await Promise.all([grpc.stop(drainMs), http.stop(drainMs), reported]);
+  await Promise.all([grpc.stop(grpcDrainMs), http.stop(drainMs), reported]);
   await member.close();
   await kubectl.close();
 }
