@@ -456,7 +456,9 @@ export const topics: readonly Topic[] = [
   {
     title: "Member",
     settings: [
-      ...[settings.nodeId, settings.dataDir, settings.diskLowBytes],
+      settings.nodeId,
+      settings.dataDir,
+      settings.diskLowBytes,
       settings.logLevel,
       settings.logFormat,
     ],
@@ -464,16 +466,26 @@ export const topics: readonly Topic[] = [
   {
     title: "Cluster",
     settings: [
-      ...[peersSetting(limits.portMin), settings.join, settings.clusterName],
-      ...[settings.zone, settings.clusterUuid, settings.controlPlaneMode],
+      peersSetting(limits.portMin),
+      settings.join,
+      settings.clusterName,
+      settings.zone,
+      settings.clusterUuid,
+      settings.controlPlaneMode,
     ],
   },
   {
     title: "Addresses and ports",
     settings: [
-      ...[settings.bindAddr, settings.advertiseAddr, settings.raftPort, settings.grpcPort],
-      ...[settings.httpPort, httpSettings.writes, httpSettings.corsOrigins],
-      ...[httpSettings.coordinationUrl, settings.grpcServer],
+      settings.bindAddr,
+      settings.advertiseAddr,
+      settings.raftPort,
+      settings.grpcPort,
+      settings.httpPort,
+      httpSettings.writes,
+      httpSettings.corsOrigins,
+      httpSettings.coordinationUrl,
+      settings.grpcServer,
     ],
   },
   {

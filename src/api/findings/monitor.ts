@@ -168,7 +168,11 @@ export class FindingsMonitor {
       new Slicer(clock).runAll(groupMissingCopies(state, nowMs)),
     ]);
     return {
-      ...{ state, nowMs, masters, dangling, missing },
+      state,
+      nowMs,
+      masters,
+      dangling,
+      missing,
       advice: leader.isSelf ? await this.#advice(missing) : new Map(),
       leaderId: hasLeader ? leader.nodeId : "",
       leaderLostMs: this.#leaderLostMs,
@@ -280,7 +284,9 @@ export class FindingsMonitor {
       seenBy === undefined ? (lastContactMs ?? Infinity) < silentMs : isReporting;
     const isAnswering = isSelf || hasRecentContact || (isLeader && seenBy === undefined);
     return {
-      ...{ nodeId, lagEntriesCount, isAnswering },
+      nodeId,
+      lagEntriesCount,
+      isAnswering,
       isVoter: suffrage === "voter",
       isSpare: spare && !promotes,
       silence: isReporting ? "" : report.silence,
@@ -328,9 +334,13 @@ export class FindingsMonitor {
       if (figures === undefined) continue;
       const { lastSeenMs, disk, isReachable, heartbeatAgeMs, unopenedCount = 0 } = figures;
       facts.set(nodeId, {
-        ...{ lastSeenMs, disk, unopenedCount, copiesCount: view.load(nodeId).held.size },
+        lastSeenMs,
+        disk,
+        unopenedCount,
+        copiesCount: view.load(nodeId).held.size,
         access: {
-          ...{ isReachable, heartbeatAgeMs },
+          isReachable,
+          heartbeatAgeMs,
           hasSentHeartbeat: figures.hasSentHeartbeat === true,
           connectionProblems: figures.connectionProblems ?? [],
         },

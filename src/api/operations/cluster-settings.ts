@@ -104,7 +104,12 @@ export async function listSettingsHistory(
       ({ key }) => isRequested(key) && !isHiddenEntry(key) && !isOfRollout(key),
     );
     return shown.map(({ key, from, to, expiresAtMs }) => ({
-      ...{ version, at_ms: atMs, cause, owner, origin, key },
+      version,
+      at_ms: atMs,
+      cause,
+      owner,
+      origin,
+      key,
       ...(from !== null && { old_value: from }),
       ...(to !== null && { new_value: to }),
       ...(expiresAtMs !== undefined && { expires_at_ms: expiresAtMs }),

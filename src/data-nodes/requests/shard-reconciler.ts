@@ -399,7 +399,11 @@ function formerPrimaryBlockOrder(
   return {
     kind: "update",
     nodeId: node.nodeId,
-    ...{ indexName, indexUuid, shard, allocationId, primaryTerm },
+    indexName,
+    indexUuid,
+    shard,
+    allocationId,
+    primaryTerm,
     primary: false,
     keepsRole: true,
     peers: [],

@@ -21,10 +21,19 @@ if (target === undefined) throw new Error("usage: node src/tooling/launcher/bund
 
 /** Entry points of programs and worker threads, as paths below src/ and dist/. */
 const programs = [
-  ...["main", "cli/main", "devnode/main", "tooling/demo/main", "tooling/packaging/main"],
-  ...["host/log-worker", "storage/wal/worker", "cluster/raft-backend/persistence/reading-worker"],
-  ...["sqlite-node/main", "sqlite-node/sqlite/worker", "kubernetes/hooks/main"],
-  ...["placement/threads/worker", "placement/threads/what-if-worker"],
+  "main",
+  "cli/main",
+  "devnode/main",
+  "tooling/demo/main",
+  "tooling/packaging/main",
+  "host/log-worker",
+  "storage/wal/worker",
+  "cluster/raft-backend/persistence/reading-worker",
+  "sqlite-node/main",
+  "sqlite-node/sqlite/worker",
+  "kubernetes/hooks/main",
+  "placement/threads/worker",
+  "placement/threads/what-if-worker",
 ];
 
 /** Parameters of the function that wraps a bundle. run-bundle.cjs passes them. */

@@ -71,7 +71,11 @@ export const clusterHealthRoutes: readonly ApiRoute[] = [
     permission: "read",
     summary: "Health of the cluster. Can wait for a status",
     parameters: [
-      ...["index", "level", "timeout", "awareness_attribute", "ensure_node_weighed_in"],
+      "index",
+      "level",
+      "timeout",
+      "awareness_attribute",
+      "ensure_node_weighed_in",
       ...waitParameters,
       ...selectionParameters,
     ],

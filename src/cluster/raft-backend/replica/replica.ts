@@ -142,7 +142,15 @@ export class Replica implements DriverEvents {
     const writeTimer = new WriteTimer(clock, deps.onWriteStage);
     this.driver = new Driver(
       {
-        ...{ node, machine, log, send, soon, clock, logger, tickMs, beforeReady },
+        node,
+        machine,
+        log,
+        send,
+        soon,
+        clock,
+        logger,
+        tickMs,
+        beforeReady,
         writeTimer,
         events: this,
       },
